@@ -4,7 +4,7 @@ import Crypto
 /// which is the reference implementation of the BLAKE2 authors.
 enum Blake2bVectors {
   /// Per tag: "abc" without salt, and the bytes 0, 1, ... 299 (modulo 256) with salt 1, 2, ... 16.
-  static let tags: [(tag: HashTag, plain: String, salted: String)] = [
+  static let tags: [(tag: HashTag, reference: String, salted: String)] = [
     (
       .lane,
       "8fd7f3c3ba8429980e2dc0a22de2ec4c413d88716ecfe93d585598c9a9ef1249",

@@ -30,6 +30,6 @@ struct RowProof: Hashable, Sendable {
 
   private func shows(_ digest: Digest?, at key: Digest, under root: Digest) -> Bool {
     ExecutionRoot.root(height: height, rows: rowsRoot, lanes: lanesRoot) == root
-      && path.shows(digest, of: key, under: rowsRoot)
+      && path.proves(digest, of: key, under: rowsRoot)
   }
 }

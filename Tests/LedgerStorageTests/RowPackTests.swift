@@ -25,11 +25,11 @@ struct RowPackTests {
         TrieEdit(key: $0.trieKey(columnCount: 2), value: $0.isRemoval ? nil : $0.digest)
       }
       try database.commit(transaction, durable: false)
-      try tree.apply(inTurn: transaction.treeChanges)
+      try tree.apply(inOrder: transaction.treeChanges)
       trees.append(tree)
     }
     for (height, var tree) in trees.enumerated() {
-      try tree.apply(inTurn: database.reads.treeChanges(after: UInt64(height)))
+      try tree.apply(inOrder: database.reads.treeChanges(after: UInt64(height)))
       #expect(tree.root == trees[3].root)
     }
     let file = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.reader)

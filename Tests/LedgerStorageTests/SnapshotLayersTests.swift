@@ -28,7 +28,7 @@ struct SnapshotLayersTests {
     var writer = try SnapshotLayerWriter(in: path, after: layers)
     for (key, row) in changed { try writer.add(row, at: key) }
     let tree = SparseMerkleTrie(
-      model.map { TriePart.Leaf(key: $0, value: $1.digest) }.sorted { $0.key < $1.key },
+      model.map { TrieSummary.Leaf(key: $0, value: $1.digest) }.sorted { $0.key < $1.key },
       isPacked: true)
     var sizes: [Digest: Int] = [:]
     try writer.finish(as: tree, count: model.count) { sizes[$0] = $1 }
@@ -56,9 +56,9 @@ struct SnapshotLayersTests {
       for prefix in 0..<1 << depth {
         let rows = expected[prefix] ?? []
         try #require(layers.rows(under: prefix, depth: depth) == rows.map(\.value.encoded))
-        let leaves = rows.map { TriePart.Leaf(key: $0.key, value: $0.value.digest) }
+        let leaves = rows.map { TrieSummary.Leaf(key: $0.key, value: $0.value.digest) }
         try #require(
-          tree.hash(under: prefix, depth: depth) == TriePart(of: leaves[...], below: depth).hash)
+          tree.hash(under: prefix, depth: depth) == TrieSummary(of: leaves[...], below: depth).hash)
       }
       if version == 0 || version == 5 { #expect(layers.takesDelta == (version == 0)) }
     }

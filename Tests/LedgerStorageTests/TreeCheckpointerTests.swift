@@ -142,12 +142,12 @@ import Testing
         return .otherTree
       }
       if try ledger.reads.rowCount() != tree.count { return .missing }
-      var leaves: [TriePart.Leaf] = []
+      var leaves: [TrieSummary.Leaf] = []
       try ledger.reads.forEachRow(exceptOf: []) { row in
-        leaves.append(TriePart.Leaf(key: row.trieKey(columnCount: 2), value: row.digest))
+        leaves.append(TrieSummary.Leaf(key: row.trieKey(columnCount: 2), value: row.digest))
       }
       leaves.sort { $0.key < $1.key }
-      guard try tree.has(leaves) else { return .older }
+      guard try tree.contains(leaves) else { return .older }
       #expect(leaves.count == tree.count)
       return nil
     } catch let error as LedgerError where error.isDamage {
@@ -197,7 +197,7 @@ import Testing
     struct GivenUp: Error {}
     let directory = try TemporaryDirectory()
     let keys = (0..<20_000 as Range<UInt64>).map { Digest(words: $0 << 48, $0, 0, 0) }
-    var tree = SparseMerkleTrie(keys.map { TriePart.Leaf(key: $0, value: $0) })
+    var tree = SparseMerkleTrie(keys.map { TrieSummary.Leaf(key: $0, value: $0) })
     tree = try TreeFile.write(tree, height: 1, in: directory.path, roomLeft: 0)
     #expect(TreeFile.finding(in: directory.path) == nil)
     let first = TestFiles.read("\(directory.path)/rows.tree")
@@ -220,7 +220,7 @@ import Testing
     let directory = try TemporaryDirectory()
     var random = Xoshiro256(seed: 1)
     let keys = (0..<8_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
-    var plain = SparseMerkleTrie(keys[..<4_000].sorted().map { TriePart.Leaf(key: $0, value: $0) })
+    var plain = SparseMerkleTrie(keys[..<4_000].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
     var tree = try TreeFile.write(plain, height: 1, in: directory.path, roomLeft: 0)
     if !isWritable { try Files.makeDirectory("\(directory.path)/rows.edits.new") }
     var copies: [SparseMerkleTrie] = []
@@ -356,7 +356,7 @@ import Testing
       #expect(tree.root == book.plain.root)
       let key = Digest(whole[(place / 64 * 64)..<(place / 64 * 64 + 32)])
       let edit = TrieEdit(key: try #require(key), value: nil)
-      #expect(throws: TrieFault.self) { try tree.apply([edit]) }
+      #expect(throws: TrieFileError.self) { try tree.apply([edit]) }
     }
     #expect(faults > 100)
     for count in [0, 31, 32, sections, whole.count - 1] {

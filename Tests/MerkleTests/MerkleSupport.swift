@@ -18,7 +18,7 @@ struct TransparencyHasher: NodeHasher {
   }
 }
 
-/// RFC 6962, section 2.1, word for word: slow and recursive.
+/// A literal implementation of RFC 6962, section 2.1: slow and recursive.
 struct NaiveTree<Hasher: NodeHasher> {
   let hasher: Hasher
 
@@ -45,16 +45,16 @@ struct NaiveTree<Hasher: NodeHasher> {
   }
 
   /// SUBPROOF(m, D[n], b); PROOF(m, D[n]) is SUBPROOF(m, D[n], true).
-  func proof(_ old: Int, _ leaves: ArraySlice<Digest>, _ whole: Bool = true) -> [Digest] {
-    if old == leaves.count { return whole ? [] : [root(leaves)] }
+  func proof(_ old: Int, _ leaves: ArraySlice<Digest>, _ isComplete: Bool = true) -> [Digest] {
+    if old == leaves.count { return isComplete ? [] : [root(leaves)] }
     let power = split(leaves.count)
     let middle = leaves.startIndex + power
-    if old <= power { return proof(old, leaves[..<middle], whole) + [root(leaves[middle...])] }
+    if old <= power { return proof(old, leaves[..<middle], isComplete) + [root(leaves[middle...])] }
     return proof(old - power, leaves[middle...], false) + [root(leaves[..<middle])]
   }
 }
 
-/// A hasher that is cheap, so that exhaustive tests end; each word mixes both children.
+/// A cheap hasher that keeps exhaustive tests fast. Each word mixes both children.
 struct MixingHasher: NodeHasher {
   func node(_ left: Digest, _ right: Digest) -> Digest {
     func mix(_ first: UInt64, _ second: UInt64) -> UInt64 {
@@ -69,8 +69,8 @@ struct MixingHasher: NodeHasher {
   }
 }
 
-/// Leaves that differ.
-func someLeaves(_ count: Int, seed: UInt64 = 1) -> [Digest] {
+/// Returns distinct pseudorandom leaves.
+func randomLeaves(_ count: Int, seed: UInt64 = 1) -> [Digest] {
   var random = Xoshiro256(seed: seed)
   return (0..<count).map { _ in
     Digest(words: random.next(), random.next(), random.next(), random.next())

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct MerkleTreeTests {
   static let countMax = 70
-  private static let leaves = someLeaves(countMax)
+  private static let leaves = randomLeaves(countMax)
   private let tree = MerkleTree(MixingHasher())
   private let naive = NaiveTree(hasher: MixingHasher())
 
@@ -42,16 +42,16 @@ import Testing
       let leaf = MerkleTreeTests.leaves[index]
       let path = try tree.inclusionPath(of: UInt64(index), in: UInt64(count), from: subtree)
       #expect(path == naive.path(index, MerkleTreeTests.leaves[..<count]))
-      func leads(_ leaf: Digest, _ index: Int, _ path: [Digest]) -> Bool {
+      func verifies(_ leaf: Digest, _ index: Int, _ path: [Digest]) -> Bool {
         tree.root(from: leaf, at: UInt64(index), in: UInt64(count), through: path) == root
       }
-      #expect(leads(leaf, index, path))
-      let wrong = mutations(of: path).filter { leads(leaf, index, $0) }
+      #expect(verifies(leaf, index, path))
+      let wrong = mutations(of: path).filter { verifies(leaf, index, $0) }
       #expect(wrong.isEmpty)
       for other in 0...count where other != index {
-        #expect(!leads(leaf, other, path))
+        #expect(!verifies(leaf, other, path))
       }
-      #expect(!leads(MerkleTreeTests.leaves[(index + 1) % count], index, path) || count == 1)
+      #expect(!verifies(MerkleTreeTests.leaves[(index + 1) % count], index, path) || count == 1)
     }
   }
 
@@ -64,22 +64,22 @@ import Testing
       for other in 0...(MerkleTreeTests.countMax + 60) where other != count {
         let found = tree.root(
           from: leaf, at: UInt64(index), in: UInt64(other), through: path)
-        // The count steers the walk only: where it steers alike the hash is the same, which is why
-        // a root is bound to its count before anybody signs it.
+        // The count determines only the shape of the path. Two counts with the same shape yield the
+        // same hash, which is why a root is bound to its count before it is signed.
         if let found, found == root {
           #expect(other > index)
-          #expect(try alike(index, count, other))
+          #expect(try hasSameShape(index, count, other))
         }
       }
     }
   }
 
-  /// Whether the walks from `index` in trees of both counts take the same sides.
-  private func alike(_ index: Int, _ count: Int, _ other: Int) throws -> Bool {
+  /// Whether the path from `index` has the same shape in trees of both counts.
+  private func hasSameShape(_ index: Int, _ count: Int, _ other: Int) throws -> Bool {
     sides(index, count) == sides(index, other)
   }
 
-  /// The sides on which siblings stand on the way up, by the recursive definition.
+  /// Returns the side of each sibling from leaf to root, by the recursive definition.
   private func sides(_ index: Int, _ count: Int) -> [Bool] {
     if count == 1 { return [] }
     var power = 1
@@ -95,17 +95,17 @@ import Testing
       let oldRoot = self.root(old)
       let path = try tree.consistencyPath(from: UInt64(old), to: UInt64(count), from: subtree)
       #expect(path == naive.proof(old, MerkleTreeTests.leaves[..<count]))
-      func holds(_ oldRoot: Digest, _ root: Digest, _ path: [Digest]) -> Bool {
+      func verifies(_ oldRoot: Digest, _ root: Digest, _ path: [Digest]) -> Bool {
         tree.isConsistent(
           oldRoot: oldRoot, old: UInt64(old), root: root, count: UInt64(count), path: path)
       }
-      #expect(holds(oldRoot, root, path))
-      let wrong = mutations(of: path).filter { holds(oldRoot, root, $0) }
+      #expect(verifies(oldRoot, root, path))
+      let wrong = mutations(of: path).filter { verifies(oldRoot, root, $0) }
       #expect(wrong.isEmpty)
       let other = Digest(words: 9, 9, 9, 9)
-      #expect(!holds(other, root, path))
-      #expect(!holds(oldRoot, other, path))
-      #expect(old == count || !holds(root, oldRoot, path))
+      #expect(!verifies(other, root, path))
+      #expect(!verifies(oldRoot, other, path))
+      #expect(old == count || !verifies(root, oldRoot, path))
     }
   }
 
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func `numbers far beyond any tree neither crash nor pass`() {
+  @Test func `extreme indexes and counts neither trap nor verify`() {
     let leaf = MerkleTreeTests.leaves[0]
     let path = Array(MerkleTreeTests.leaves[..<65])
     let largest = UInt64.max
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func `an error of the source is passed on`() {
+  @Test func `an error from the subtree source is propagated`() {
     struct Missing: Error {}
     #expect(throws: Missing.self) {
       try tree.inclusionPath(of: 3, in: 9) { _ in throw Missing() }
@@ -151,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func `proofs of nothing stop the process`() async {
+  @Test func `an out-of-range or empty proof request traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = try MerkleTree(MixingHasher()).inclusionPath(of: 3, in: 3) { _ in .zero }
     }

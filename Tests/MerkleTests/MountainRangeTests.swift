@@ -4,10 +4,10 @@ import Primitives
 import Testing
 
 @Suite struct MountainRangeTests {
-  private static let leaves = someLeaves(300, seed: 2)
+  private static let leaves = randomLeaves(300, seed: 2)
   private let naive = NaiveTree(hasher: TaggedHasher(.rangeNode))
 
-  @Test func `appending gives the tree of the definition at every count`() throws {
+  @Test func `appending matches the reference tree at every count`() throws {
     let tree = MerkleTree(TaggedHasher(.rangeNode))
     var range = MountainRange()
     var stored: [SubtreeReference: Digest] = [:]
@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test func `closing reports exactly the complete subtrees, lowest first`() {
+  @Test func `appending reports exactly the completed subtrees, lowest first`() {
     var range = MountainRange()
     for count in 1...MountainRangeTests.leaves.count {
       var reported: [SubtreeReference] = []
@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test(arguments: 0..<40)
-  func `a restored range goes on like the original`(count: Int) throws {
+  func `a restored range behaves like the original`(count: Int) throws {
     var range = MountainRange()
     for leaf in MountainRangeTests.leaves[..<count] { range.append(leaf) }
     var restored = try #require(MountainRange(count: range.count, peaks: range.peaks))

@@ -4,7 +4,7 @@ import Primitives
 import Testing
 
 @Suite struct SparseMerkleTrieTests {
-  /// The root by definition: over bits, with nothing stored.
+  /// Computes the reference root bit by bit, without caching.
   private static func naiveRoot(_ leaves: [(Digest, Digest)], bit: Int = 0) -> Digest {
     guard let first = leaves.first else { return .zero }
     if leaves.count == 1 { return Blake2b.hash(first.0, first.1, .trieLeaf) }
@@ -14,7 +14,7 @@ import Testing
       naiveRoot(leaves.filter { isSet($0.0) }, bit: bit + 1), .trieNode)
   }
 
-  /// Keys of which many share long beginnings.
+  /// Returns a random key; long shared prefixes are common.
   static func key(_ random: inout Xoshiro256) -> Digest {
     let word = random.next()
     switch random.next() % 4 {
@@ -26,12 +26,12 @@ import Testing
   }
 
   static func batch(
-    _ random: inout Xoshiro256, upTo count: UInt64, removing share: UInt64
+    _ random: inout Xoshiro256, upTo count: UInt64, removing percent: UInt64
   ) -> [TrieEdit] {
     var edits = SortedMap<Digest, TrieEdit>()
     for _ in 0..<(1 + random.next() % count) {
       let key = key(&random)
-      let isRemoved = random.next() % 100 < share
+      let isRemoved = random.next() % 100 < percent
       let value = Digest(words: random.next() % 8, 7, 7, 7)
       edits[key] = TrieEdit(key: key, value: isRemoved ? nil : value)
     }
@@ -39,7 +39,7 @@ import Testing
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `batches give the root of the definition and leave copies as they were`(
+  func `batches yield the reference root and do not affect copies`(
     seed: UInt64
   ) throws {
     var random = Xoshiro256(seed: seed)
@@ -67,84 +67,84 @@ import Testing
   }
 
   @Test(arguments: 1...6 as ClosedRange<UInt64>)
-  func `removing everything in any order leaves nothing`(seed: UInt64) throws {
+  func `removing all keys in any order leaves an empty trie`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     var trie = SparseMerkleTrie()
     let edits = SparseMerkleTrieTests.batch(&random, upTo: 60, removing: 0)
-    var rest = edits
-    while !rest.isEmpty {
-      _ = try trie.apply([rest.remove(at: Int(random.next() % UInt64(rest.count)))])
+    var remaining = edits
+    while !remaining.isEmpty {
+      _ = try trie.apply([remaining.remove(at: Int(random.next() % UInt64(remaining.count)))])
     }
-    var whole = SparseMerkleTrie()
-    _ = try whole.apply(edits)
-    #expect(trie.root == whole.root)
-    rest = edits
-    while !rest.isEmpty {
-      let edit = rest.remove(at: Int(random.next() % UInt64(rest.count)))
+    var batched = SparseMerkleTrie()
+    _ = try batched.apply(edits)
+    #expect(trie.root == batched.root)
+    remaining = edits
+    while !remaining.isEmpty {
+      let edit = remaining.remove(at: Int(random.next() % UInt64(remaining.count)))
       #expect(try trie.apply([TrieEdit(key: edit.key, value: nil)]) == [true])
       #expect(try trie.value(of: edit.key) == nil)
     }
     #expect(trie.root == .zero)
-    #expect(try trie.proof(of: edits[0].key) == TrieProof(siblings: [], ending: .empty))
+    #expect(try trie.proof(of: edits[0].key) == TrieProof(siblings: [], terminal: .empty))
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `proofs show what is there and what is not, and nothing else`(seed: UInt64) throws {
+  func `inclusion and exclusion proofs verify, and forged ones do not`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     var trie = SparseMerkleTrie()
     let edits = SparseMerkleTrieTests.batch(&random, upTo: 50, removing: 0)
     _ = try trie.apply(edits)
     let root = trie.root
-    let lie = Digest(words: 6, 6, 6, 6)
+    let bogus = Digest(words: 6, 6, 6, 6)
     for key in edits.map(\.key) + (0..<40).map({ _ in SparseMerkleTrieTests.key(&random) }) {
       let value = edits.first { $0.key == key }?.value
       let proof = try trie.proof(of: key)
-      #expect(proof.shows(value, of: key, under: root))
-      #expect(!proof.shows(lie, of: key, under: root))
-      #expect(!proof.shows(value == nil ? lie : nil, of: key, under: root))
-      #expect(!proof.shows(value, of: key, under: lie))
-      for forged in forgeries(of: proof, lie, &random) {
-        #expect(!forged.shows(value, of: key, under: root))
-        #expect(!forged.shows(lie, of: key, under: root))
-        #expect(value == nil || !forged.shows(nil, of: key, under: root))
+      #expect(proof.proves(value, of: key, under: root))
+      #expect(!proof.proves(bogus, of: key, under: root))
+      #expect(!proof.proves(value == nil ? bogus : nil, of: key, under: root))
+      #expect(!proof.proves(value, of: key, under: bogus))
+      for forged in forgeries(of: proof, bogus, &random) {
+        #expect(!forged.proves(value, of: key, under: root))
+        #expect(!forged.proves(bogus, of: key, under: root))
+        #expect(value == nil || !forged.proves(nil, of: key, under: root))
       }
     }
   }
 
-  /// Proofs that differ from a good one in one place.
+  /// Returns proofs that differ from a valid one by a single change.
   private func forgeries(
-    of proof: TrieProof, _ lie: Digest, _ random: inout Xoshiro256
+    of proof: TrieProof, _ bogus: Digest, _ random: inout Xoshiro256
   ) -> [TrieProof] {
     var result = [
-      TrieProof(siblings: proof.siblings + [.zero], ending: proof.ending),
-      TrieProof(siblings: [.zero] + proof.siblings, ending: proof.ending),
+      TrieProof(siblings: proof.siblings + [.zero], terminal: proof.terminal),
+      TrieProof(siblings: [.zero] + proof.siblings, terminal: proof.terminal),
       TrieProof(
-        siblings: Array(repeating: .zero, count: 257), ending: proof.ending),
+        siblings: Array(repeating: .zero, count: 257), terminal: proof.terminal),
     ]
     if !proof.siblings.isEmpty {
-      let place = Int(random.next() % UInt64(proof.siblings.count))
+      let index = Int(random.next() % UInt64(proof.siblings.count))
       var changed = proof.siblings
-      changed[place] = lie
-      result.append(TrieProof(siblings: changed, ending: proof.ending))
-      result.append(TrieProof(siblings: Array(proof.siblings.dropLast()), ending: proof.ending))
-      result.append(TrieProof(siblings: Array(proof.siblings.dropFirst()), ending: proof.ending))
+      changed[index] = bogus
+      result.append(TrieProof(siblings: changed, terminal: proof.terminal))
+      result.append(TrieProof(siblings: Array(proof.siblings.dropLast()), terminal: proof.terminal))
+      result.append(TrieProof(siblings: Array(proof.siblings.dropFirst()), terminal: proof.terminal))
     }
-    let endings: [TrieProof.Ending] = [.leaf, .empty, .other(key: lie, value: lie)]
-    for ending in endings where ending != proof.ending {
-      result.append(TrieProof(siblings: proof.siblings, ending: ending))
+    let endings: [TrieProof.Terminal] = [.leaf, .empty, .other(key: bogus, value: bogus)]
+    for ending in endings where ending != proof.terminal {
+      result.append(TrieProof(siblings: proof.siblings, terminal: ending))
     }
     return result
   }
 
-  @Test func `another key's leaf elsewhere does not show that a key is absent`() throws {
+  @Test func `a leaf on another path does not prove that a key is absent`() throws {
     let present = Digest(words: 0, 0, 0, 1)
     let distant = Digest(words: 1 << 63, 0, 0, 0)
     var trie = SparseMerkleTrie()
     _ = try trie.apply([TrieEdit(key: present, value: .zero), TrieEdit(key: distant, value: .zero)])
     let forged = TrieProof(
-      siblings: try trie.proof(of: distant).siblings, ending: .other(key: distant, value: .zero))
-    #expect(!forged.shows(nil, of: present, under: trie.root))
-    #expect(!forged.shows(nil, of: distant, under: trie.root))
-    #expect(forged.shows(nil, of: Digest(words: 3 << 62, 0, 0, 0), under: trie.root))
+      siblings: try trie.proof(of: distant).siblings, terminal: .other(key: distant, value: .zero))
+    #expect(!forged.proves(nil, of: present, under: trie.root))
+    #expect(!forged.proves(nil, of: distant, under: trie.root))
+    #expect(forged.proves(nil, of: Digest(words: 3 << 62, 0, 0, 0), under: trie.root))
   }
 }

@@ -96,11 +96,11 @@ import Testing
   func `inclusion paths are the published ones`(
     index: UInt64, count: UInt64, path: [String]
   ) throws {
-    let made = try tree.inclusionPath(of: index, in: count, from: subtree)
-    #expect(made.map(\.hexadecimal) == path)
+    let computed = try tree.inclusionPath(of: index, in: count, from: subtree)
+    #expect(computed.map(\.hexadecimal) == path)
     let leaf = TransparencyVectorTests.leaves[Int(index)]
     #expect(
-      tree.root(from: leaf, at: index, in: count, through: made)?.hexadecimal
+      tree.root(from: leaf, at: index, in: count, through: computed)?.hexadecimal
         == TransparencyVectorTests.roots[Int(count) - 1].1)
   }
 
@@ -108,12 +108,12 @@ import Testing
   func `consistency paths are the published ones`(
     old: UInt64, count: UInt64, path: [String]
   ) throws {
-    let made = try tree.consistencyPath(from: old, to: count, from: subtree)
-    #expect(made.map(\.hexadecimal) == path)
+    let computed = try tree.consistencyPath(from: old, to: count, from: subtree)
+    #expect(computed.map(\.hexadecimal) == path)
     let oldRoot = try #require(
       Digest(hexadecimal: TransparencyVectorTests.roots[Int(old) - 1].1))
     let root = try #require(Digest(hexadecimal: TransparencyVectorTests.roots[Int(count) - 1].1))
     #expect(
-      tree.isConsistent(oldRoot: oldRoot, old: old, root: root, count: count, path: made))
+      tree.isConsistent(oldRoot: oldRoot, old: old, root: root, count: count, path: computed))
   }
 }

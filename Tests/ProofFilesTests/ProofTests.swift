@@ -19,8 +19,8 @@ struct ProofTests {
       try ledger.rowPath([.bytes(Array(repeating: UInt8(200 + index % 50), count: 1 + index / 50))])
     }
     let other = try present(
-      absent.first { if case .other = $0.path.ending { true } else { false } })
-    let empty = try present(absent.first { $0.path.ending == .empty })
+      absent.first { if case .other = $0.path.terminal { true } else { false } })
+    let empty = try present(absent.first { $0.path.terminal == .empty })
     return [
       ("operation.json", ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))),
       ("row.json", ledger.proof(.row(try ledger.rowPath([there])))),
@@ -261,19 +261,19 @@ struct ProofTests {
     let row = try ledger.rowPath([.bytes(Array(repeating: 4, count: 16))])
     for siblings in [[], row.path.siblings + [.zero], Array(repeating: .zero, count: 257)] {
       var long = row
-      long.path = TrieProof(siblings: siblings, ending: row.path.ending)
+      long.path = TrieProof(siblings: siblings, terminal: row.path.terminal)
       #expect(throws: LedgerProofFault.self) {
         try long.check(under: ledger.rowsRoot, tables: FixedLedger.tables)
       }
     }
     // A row that is there is not shown to be absent, by whatever ending.
     for ending in [
-      TrieProof.Ending.empty, .leaf, .other(key: .zero, value: .zero),
+      TrieProof.Terminal.empty, .leaf, .other(key: .zero, value: .zero),
       .other(key: Row.trieKey(table: row.table, row.key), value: .zero),
     ] {
       var absent = row
       absent.values = nil
-      absent.path = TrieProof(siblings: row.path.siblings, ending: ending)
+      absent.path = TrieProof(siblings: row.path.siblings, terminal: ending)
       #expect(throws: LedgerProofFault.self) {
         try absent.check(under: ledger.rowsRoot, tables: FixedLedger.tables)
       }
@@ -336,7 +336,7 @@ struct ProofTests {
     for (forgery, (table, key)) in zip(forgeries, misshapen) {
       // Every hash fits: only what is asked for makes no sense.
       guard case .row(let path) = forgery.subject else { return }
-      #expect(path.path.shows(nil, of: Row.trieKey(table: table, key), under: ledger.rowsRoot))
+      #expect(path.path.proves(nil, of: Row.trieKey(table: table, key), under: ledger.rowsRoot))
       #expect(throws: LedgerProofFault.self, "table \(table), \(key)") {
         try forgery.verify(ledger.trust, tables: Ledger.schemas)
       }

@@ -77,7 +77,7 @@ enum BadSnapshotServer: CaseIterable {
         let pair = Array(manifest.parts[(2 * place)..<(2 * place + 2)])
         return SnapshotManifest.Part(
           rowCount: pair[0].rowCount + pair[1].rowCount,
-          hash: TriePart.joined(pair.map(\.triePart)).hash)
+          hash: TrieSummary.joined(pair.map(\.triePart)).hash)
       }
       return SnapshotAnswer.manifest(Self.manifest(manifest, with: pairs)).encoded
     case (.fickle, .manifest), (.fickle, .part): return SnapshotAnswer.nothing.encoded

@@ -46,7 +46,7 @@ struct State {
     handsOver: Bool = false, textBytes: Int = 300, epoch first: UInt64 = 1
   ) throws {
     let form = SnapshotRows(Place.tables)
-    var rows: [(leaf: TriePart.Leaf, bytes: [UInt8])] = []
+    var rows: [(leaf: TrieSummary.Leaf, bytes: [UInt8])] = []
     var cut = SnapshotCut()
     for number in 0..<count {
       let salt = number % 10 == 0 ? UInt8(truncatingIfNeeded: seed) : 0
@@ -105,7 +105,7 @@ struct State {
     chain: ChainID = Place.chain, epoch begun: UInt64 = 1
   ) -> SnapshotManifest {
     let lanesRoot = Digest(words: 1, 2, 3, height)
-    let rowsRoot = TriePart.joined(parts.map(\.triePart)).hash
+    let rowsRoot = TrieSummary.joined(parts.map(\.triePart)).hash
     let first = Place.set(Place.keys)
     let second = Place.set(Place.others)
     func header(_ height: UInt64, after parent: Digest, _ epoch: UInt64, _ last: Bool)

@@ -17,7 +17,7 @@ import Wire
   func `parts join to the root that the trie over all rows has`(count: Int, depth: Int) throws {
     let state = try State(height: 7, rows: count, depth: depth)
     let form = SnapshotRows(Place.tables)
-    var leaves: [TriePart.Leaf] = []
+    var leaves: [TrieSummary.Leaf] = []
     for part in state.parts {
       for row in try SnapshotRows.decode(part) { leaves.append(try form.leaf(of: row)) }
     }

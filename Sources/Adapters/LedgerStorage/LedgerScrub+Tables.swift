@@ -110,7 +110,7 @@ extension LedgerScrub {
 extension LedgerScrubStep {
   fileprivate mutating func addLeaf(of row: Row, _ reads: LedgerReads) {
     let count = reads.tables.first { $0.number == row.table }?.keyColumnCount ?? 1
-    leaves.append(TriePart.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
+    leaves.append(TrieSummary.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
   }
 
   /// Returns a decoded record, or adds the finding.

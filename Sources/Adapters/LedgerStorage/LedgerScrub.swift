@@ -10,7 +10,7 @@ package struct LedgerScrubStep: Hashable, Sendable {
   /// Records that were checked.
   package internal(set) var recordCount = 0
   /// What the rows among them are in the tree over all rows: only that tells which row is the last.
-  package internal(set) var leaves: [TriePart.Leaf] = []
+  package internal(set) var leaves: [TrieSummary.Leaf] = []
 }
 
 /// Reads everything again while the ledger is in use, a little at a time, so that a disk that

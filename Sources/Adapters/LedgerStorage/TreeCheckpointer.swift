@@ -19,7 +19,7 @@ package struct TreeCheckpointer {
   /// When files are written.
   package struct Options: Sendable {
     /// Rows from which on there is a file.
-    package var rowsMin = SparseMerkleTrie.memoryMax
+    package var rowsMin = SparseMerkleTrie.residentLeavesMax
     /// The changes that a start has to apply, in all but the largest ledgers.
     package var changesMax = 393_216
     /// Bytes of the disk that a file leaves to others.
@@ -84,7 +84,7 @@ package struct TreeCheckpointer {
       file.height <= executed.height
     else { return nil }
     let changes = try reads.treeChanges(after: file.height)
-    guard (try? tree.apply(inTurn: changes)) != nil else { return nil }
+    guard (try? tree.apply(inOrder: changes)) != nil else { return nil }
     return tree.root == executed.rowsRoot ? tree : nil
   }
 
@@ -102,10 +102,10 @@ package struct TreeCheckpointer {
   /// Takes note of a commit that is stored, and of the ledger after it.
   ///
   /// - Returns: the same tree from a newer file, to take its place; `nil` most of the time.
-  /// - Throws: `TrieFault` when the file is damaged.
+  /// - Throws: `TrieFileError` when the file is damaged.
   package mutating func committed(
     _ transaction: LedgerTransaction, _ tree: SparseMerkleTrie, rows: Int, height: UInt64
-  ) throws(TrieFault) -> SparseMerkleTrie? {
+  ) throws(TrieFileError) -> SparseMerkleTrie? {
     changeCount += transaction.treeChanges.count
     writing?.changes += transaction.treeChanges
     pausedCommits = max(0, pausedCommits - 1)
@@ -135,20 +135,20 @@ package struct TreeCheckpointer {
   /// Gives the present tree from the file that was being written; `nil` while it is.
   package mutating func takeUp(
     _ tree: SparseMerkleTrie
-  ) throws(TrieFault) -> SparseMerkleTrie? {
+  ) throws(TrieFileError) -> SparseMerkleTrie? {
     guard let writing, let result = writing.attempt.result.withLock({ $0 }) else { return nil }
     writing.thread.join()
     self.writing = nil
     switch result {
     case .success(var next):
-      try next.apply(inTurn: writing.changes)
+      try next.apply(inOrder: writing.changes)
       guard next.root == tree.root else {
-        throw TrieFault("the file of height \(writing.height) contains a different tree")
+        throw TrieFileError("the file of height \(writing.height) contains a different tree")
       }
       changeCount = writing.changes.count
       settledHeight = writing.height
       return next
-    case .failure(let fault as TrieFault): throw fault
+    case .failure(let fault as TrieFileError): throw fault
     case .failure(let error):
       pausedCommits = TreeCheckpointer.pause
       logger.log(

@@ -42,7 +42,7 @@ final class TreeEditLog: TrieEditLog {
     }
   }
 
-  func edit(at index: UInt32) throws(TrieFault) -> TrieEdit {
+  func edit(at index: UInt32) throws(TrieFileError) -> TrieEdit {
     let (recent, file) = state.withLock { state in
       let offset = Int(index) - (state.count - state.recent.count)
       return (offset >= 0 ? state.recent[offset] : nil, state.file)
@@ -51,7 +51,7 @@ final class TreeEditLog: TrieEditLog {
     let size = TreeChanges.byteCount
     guard let edit = file?.read(at: Int(index) * size, count: size).flatMap(TreeChanges.first)
     else {
-      throw TrieFault("the scratch file in \(directory) cannot be read")
+      throw TrieFileError("the scratch file in \(directory) cannot be read")
     }
     return edit
   }

@@ -58,23 +58,23 @@ package final class TreeFile: TrieFile {
   }
 
   /// The leaves at some places.
-  package func leaves(at places: Range<Int>) throws(TrieFault) -> [TriePart.Leaf] {
+  package func leaves(at places: Range<Int>) throws(TrieFileError) -> [TrieSummary.Leaf] {
     let bytes = file.read(
       at: places.lowerBound * TreeFile.leafBytes, count: places.count * TreeFile.leafBytes)
-    guard let bytes else { throw TrieFault("\(file.path) cannot be read") }
+    guard let bytes else { throw TrieFileError("\(file.path) cannot be read") }
     return (0..<places.count).map { index in
       let place = index * TreeFile.leafBytes
-      return TriePart.Leaf(
+      return TrieSummary.Leaf(
         key: TreeFile.digest(bytes, at: place), value: TreeFile.digest(bytes, at: place + 32))
     }
   }
 
   /// The sections at some indexes.
-  package func sections(at indexes: Range<Int>) throws(TrieFault) -> [TrieSection] {
+  package func sections(at indexes: Range<Int>) throws(TrieFileError) -> [TrieSection] {
     let size = TreeFile.sectionBytes
     let bytes = file.read(
       at: count * TreeFile.leafBytes + indexes.lowerBound * size, count: indexes.count * size)
-    guard let bytes else { throw TrieFault("\(file.path) cannot be read") }
+    guard let bytes else { throw TrieFileError("\(file.path) cannot be read") }
     return (0..<indexes.count).map { TreeFile.section(bytes, at: $0 * size) }
   }
 
@@ -92,7 +92,7 @@ package final class TreeFile: TrieFile {
 
   /// The tree in a ledger's directory; `nil` when there is none. Whoever takes it compares its
   /// root.
-  package static func tree(in directory: String) throws(TrieFault) -> SparseMerkleTrie? {
+  package static func tree(in directory: String) throws(TrieFileError) -> SparseMerkleTrie? {
     let path = path(in: directory)
     guard Files.exists(path) else { return nil }
     let file: StoredFile
@@ -101,18 +101,18 @@ package final class TreeFile: TrieFile {
       file = try StoredFile(reading: path)
       size = try file.byteCount()
     } catch {
-      throw TrieFault("\(error)")
+      throw TrieFileError("\(error)")
     }
     guard size >= endBytes, let end = file.read(at: size - endBytes, count: endBytes),
       end.starts(with: mark)
-    else { throw TrieFault("\(path) is not a tree file") }
+    else { throw TrieFileError("\(path) is not a tree file") }
     func number(_ place: Int) -> UInt64 {
       end[place..<(place + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
     let (leaves, sections) = (Int(clamping: number(16)), Int(clamping: number(24)))
     guard leaves <= size / leafBytes, sections <= size / sectionBytes,
       leaves * leafBytes + sections * sectionBytes + endBytes == size
-    else { throw TrieFault("\(path) is incomplete") }
+    else { throw TrieFileError("\(path) is incomplete") }
     return try SparseMerkleTrie(
       in: TreeFile(file, height: number(8), count: leaves, sectionCount: sections))
   }
@@ -129,9 +129,9 @@ package final class TreeFile: TrieFile {
   /// before.
   ///
   /// - Returns: the same tree, from the file.
-  /// - Throws: `TrieFault` when a part cannot be read, `IOError`, also when the disk
-  ///   would have less than `roomLeft` left, or what `mayGoOn` throws, which is asked now and then.
-  ///   What was begun is removed then, and the file before stays until another is whole.
+  /// - Throws: `TrieFileError` when a part cannot be read, `IOError`, also when the disk would have
+  ///   less than `roomLeft` left, or what `checkAbort` throws, which is asked now and then. What
+  ///   was begun is removed then, and the file before stays until another is whole.
   package static func write(
     _ tree: SparseMerkleTrie, height: UInt64, in directory: String,
     roomLeft: UInt64 = TreeFile.roomLeft, mayGoOn: () throws -> Void = {}

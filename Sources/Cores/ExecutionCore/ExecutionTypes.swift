@@ -89,7 +89,7 @@ package enum ExecutionError: Error, Hashable, Sendable {
   case unknownRules(UInt16)
   /// The tree over the rows stands in a file, which cannot be read: the state is of no use any
   /// more.
-  case unreadable(TrieFault)
+  case unreadable(TrieFileError)
 }
 
 /// What executing a block led to.

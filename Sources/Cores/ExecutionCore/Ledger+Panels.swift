@@ -13,7 +13,7 @@ struct PanelWork {
   /// Those that the block has resolved, which the row tree does not show yet.
   var resolved: Set<ConsultationID> = []
   /// The error of a lookup in the row tree, which fails the block.
-  var fault: TrieFault?
+  var fault: TrieFileError?
 }
 
 /// Panels and their consultations.
@@ -139,7 +139,7 @@ extension Ledger {
 
   /// The digest of a finished consultation's row after the previous block.
   private mutating func outcomeDigest(of id: ConsultationID) -> Digest? {
-    do throws(TrieFault) {
+    do throws(TrieFileError) {
       return try trie.value(of: Row.trieKey(table: PanelTables.outcome.number, [.bytes(id.bytes)]))
     } catch {
       panelWork.fault = error

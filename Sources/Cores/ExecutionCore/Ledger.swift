@@ -33,7 +33,7 @@ package struct Ledger: Sendable {
   package internal(set) var trie = SparseMerkleTrie()
   /// How many rows there are.
   package internal(set) var rowCount = 0
-  /// How many of them are not in `StateRestoring.tablesLeft`.
+  /// How many of them are not in `StateRestorer.evictableTables`.
   var lastingRowCount = 0
   /// The rows of answers and stakes of questions that are not over.
   var openAnswerRowCount = 0
@@ -234,7 +234,7 @@ package struct Ledger: Sendable {
       return TrieEdit(key: entry.key, value: row.isRemoval ? nil : row.digest)
     }
     let areReplacing: [Bool]
-    do throws(TrieFault) { areReplacing = try trie.apply(edits) } catch { throw .unreadable(error) }
+    do throws(TrieFileError) { areReplacing = try trie.apply(edits) } catch { throw .unreadable(error) }
     for (entry, isReplacing) in zip(newest, areReplacing) {
       let row = written[entry.place]
       // What takes the place of another row, or removes none, changes no count.

@@ -259,7 +259,7 @@ extension LedgerHistory {
       // order: an array of columns, no hash table.
       table: table, key: key, values: shown?.values,
       path: try (undone.first?.trie ?? trie).proof(of: trieKey))
-    guard path.path.shows(shown?.digest, of: trieKey, under: roots.rows) else {
+    guard path.path.proves(shown?.digest, of: trieKey, under: roots.rows) else {
       throw HistoryError(table: table, height: height)
     }
     return path

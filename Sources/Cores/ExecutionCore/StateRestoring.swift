@@ -9,7 +9,7 @@ package import SwarmState
 /// order, each once.
 ///
 /// When the tree over the rows is at hand, only those are wanted that stay in memory: of all tables
-/// but `tablesLeft`, and then of these the rows that begin with a question of `waiting`.
+/// but `evictableTables`, and then of these the rows that begin with a question of `waiting`.
 ///
 /// Of the same rows it makes, if asked, the live tables at the state's cut too: what a node's own
 /// live tables hold when it has applied every bundle below the cut and no other.
@@ -19,7 +19,7 @@ package struct StateRestoring {
   private var stakes: [RestoredStake] = []
   /// The tree over the rows, when it is at hand; else it is made of `leaves`.
   private let tree: SparseMerkleTrie?
-  private var leaves: [TriePart.Leaf] = []
+  private var leaves: [TrieSummary.Leaf] = []
   /// Whether the tree has the leaves that were compared with it so far.
   private var isFitting = true
   /// The number of rows that it was given.
@@ -69,7 +69,7 @@ package struct StateRestoring {
       }
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
-    leaves.append(TriePart.Leaf(key: key, value: row.digest))
+    leaves.append(TrieSummary.Leaf(key: key, value: row.digest))
     if !StateRestoring.tablesLeft.contains(row.table) { ledger.lastingRowCount += 1 }
     rowCount += 1
     guard tree != nil, leaves.count == 1 << 19 else { return }
@@ -91,11 +91,11 @@ package struct StateRestoring {
 
   /// Whether each row is the one that the tree at hand has in its place. Its root says nothing of
   /// them: a disk that lost a write has older rows, which are sound by themselves. Whether some are
-  /// missing, `rowCount` says, which was the ledger's `wantedRowCount`.
-  package mutating func fitsTree() throws(TrieFault) -> Bool {
+  /// missing, `rowCount` says, which was the ledger's `restoreRowCount`.
+  package mutating func fitsTree() throws(TrieFileError) -> Bool {
     guard let tree else { return true }
     leaves.sort { $0.key < $1.key }
-    return try tree.has(leaves) && isFitting
+    return try tree.contains(leaves) && isFitting
   }
 
   /// Ends with the last row; compare the ledger's `root` with the one that was certified.
@@ -131,13 +131,13 @@ package struct StateRestoring {
   }
 
   private static func tree(
-    over leaves: inout [TriePart.Leaf]
+    over leaves: inout [TrieSummary.Leaf]
   ) throws(RestoreError) -> SparseMerkleTrie {
     leaves.sort { $0.key < $1.key }
     guard zip(leaves, leaves.dropFirst()).allSatisfy({ $0.key < $1.key }) else {
       throw RestoreError(Ledger.supplySchema.number, .repeatedKey)
     }
-    return SparseMerkleTrie(leaves, isPacked: leaves.count >= SparseMerkleTrie.memoryMax)
+    return SparseMerkleTrie(leaves, isPacked: leaves.count >= SparseMerkleTrie.residentLeavesMax)
   }
 
   /// Ends with the last row, for who asked for live tables. `changes` takes the rows of the live

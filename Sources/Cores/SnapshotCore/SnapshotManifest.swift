@@ -43,7 +43,7 @@ package struct SnapshotManifest: Hashable, Sendable {
     }
 
     /// What it amounts to in the trie.
-    package var triePart: TriePart {
+    package var triePart: TrieSummary {
       switch rowCount {
       case 0: .empty
       case 1: .leaf(hash)
@@ -90,7 +90,7 @@ package struct SnapshotManifest: Hashable, Sendable {
   /// Rows in all.
   package var rowCount: UInt64 { parts.reduce(0) { $0 &+ $1.rowCount } }
   /// The root over the rows.
-  package var rowsRoot: Digest { TriePart.joined(parts.map(\.triePart)).hash }
+  package var rowsRoot: Digest { TrieSummary.joined(parts.map(\.triePart)).hash }
 }
 
 // MARK: - Checking
@@ -170,12 +170,12 @@ extension SnapshotManifest {
   /// not, whatever they are.
   package func leaves(
     _ bytes: [UInt8], of index: Int, _ form: SnapshotRows
-  ) -> [(row: [UInt8], leaf: TriePart.Leaf)]? {
+  ) -> [(row: [UInt8], leaf: TrieSummary.Leaf)]? {
     do throws(WireError) {
       let rows = try SnapshotRows.decode(bytes)
       guard UInt64(rows.count) == parts[index].rowCount else { return nil }
       let leaves = try form.leaves(of: rows, index: index, depth: depth)
-      guard TriePart(of: leaves[...], below: depth) == parts[index].triePart else { return nil }
+      guard TrieSummary(of: leaves[...], below: depth) == parts[index].triePart else { return nil }
       return Array(zip(rows, leaves))
     } catch {
       return nil

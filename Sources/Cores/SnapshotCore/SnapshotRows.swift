@@ -20,11 +20,11 @@ package struct SnapshotRows: Sendable {
   }
 
   /// The leaf of a row with these bytes.
-  package func leaf(of row: [UInt8]) throws(WireError) -> TriePart.Leaf {
+  package func leaf(of row: [UInt8]) throws(WireError) -> TrieSummary.Leaf {
     var cursor = WireCursor()
     let key = try key(of: row, at: &cursor)
     while cursor.offset < row.count { try SnapshotRows.skip(row.span.bytes, at: &cursor) }
-    return TriePart.Leaf(key: key, value: Blake2b.hash(row, .row))
+    return TrieSummary.Leaf(key: key, value: Blake2b.hash(row, .row))
   }
 
   /// The key in the trie of a row with these bytes; what follows its key columns is not looked at.
@@ -85,8 +85,8 @@ package struct SnapshotRows: Sendable {
   /// `depth`; throws what is wrong with their form, order or place.
   package func leaves(
     of rows: [[UInt8]], index: Int, depth: Int
-  ) throws(WireError) -> [TriePart.Leaf] {
-    var leaves: [TriePart.Leaf] = []
+  ) throws(WireError) -> [TrieSummary.Leaf] {
+    var leaves: [TrieSummary.Leaf] = []
     leaves.reserveCapacity(rows.count)
     for row in rows {
       let leaf = try leaf(of: row)
@@ -100,8 +100,8 @@ package struct SnapshotRows: Sendable {
   /// What the rows of such a part amount to.
   package func part(
     of rows: [[UInt8]], index: Int, depth: Int
-  ) throws(WireError) -> TriePart {
-    TriePart(of: try leaves(of: rows, index: index, depth: depth)[...], below: depth)
+  ) throws(WireError) -> TrieSummary {
+    TrieSummary(of: try leaves(of: rows, index: index, depth: depth)[...], below: depth)
   }
 }
 

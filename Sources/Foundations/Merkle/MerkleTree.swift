@@ -1,17 +1,16 @@
 package import Crypto
 package import Primitives
 
-/// How the inner nodes of one kind of tree are hashed.
+/// The hash function for a tree's inner nodes.
 package protocol NodeHasher: Sendable {
   /// The hash of an inner node over its two children.
   func node(_ left: Digest, _ right: Digest) -> Digest
 }
 
-/// BLAKE2b with a tag of its own for the inner nodes of one kind of tree.
+/// A BLAKE2b inner-node hasher with one domain separation tag per kind of tree.
 package struct TaggedHasher: NodeHasher {
   private let tag: HashTag
 
-  /// Makes the hasher of the trees whose inner nodes carry `tag`.
   package init(_ tag: HashTag) {
     self.tag = tag
   }
@@ -21,7 +20,7 @@ package struct TaggedHasher: NodeHasher {
   }
 }
 
-/// The hash of one complete subtree: `2^level` leaves starting at leaf `index << level`.
+/// The address of a complete subtree: `2^level` leaves starting at leaf `index << level`.
 package struct SubtreeReference: Hashable, Sendable {
   /// The height: 0 is a leaf.
   package let level: Int
@@ -29,7 +28,6 @@ package struct SubtreeReference: Hashable, Sendable {
   /// The position among the subtrees of that height.
   package let index: UInt64
 
-  /// Names the subtree of height `level` at `index`.
   package init(level: Int, index: UInt64) {
     self.level = level
     self.index = index
@@ -39,11 +37,11 @@ package struct SubtreeReference: Hashable, Sendable {
 /// Roots and proofs of binary trees in the shape of RFC 6962, section 2.1 (restated in RFC 9162):
 /// the left subtree is the largest power of two below the count, an odd node is promoted.
 ///
-/// Leaves are digests that their owner has hashed under a tag of its own, so a leaf can never pass
-/// for an inner node. Functions read complete subtrees through a closure, so that a log of a
-/// million leaves proves from a few stored hashes.
+/// Leaves are digests that the caller has hashed under a separate tag, so a leaf can never pass for
+/// an inner node. Functions read complete subtrees through a closure, so that a proof over a
+/// million leaves needs only a few stored hashes.
 package struct MerkleTree<Hasher: NodeHasher>: Sendable {
-  /// Where hashes of complete subtrees come from.
+  /// A lookup of the hash of a complete subtree.
   package typealias Source = (SubtreeReference) throws -> Digest
 
   private let hasher: Hasher
@@ -84,8 +82,8 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
       try hash(of: middle..<range.upperBound, from: source))
   }
 
-  /// The hashes, leaf end first, that lead from leaf `index` to the root over `count` leaves
-  /// (RFC 9162, section 2.1.3).
+  /// Returns the sibling hashes, bottom up, from leaf `index` to the root over `count` leaves (RFC
+  /// 9162, section 2.1.3).
   package func inclusionPath(
     of index: UInt64, in count: UInt64, from source: Source
   ) throws -> [Digest] {
@@ -105,7 +103,7 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
     return path.reversed()
   }
 
-  /// The root that `path` leads to from `leaf`, or `nil` when the path does not fit the place
+  /// Computes the root from `leaf` and `path`; `nil` if the path does not match `index` and `count`
   /// (RFC 9162, section 2.1.3.2).
   package func root(
     from leaf: Digest, at index: UInt64, in count: UInt64, through path: [Digest]
@@ -131,15 +129,15 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
     return last == 0 ? hash : nil
   }
 
-  /// The hashes that show that the tree over `old` leaves is a prefix of that over `count`
-  /// (RFC 9162, section 2.1.4).
+  /// Returns the proof that the tree over `old` leaves is a prefix of that over `count` (RFC 9162,
+  /// section 2.1.4).
   package func consistencyPath(
     from old: UInt64, to count: UInt64, from source: Source
   ) throws -> [Digest] {
     precondition(old > 0 && old <= count, "no consistency from \(old) to \(count) leaves")
     var path: [Digest] = []
     var range: Range<UInt64> = 0..<count
-    var isWhole = true
+    var isCompleteSubtree = true
     while old != range.upperBound {
       let middle = range.lowerBound + MerkleTree.split(range.upperBound - range.lowerBound)
       if old <= middle {
@@ -148,15 +146,15 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
       } else {
         path.append(try hash(of: range.lowerBound..<middle, from: source))
         range = middle..<range.upperBound
-        isWhole = false
+        isCompleteSubtree = false
       }
     }
-    if !isWhole { path.append(try hash(of: range, from: source)) }
+    if !isCompleteSubtree { path.append(try hash(of: range, from: source)) }
     return path.reversed()
   }
 
-  /// Whether `path` shows that `oldRoot` over `old` leaves is a prefix of `root` over `count`
-  /// (RFC 9162, section 2.1.4.2).
+  /// Whether `path` proves that `oldRoot` over `old` leaves is a prefix of `root` over `count` (RFC
+  /// 9162, section 2.1.4.2).
   package func isConsistent(
     oldRoot: Digest, old: UInt64, root: Digest, count: UInt64, path: [Digest]
   ) -> Bool {

@@ -1,7 +1,7 @@
 internal import Crypto
 package import Primitives
 
-/// The peaks of an append-only tree: enough to append to it and to name its root.
+/// The peaks of an append-only tree: enough to append to it and to compute its root.
 ///
 /// A Merkle mountain range (Todd 2012) whose peaks are the complete subtrees of the RFC 6962 tree
 /// over the same leaves, so that its proofs are those of RFC 9162. The root binds the count:
@@ -22,7 +22,7 @@ package struct MountainRange: Hashable, Sendable {
     peaks = []
   }
 
-  /// Restores a stored range; `nil` when the peaks do not fit the count (R1).
+  /// Restores a stored range; `nil` when the peaks do not match the count (R1).
   package init?(count: UInt64, peaks: [Digest]) {
     guard peaks.count == count.nonzeroBitCount else { return nil }
     self.count = count

@@ -1,30 +1,30 @@
-/// Comparing a tree with what others have of it, and with its own file.
+/// Membership and integrity checks.
 extension SparseMerkleTrie {
-  /// Whether it has all of some leaves, which are in ascending order of key.
+  /// Returns whether the trie contains all of `leaves`, which must be sorted by key.
   ///
-  /// What stands in a file is not hashed for it, which would take most of the time: a leaf that
-  /// went bad there is not the one that is asked for.
-  package func has(_ leaves: [TriePart.Leaf]) throws(TrieFault) -> Bool {
-    try top.has(leaves[...], below: 0)
+  /// File-backed leaves are not hashed, which would dominate the cost: a corrupt leaf simply fails
+  /// to match.
+  package func contains(_ leaves: [TrieSummary.Leaf]) throws(TrieFileError) -> Bool {
+    try rootNode.contains(leaves[...], below: 0)
   }
 
-  /// Reads all that stands in a file and compares it with its hashes.
-  package func checkFile() throws(TrieFault) { try top.checkFile(below: 0) }
+  /// Reads all file-backed leaves and verifies them against their hashes.
+  package func checkFile() throws(TrieFileError) { try rootNode.checkFile(below: 0) }
 }
 
-extension SparseMerkleTrie.Part {
-  fileprivate func has(
-    _ leaves: ArraySlice<TriePart.Leaf>, below depth: Int
-  ) throws(TrieFault) -> Bool {
+extension SparseMerkleTrie.Node {
+  fileprivate func contains(
+    _ leaves: ArraySlice<TrieSummary.Leaf>, below depth: Int
+  ) throws(TrieFileError) -> Bool {
     guard let first = leaves.first else { return true }
     switch self {
     case .empty: return false
     case .leaf(let leaf):
-      return leaves.count == 1 && first == TriePart.Leaf(key: leaf.key, value: leaf.value)
+      return leaves.count == 1 && first == TrieSummary.Leaf(key: leaf.key, value: leaf.value)
     case .inner(let node):
       let middle = leaves.split(at: depth)
-      guard try node.left.has(leaves[..<middle], below: depth + 1) else { return false }
-      return try node.right.has(leaves[middle...], below: depth + 1)
+      guard try node.left.contains(leaves[..<middle], below: depth + 1) else { return false }
+      return try node.right.contains(leaves[middle...], below: depth + 1)
     case .page(let page):
       var rest = leaves
       for leaf in try page.uncheckedLeaves() where leaf == rest.first { rest.removeFirst() }
@@ -32,7 +32,7 @@ extension SparseMerkleTrie.Part {
     }
   }
 
-  fileprivate func checkFile(below depth: Int) throws(TrieFault) {
+  fileprivate func checkFile(below depth: Int) throws(TrieFileError) {
     switch self {
     case .empty, .leaf: break
     case .inner(let node):

@@ -3,42 +3,38 @@ package import Primitives
 
 /// One key that a batch sets or removes.
 package struct TrieEdit: Hashable, Sendable {
-  /// The key.
   package let key: Digest
-  /// Its new value; `nil` removes it.
+  /// The new value; `nil` removes the key.
   package let value: Digest?
 
-  /// Sets `key`, or removes it.
   package init(key: Digest, value: Digest?) {
     self.key = key
     self.value = value
   }
 }
 
-/// A Merkle tree over keys and values whose root depends on them alone, whatever led there.
+/// A history-independent Merkle tree: its root depends only on its keys and values.
 ///
-/// Binary over the bits of the keys, the most significant of the first byte first; bit 0 goes left.
-/// A part without leaves hashes to zeros, and a part with one leaf to that leaf, however deep it
-/// would stand (the shortcut of Dahlberg, Pulls and Peeters, "Efficient sparse Merkle trees", 2016,
-/// taken further), so that a tree of random keys has hardly more inner nodes than leaves.
+/// A binary trie over the key bits, most significant bit of the first byte first; a 0 bit goes
+/// left. An empty subtree hashes to zeros, and a subtree with one leaf to that leaf at any depth
+/// (extending the shortcut of Dahlberg, Pulls and Peeters, "Efficient sparse Merkle trees", 2016),
+/// so a tree of random keys has hardly more inner nodes than leaves.
 ///
-/// It is a value: a copy costs nothing, and a batch makes anew only what lies on the ways of its
-/// keys and shares the rest with the copies (Driscoll, Sarnak, Sleator and Tarjan, "Making data
-/// structures persistent", 1989). So whoever keeps a copy can prove what was there when it was
-/// made.
+/// It is persistent: a copy is O(1), and a batch rebuilds only the paths to its keys and shares the
+/// other nodes (Driscoll, Sarnak, Sleator and Tarjan, "Making data structures persistent", 1989). A
+/// copy is therefore a snapshot that can serve proofs.
 ///
-/// Its lower parts may stand in a file, a few leaves each: in memory are hashes of pages and
-/// what changed since, and a part is read when somebody wants to know or to change what is in it.
-/// Whether a part stands there changes no root and no proof.
+/// Small subtrees (pages) may be backed by a file. Memory then holds only page hashes and later
+/// edits, and leaves are read on demand. Paging affects neither roots nor proofs.
 ///
 /// Invariants:
 /// - T1: an inner node has at least two leaves below it.
-/// - T2: every hash is that of what stands below; it is made once, with its node.
-/// - T3: a part in a file has from two to `TriePage.leavesMax` leaves. What is read of it counts
-///   only if it leads to its hash; `has` says no more than that leaves are equal.
+/// - T2: a node's hash covers its subtree and is computed once, when the node is created.
+/// - T3: a page has 2 to `TriePage.leavesMax` leaves. Data read from it is trusted only if it
+///   matches the page's hash; `contains` only compares leaves for equality.
 package struct SparseMerkleTrie: Sendable {
-  /// All leaves whose keys begin with the same bits.
-  enum Part: Sendable {
+  /// A subtree: all leaves that share a key prefix.
+  enum Node: Sendable {
     case empty
     case leaf(Leaf)
     case inner(Inner)
@@ -58,68 +54,68 @@ package struct SparseMerkleTrie: Sendable {
     }
   }
 
-  /// Two halves.
+  /// A node with two children.
   final class Inner: Sendable {
-    let left: Part
-    let right: Part
+    let left: Node
+    let right: Node
     let hash: Digest
 
-    init(_ left: Part, _ right: Part) {
+    init(_ left: Node, _ right: Node) {
       self.left = left
       self.right = right
       hash = Blake2b.hash(left.hash, right.hash, .trieNode)
     }
   }
 
-  /// Leaves from which on a tree belongs into a file: some 30 MB.
-  package static let memoryMax = 131_072
+  /// The leaf count from which a trie should be file-backed: about 30 MB of memory.
+  package static let residentLeavesMax = 131_072
 
-  private(set) var top = Part.empty
-  /// Where the tree was taken from, as far as it has not changed since; `nil` when it grew here.
+  private(set) var rootNode = Node.empty
+  /// The file that backs the unmodified leaves; `nil` if the trie was built in memory.
   package let file: (any TrieFile)?
 
   package init() { file = nil }
 
-  init(_ top: Part, from file: (any TrieFile)?) {
-    self.top = top
+  init(_ rootNode: Node, from file: (any TrieFile)?) {
+    self.rootNode = rootNode
     self.file = file
   }
 
-  /// The root; zero without leaves.
-  package var root: Digest { top.hash }
+  /// The root hash; zero for an empty trie.
+  package var root: Digest { rootNode.hash }
 
-  /// Applies a batch in strictly ascending order of key, and says of each edit whether its key had
-  /// a value before. When it throws, the tree is as it was.
-  package mutating func apply(_ batch: [TrieEdit]) throws(TrieFault) -> [Bool] {
+  /// Applies a batch in strictly ascending key order. Returns, for each edit, whether its key had a
+  /// value. The trie is unchanged on error.
+  package mutating func apply(_ batch: [TrieEdit]) throws(TrieFileError) -> [Bool] {
     precondition(
       zip(batch, batch.dropFirst()).allSatisfy { $0.key < $1.key },
       "a batch of \(batch.count) edits is not in order of key")
     var editor = TrieEditor(edits: batch, loggedAt: file?.editLog?.append(batch))
-    top = try editor.apply(batch.indices, to: top, depth: 0)
+    rootNode = try editor.apply(batch.indices, to: rootNode, depth: 0)
     return editor.found
   }
 
-  /// Applies edits one after the other: of each key the last one counts.
-  package mutating func apply(inTurn edits: [TrieEdit]) throws(TrieFault) {
-    var places = Array(edits.indices)
-    places.sort { edits[$0].key != edits[$1].key ? edits[$0].key < edits[$1].key : $0 < $1 }
+  /// Applies unsorted edits; the last edit of each key wins.
+  package mutating func apply(inOrder edits: [TrieEdit]) throws(TrieFileError) {
+    var indexes = Array(edits.indices)
+    indexes.sort { edits[$0].key != edits[$1].key ? edits[$0].key < edits[$1].key : $0 < $1 }
     var last: [TrieEdit] = []
-    for place in places {
-      if last.last?.key == edits[place].key { last.removeLast() }
-      last.append(edits[place])
+    for index in indexes {
+      if last.last?.key == edits[index].key { last.removeLast() }
+      last.append(edits[index])
     }
     _ = try apply(last)
   }
 
   /// The value of a key, if it has one.
-  package func value(of key: Digest) throws(TrieFault) -> Digest? {
-    var part = top
+  package func value(of key: Digest) throws(TrieFileError) -> Digest? {
+    var subtree = rootNode
     var depth = 0
-    while case .inner(let node) = part {
-      part = key.bit(depth) ? node.right : node.left
+    while case .inner(let node) = subtree {
+      subtree = key.bit(depth) ? node.right : node.left
       depth += 1
     }
-    switch part {
+    switch subtree {
     case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
     case .page(let page):
       var cursor = try SectionCursor(page, depth: depth)
@@ -129,14 +125,13 @@ package struct SparseMerkleTrie: Sendable {
         if key.bit(depth) { cursor.skipSubtree(depth: depth + 1) }
         depth += 1
       }
-      return try cursor.leaves(beside: key).first { $0.key == key }?.value
+      return try cursor.leaves(near: key).first { $0.key == key }?.value
     case .empty, .inner: return nil
     }
   }
 }
 
-extension SparseMerkleTrie.Part {
-  /// The hash that the levels above see.
+extension SparseMerkleTrie.Node {
   var hash: Digest {
     switch self {
     case .empty: .zero
@@ -146,7 +141,7 @@ extension SparseMerkleTrie.Part {
     }
   }
 
-  /// Whether both are the same in memory, and not only equal.
+  /// Returns whether both are the same instance, not merely equal.
   func isIdentical(to other: Self) -> Bool {
     switch (self, other) {
     case (.empty, .empty): true
@@ -157,7 +152,7 @@ extension SparseMerkleTrie.Part {
     }
   }
 
-  /// What two halves amount to (T1).
+  /// Joins two siblings, collapsing a subtree with fewer than two leaves (T1).
   static func joined(_ left: Self, _ right: Self) -> Self {
     switch (left, right) {
     case (.empty, .empty), (.leaf, .empty): left
@@ -181,7 +176,7 @@ extension Digest {
     return word >> UInt64(63 - index & 63) & 1 == 1
   }
 
-  /// How many first bits two digests share.
+  /// Returns the length of the common prefix in bits.
   func bitsShared(with other: Digest) -> Int {
     if words.0 != other.words.0 { return (words.0 ^ other.words.0).leadingZeroBitCount }
     if words.1 != other.words.1 { return 64 + (words.1 ^ other.words.1).leadingZeroBitCount }

@@ -2,18 +2,18 @@ internal import Primitives
 
 /// Append-only storage for the edits since a `TrieFile` was written, outside of the heap.
 package protocol TrieEditLog: AnyObject, Sendable {
-  /// Adds edits and returns the index of the first; `nil` if there is no room for them.
+  /// Appends edits and returns the index of the first; `nil` if there is no space.
   func append(_ edits: [TrieEdit]) -> UInt32?
-  /// The edit at an index; the caller checks it.
-  func edit(at index: UInt32) throws(TrieFault) -> TrieEdit
+  /// Reads the edit at an index; the caller verifies it.
+  func edit(at index: UInt32) throws(TrieFileError) -> TrieEdit
 }
 
-/// An edit of a page, in one word.
+/// An edit of a page, in one machine word.
 enum PageChange: Sendable {
   case logged(UInt32)
   indirect case resident(TrieEdit)
 
-  func read(from file: any TrieFile) throws(TrieFault) -> TrieEdit {
+  func read(from file: any TrieFile) throws(TrieFileError) -> TrieEdit {
     switch self {
     case .resident(let edit): return edit
     case .logged(let index):
@@ -30,7 +30,7 @@ struct KeyedChange: TrieEntry {
 }
 
 extension TrieFile {
-  func edits(of changes: ArraySlice<PageChange>) throws(TrieFault) -> [TrieEdit] {
-    try changes.map { change throws(TrieFault) in try change.read(from: self) }
+  func edits(of changes: ArraySlice<PageChange>) throws(TrieFileError) -> [TrieEdit] {
+    try changes.map { change throws(TrieFileError) in try change.read(from: self) }
   }
 }

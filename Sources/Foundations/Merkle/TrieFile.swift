@@ -4,36 +4,34 @@ internal import Primitives
 package protocol TrieFile: AnyObject, Sendable {
   /// The number of leaves.
   var count: Int { get }
-  /// The number of sections.
   var sectionCount: Int { get }
-  /// Where later edits go; without one they stay in memory.
+  /// The log for later edits; if `nil`, they stay in memory.
   var editLog: (any TrieEditLog)? { get }
 
-  /// The leaves at some indexes; the caller checks them.
-  func leaves(at places: Range<Int>) throws(TrieFault) -> [TriePart.Leaf]
-  /// The sections at some indexes; the caller checks them.
-  func sections(at indexes: Range<Int>) throws(TrieFault) -> [TrieSection]
+  /// Reads a range of leaves; the caller verifies them.
+  func leaves(at indexes: Range<Int>) throws(TrieFileError) -> [TrieSummary.Leaf]
+  /// Reads a range of sections; the caller verifies them.
+  func sections(at indexes: Range<Int>) throws(TrieFileError) -> [TrieSection]
 }
 
 /// The error of a `TrieFile` that is unreadable or corrupt.
-package struct TrieFault: Error, Hashable, Sendable, CustomStringConvertible {
-  static let sections = TrieFault("the sections do not form the tree")
+package struct TrieFileError: Error, Hashable, Sendable, CustomStringConvertible {
+  static let sections = TrieFileError("the sections do not form the tree")
 
-  /// What is wrong.
   package let description: String
 
   package init(_ description: String) {
     self.description = description
   }
 
-  static func leaves(from index: Int) -> TrieFault {
-    TrieFault("the leaves from index \(index) on differ from those written")
+  static func leaves(from index: Int) -> TrieFileError {
+    TrieFileError("the leaves from index \(index) on differ from those written")
   }
 }
 
 extension SparseMerkleTrie {
-  /// Opens the tree of a file. Compare its root with the one that was written.
-  package init(in file: any TrieFile) throws(TrieFault) {
+  /// Opens a file-backed trie. The caller must compare its root with the expected one.
+  package init(in file: any TrieFile) throws(TrieFileError) {
     var scan = SectionScan(file: file)
     self.init(try scan.subtree(depth: 0), from: file)
     guard scan.next == (file.sectionCount, file.count) else { throw .sections }
@@ -42,33 +40,33 @@ extension SparseMerkleTrie {
 
 /// A pass over all sections of a file, which groups them into pages.
 private struct SectionScan {
-  typealias Part = SparseMerkleTrie.Part
+  typealias Node = SparseMerkleTrie.Node
 
-  private static let aheadMax = 1_024
+  private static let readAheadMax = 1_024
 
   let file: any TrieFile
   var next = (section: 0, leaf: 0)
-  var ahead: ArraySlice<TrieSection> = []
+  var readAhead: ArraySlice<TrieSection> = []
 
-  mutating func subtree(depth: Int) throws(TrieFault) -> Part {
-    if ahead.isEmpty, next.section < file.sectionCount {
-      ahead = try file.sections(at: (next.section..<file.sectionCount).prefix(Self.aheadMax))[...]
+  mutating func subtree(depth: Int) throws(TrieFileError) -> Node {
+    if readAhead.isEmpty, next.section < file.sectionCount {
+      readAhead = try file.sections(at: (next.section..<file.sectionCount).prefix(Self.readAheadMax))[...]
     }
-    guard let section = ahead.first, (depth...256).contains(section.depth),
+    guard let section = readAhead.first, (depth...256).contains(section.depth),
       section.count <= min(TrieSection.legacyLeavesMax, file.count - next.leaf)
     else { throw .sections }
     let start = next
     var hash = section.hash
     if section.depth > depth {
-      let whole = Part.joined(try subtree(depth: depth + 1), try subtree(depth: depth + 1))
-      guard (2...TriePage.leavesMax).contains(next.leaf - start.leaf) else { return whole }
-      hash = whole.hash
+      let joined = Node.joined(try subtree(depth: depth + 1), try subtree(depth: depth + 1))
+      guard (2...TriePage.leavesMax).contains(next.leaf - start.leaf) else { return joined }
+      hash = joined.hash
     } else {
-      ahead.removeFirst()
+      readAhead.removeFirst()
       next = (next.section + 1, next.leaf + section.count)
       if section.count == 0 { return .empty }
       if section.count == 1 {
-        return Part(try file.leaves(at: start.leaf..<next.leaf)[...], below: depth)
+        return Node(try file.leaves(at: start.leaf..<next.leaf)[...], below: depth)
       }
     }
     guard let count = UInt16(exactly: next.section - start.section) else { throw .sections }
@@ -82,10 +80,10 @@ private struct SectionScan {
 
 /// A `TrieFile` in memory.
 final class LeafList: TrieFile {
-  private let leaves: [TriePart.Leaf]
+  private let leaves: [TrieSummary.Leaf]
   private let sections: [TriePage.Section]
 
-  init(_ leaves: [TriePart.Leaf]) {
+  init(_ leaves: [TrieSummary.Leaf]) {
     var table = PageTable()
     table.append(leaves[...], written: leaves[...], changes: [], depth: 0)
     (self.leaves, sections) = (leaves, table.sections)
@@ -95,6 +93,6 @@ final class LeafList: TrieFile {
   var sectionCount: Int { sections.count }
   var editLog: (any TrieEditLog)? { nil }
 
-  func leaves(at places: Range<Int>) -> [TriePart.Leaf] { Array(leaves[places]) }
+  func leaves(at indexes: Range<Int>) -> [TrieSummary.Leaf] { Array(leaves[indexes]) }
   func sections(at indexes: Range<Int>) -> [TrieSection] { sections[indexes].map(\.stored) }
 }

@@ -3,8 +3,8 @@ internal import Synchronization
 
 /// A subtree whose leaves are adjacent in a file.
 ///
-/// Memory has only its hash until it is edited, and then also a word per change. Its sections are
-/// then cached, since computing them takes a hash or two per leaf.
+/// Only its hash is resident until it is edited, which adds a machine word per change. Its sections
+/// are then cached, since computing them takes a hash or two per leaf.
 final class TriePage: Sendable {
   /// A `TrieSection` with its share of the page's written leaves and changes.
   struct Section {
@@ -14,21 +14,21 @@ final class TriePage: Sendable {
     let writtenCount: UInt16
     let changeCount: UInt16
 
-    var amount: TriePart { count == 0 ? .empty : count == 1 ? .leaf(hash) : .inner(hash) }
+    var summary: TrieSummary { count == 0 ? .empty : count == 1 ? .leaf(hash) : .inner(hash) }
     var stored: TrieSection { TrieSection(depth: Int(depth), count: Int(count), hash: hash) }
   }
 
   enum Sections {
-    /// Their indexes in the file.
+    /// A range of section indexes in the file.
     case stored(first: UInt32, count: UInt16)
     case cached([Section])
     case evicted
   }
 
-  /// The most leaves. An edit hashes each of its sections once.
+  /// The maximum number of leaves per page. An edit hashes each of the page's sections once.
   static let leavesMax = 128
-  /// Only pages among so many first leaves of a file cache their sections, in about 40 MB. Keys are
-  /// hashes, so no other choice would hit more often.
+  /// Only pages within this many leaves of the file's start cache their sections, in about 40 MB.
+  /// Keys are hashes, so no other policy would have a better hit rate.
   static let cachedLeavesMax: UInt32 = 1 << 22
 
   let file: any TrieFile
@@ -53,7 +53,7 @@ final class TriePage: Sendable {
 
   private var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
 
-  /// Keeps sections that were checked against the hash, if they had to be computed.
+  /// Caches verified sections, if they had to be recomputed.
   func cache(_ checked: [Section]) {
     guard firstLeaf < Self.cachedLeavesMax else { return }
     sections.withLock { if case .evicted = $0 { $0 = .cached(checked) } }
@@ -63,19 +63,19 @@ final class TriePage: Sendable {
     sections.withLock { if case .cached = $0 { $0 = .evicted } }
   }
 
-  /// The sections that the leaves lead to, not compared with the hash.
-  func computeSections(depth: Int) throws(TrieFault) -> [Section] {
+  /// Computes the sections from the leaves, without verifying the page's hash.
+  func computeSections(depth: Int) throws(TrieFileError) -> [Section] {
     let (written, edits) = try (file.leaves(at: written), file.edits(of: changes[...]))
     let leaves = written.applying(edits[...])
-    guard leaves.areSubtree(at: depth, beside: nil) else { throw .leaves(from: Int(firstLeaf)) }
+    guard leaves.areSubtree(at: depth, near: nil) else { throw .leaves(from: Int(firstLeaf)) }
     var table = PageTable()
     let keyed = zip(edits, changes).map { KeyedChange(key: $0.key, change: $1) }
     table.append(leaves[...], written: written[...], changes: keyed[...], depth: depth)
     return table.sections
   }
 
-  /// All leaves, not compared with the hash.
-  func uncheckedLeaves() throws(TrieFault) -> [TriePart.Leaf] {
+  /// Reads all leaves, without verifying the page's hash.
+  func uncheckedLeaves() throws(TrieFileError) -> [TrieSummary.Leaf] {
     let leaves = try file.leaves(at: written).applying(file.edits(of: changes[...])[...])
     guard leaves.count == count else { throw .leaves(from: Int(firstLeaf)) }
     return leaves
@@ -83,13 +83,13 @@ final class TriePage: Sendable {
 }
 
 extension SparseMerkleTrie {
-  /// Frees the cached sections of edited pages, also for copies that share those. O(pages).
+  /// Frees the cached sections of edited pages, also for copies that share the pages. O(pages).
   package func evictCaches() {
-    var parts = file == nil ? [] : [top]
-    while let part = parts.popLast() {
-      switch part {
+    var stack = file == nil ? [] : [rootNode]
+    while let subtree = stack.popLast() {
+      switch subtree {
       case .empty, .leaf: break
-      case .inner(let node): parts += [node.right, node.left]
+      case .inner(let node): stack += [node.right, node.left]
       case .page(let page):
         guard page.firstLeaf < TriePage.cachedLeavesMax else { return }
         page.evictSections()
@@ -106,13 +106,13 @@ struct PageTable {
 
   /// Adds the sections of a subtree, whose `leaves` result from `written` and `changes`.
   mutating func append(
-    _ leaves: ArraySlice<TriePart.Leaf>, written: ArraySlice<TriePart.Leaf>,
+    _ leaves: ArraySlice<TrieSummary.Leaf>, written: ArraySlice<TrieSummary.Leaf>,
     changes: ArraySlice<KeyedChange>, depth: Int, hash: Digest? = nil
   ) {
     guard leaves.count > TrieSection.leavesMax else {
       sections.append(
         TriePage.Section(
-          hash: hash ?? TriePart(of: leaves, below: depth).hash, depth: UInt16(depth),
+          hash: hash ?? TrieSummary(of: leaves, below: depth).hash, depth: UInt16(depth),
           count: UInt16(leaves.count), writtenCount: UInt16(written.count),
           changeCount: UInt16(changes.count)))
       return self.changes += changes.lazy.map(\.change)

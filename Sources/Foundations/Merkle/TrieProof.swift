@@ -1,31 +1,31 @@
 internal import Crypto
 package import Primitives
 
-/// What shows that a key has a value under a root, or none.
+/// An inclusion or non-inclusion proof for a key.
 package struct TrieProof: Hashable, Sendable {
-  /// What the way of the key ends in.
-  package enum Ending: Hashable, Sendable {
+  /// The node at the end of the key's path.
+  package enum Terminal: Hashable, Sendable {
     /// The key's own leaf.
     case leaf
-    /// A part without leaves.
+    /// An empty subtree.
     case empty
-    /// The leaf of another key, alone where the key would be.
+    /// Another key's leaf, the only one in the subtree where the key would be.
     case other(key: Digest, value: Digest)
   }
 
-  /// The hashes beside the way, at most 256, the leaf's end first.
+  /// The sibling hashes along the path, bottom up; at most 256.
   package let siblings: [Digest]
-  /// What the way ends in.
-  package let ending: Ending
+  package let terminal: Terminal
 
-  package init(siblings: [Digest], ending: Ending) {
+  package init(siblings: [Digest], terminal: Terminal) {
     self.siblings = siblings
-    self.ending = ending
+    self.terminal = terminal
   }
 
-  /// Whether this shows that under `root`, `key` has `value`, or no value where that is `nil`.
-  package func shows(_ value: Digest?, of key: Digest, under root: Digest) -> Bool {
-    guard siblings.count <= 256, var hash = start(value, key) else { return false }
+  /// Returns whether this proves that `key` has `value` under `root`, or is absent if `value` is
+  /// `nil`.
+  package func proves(_ value: Digest?, of key: Digest, under root: Digest) -> Bool {
+    guard siblings.count <= 256, var hash = terminalHash(value, key) else { return false }
     for (index, sibling) in siblings.enumerated() {
       hash =
         key.bit(siblings.count - 1 - index)
@@ -34,34 +34,34 @@ package struct TrieProof: Hashable, Sendable {
     return hash == root
   }
 
-  /// The hash that the way ends in, if the ending can show what it is to show.
-  private func start(_ value: Digest?, _ key: Digest) -> Digest? {
-    switch (ending, value) {
+  /// Returns the terminal node's hash, or `nil` if that node cannot prove the claim.
+  private func terminalHash(_ value: Digest?, _ key: Digest) -> Digest? {
+    switch (terminal, value) {
     case (.leaf, .some(let value)): return Blake2b.hash(key, value, .trieLeaf)
     case (.empty, .none): return .zero
-    case (.other(let other, let its), .none):
+    case (.other(let other, let otherValue), .none):
       guard other != key, (0..<siblings.count).allSatisfy({ other.bit($0) == key.bit($0) }) else {
         return nil
       }
-      return Blake2b.hash(other, its, .trieLeaf)
+      return Blake2b.hash(other, otherValue, .trieLeaf)
     case (.leaf, .none), (.empty, .some), (.other, .some): return nil
     }
   }
 }
 
 extension SparseMerkleTrie {
-  /// The proof of what the tree has for a key: its value, or that it has none.
-  package func proof(of key: Digest) throws(TrieFault) -> TrieProof {
+  /// Returns a proof of a key's value or of its absence.
+  package func proof(of key: Digest) throws(TrieFileError) -> TrieProof {
     var siblings: [Digest] = []
-    var part = top
-    while case .inner(let node) = part {
+    var subtree = rootNode
+    while case .inner(let node) = subtree {
       let goesRight = key.bit(siblings.count)
       siblings.append(goesRight ? node.left.hash : node.right.hash)
-      part = goesRight ? node.right : node.left
+      subtree = goesRight ? node.right : node.left
     }
-    let last: TriePart.Leaf?
-    switch part {
-    case .leaf(let leaf): last = TriePart.Leaf(key: leaf.key, value: leaf.value)
+    let last: TrieSummary.Leaf?
+    switch subtree {
+    case .leaf(let leaf): last = TrieSummary.Leaf(key: leaf.key, value: leaf.value)
     case .page(let page):
       var cursor = try SectionCursor(page, depth: siblings.count)
       while cursor.section.depth > siblings.count {
@@ -70,25 +70,25 @@ extension SparseMerkleTrie {
         if key.bit(siblings.count) { swap(&cursor, &other) }
         siblings.append(try other.hashSubtree(depth: siblings.count + 1).hash)
       }
-      last = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(beside: key), &siblings)
+      last = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(near: key), &siblings)
     case .empty, .inner: last = nil
     }
-    let ending: TrieProof.Ending =
+    let terminal: TrieProof.Terminal =
       last.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty
-    return TrieProof(siblings: siblings.reversed(), ending: ending)
+    return TrieProof(siblings: siblings.reversed(), terminal: terminal)
   }
 
-  /// Goes on among the leaves of one part, and gives the one that the way ends in, if any (T1).
+  /// Extends the path through a section's leaves and returns the terminal leaf, if any (T1).
   private static func walk(
-    to key: Digest, among leaves: [TriePart.Leaf], _ siblings: inout [Digest]
-  ) -> TriePart.Leaf? {
+    to key: Digest, among leaves: [TrieSummary.Leaf], _ siblings: inout [Digest]
+  ) -> TrieSummary.Leaf? {
     var rest = leaves[...]
     while rest.count > 1 {
       let depth = siblings.count
       let middle = rest.split(at: depth)
       let (left, right) = (rest[..<middle], rest[middle...])
       let goesRight = key.bit(depth)
-      siblings.append(TriePart(of: goesRight ? left : right, below: depth + 1).hash)
+      siblings.append(TrieSummary(of: goesRight ? left : right, below: depth + 1).hash)
       rest = goesRight ? right : left
     }
     return rest.first

@@ -172,7 +172,7 @@ extension FinalRowPath {
     let values = stored.isNull ? nil : try FinalRowPath.columns(stored, "row.values")
     let siblings = try reader.digests("siblings", max: 256)
     var ending = try reader.object("ending")
-    let shown: TrieProof.Ending
+    let shown: TrieProof.Terminal
     switch try ending.text("kind") {
     case "leaf": shown = .leaf
     case "empty": shown = .empty
@@ -183,7 +183,7 @@ extension FinalRowPath {
     try ending.end()
     try reader.end()
     self.init(
-      table: table, key: key, values: values, path: TrieProof(siblings: siblings, ending: shown))
+      table: table, key: key, values: values, path: TrieProof(siblings: siblings, terminal: shown))
   }
 
   /// Reads columns with their types.

@@ -164,7 +164,7 @@ extension JSONWriter {
     write(path.path.siblings)
     key("ending")
     beginObject()
-    switch path.path.ending {
+    switch path.path.terminal {
     case .leaf:
       key("kind")
       string("leaf")

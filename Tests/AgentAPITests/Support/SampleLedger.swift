@@ -159,7 +159,7 @@ final class SampleLedger: LedgerBackend {
     proofKeys.append((table, key))
     let path = FinalRowPath(
       table: table, key: key, values: key + [.null, .text("t"), .integer(.min)],
-      path: TrieProof(siblings: [.zero], ending: .other(key: .zero, value: .zero)))
+      path: TrieProof(siblings: [.zero], terminal: .other(key: .zero, value: .zero)))
     complete(answer ?? .proof(proof(.row(path), links)), completion)
   }
 

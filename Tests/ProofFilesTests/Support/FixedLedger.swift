@@ -57,7 +57,7 @@ struct FixedLedger {
         ])
     }
     trie = SparseMerkleTrie(
-      rows.map { TriePart.Leaf(key: $0.trieKey(FixedLedger.schema), value: $0.digest) }
+      rows.map { TrieSummary.Leaf(key: $0.trieKey(FixedLedger.schema), value: $0.digest) }
         .sorted { $0.key < $1.key })
     rowsRoot = trie.root
     addBlocks()

@@ -133,7 +133,7 @@ package struct SnapshotLayerWriter {
 
   /// The index of the first leaf that is not below a key, which is about `gap` after `start`.
   private static func position(
-    of key: Digest, in leaves: [TriePart.Leaf], from start: Int, gap: Int
+    of key: Digest, in leaves: [TrieSummary.Leaf], from start: Int, gap: Int
   ) -> Int {
     var (index, step) = (start, gap)
     while step > 0 {

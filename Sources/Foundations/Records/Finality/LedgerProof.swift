@@ -89,7 +89,7 @@ package struct FinalRowPath: Hashable, Sendable {
     } else {
       digest = nil
     }
-    guard path.shows(digest, of: Row.trieKey(table: table, key), under: rowsRoot) else {
+    guard path.proves(digest, of: Row.trieKey(table: table, key), under: rowsRoot) else {
       throw .row(
         values == nil
           ? "the row root does not prove its absence" : "it is not covered by the row root")

@@ -23,9 +23,9 @@ struct LedgerDamage: Error, CustomStringConvertible {
     switch error {
     case let damage as LedgerDamage: self = damage
     case let error as LedgerError where error.isDamage: self.init(finding: "\(error)")
-    // Live rows that are wrong are `StorageDamage` where they are read.
+    // Live rows that are wrong are `StorageCorruption` where they are read.
     case let error as RestoreError: self.init(finding: "\(error)")
-    case let fault as TrieFault: self.init(finding: "\(fault)", isOfTree: true)
+    case let fault as TrieFileError: self.init(finding: "\(fault)", isOfTree: true)
     // open set: errors of everything that is done with a ledger
     default: return nil
     }

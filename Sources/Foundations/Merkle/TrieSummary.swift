@@ -1,24 +1,20 @@
 internal import Crypto
 package import Primitives
 
-/// What a part of a trie amounts to for the levels above it: all leaves whose keys begin with some
-/// bits, under one hash.
+/// The kind and hash of a subtree: all leaves that share a key prefix.
 ///
-/// By these a trie is cut into parts that are checked one by one: parts of one length of bits, in
-/// order, join to the root, and the leaves of each lead to it.
-package enum TriePart: Hashable, Sendable {
-  /// Nothing.
+/// Summaries let a trie be verified piecewise: the subtrees at one depth, in order, join to the
+/// root, and each subtree's leaves hash to its summary.
+package enum TrieSummary: Hashable, Sendable {
   case empty
-  /// One leaf, wherever it would stand.
+  /// A single leaf, at any depth.
   case leaf(Digest)
   /// Two leaves or more.
   case inner(Digest)
 
   /// One leaf of a trie.
   package struct Leaf: Hashable, Sendable {
-    /// The key.
     package let key: Digest
-    /// The value.
     package let value: Digest
 
     package init(key: Digest, value: Digest) {
@@ -27,7 +23,6 @@ package enum TriePart: Hashable, Sendable {
     }
   }
 
-  /// The hash that the levels above see.
   package var hash: Digest {
     switch self {
     case .empty: .zero
@@ -35,8 +30,8 @@ package enum TriePart: Hashable, Sendable {
     }
   }
 
-  /// What the leaves amount to, all of whose keys share their first `depth` bits; they are in
-  /// strictly ascending order of key. O(leaves) hashes.
+  /// Hashes leaves in strictly ascending key order that share their first `depth` bits. O(leaves)
+  /// hashes.
   package init(of leaves: ArraySlice<Leaf>, below depth: Int) {
     guard let first = leaves.first else {
       self = .empty
@@ -48,13 +43,13 @@ package enum TriePart: Hashable, Sendable {
     }
     precondition(depth < 256, "\(leaves.count) leaves of one key")
     let middle = leaves.split(at: depth)
-    self = TriePart.joined(
-      TriePart(of: leaves[..<middle], below: depth + 1),
-      TriePart(of: leaves[middle...], below: depth + 1))
+    self = TrieSummary.joined(
+      TrieSummary(of: leaves[..<middle], below: depth + 1),
+      TrieSummary(of: leaves[middle...], below: depth + 1))
   }
 
-  /// What two neighbours amount to together.
-  package static func joined(_ left: TriePart, _ right: TriePart) -> TriePart {
+  /// Returns the parent of two siblings.
+  package static func joined(_ left: TrieSummary, _ right: TrieSummary) -> TrieSummary {
     switch (left, right) {
     case (.empty, .empty): .empty
     case (.leaf, .empty): left
@@ -65,10 +60,11 @@ package enum TriePart: Hashable, Sendable {
     }
   }
 
-  /// What a whole trie amounts to: a power of two of parts, in the order of their bits.
-  package static func joined(_ parts: [TriePart]) -> TriePart {
-    precondition(parts.count.nonzeroBitCount == 1, "\(parts.count) parts make no tree")
-    var level = parts
+  /// Returns the root over all subtrees of one depth, in prefix order. Their count is a power of
+  /// two.
+  package static func joined(_ subtrees: [TrieSummary]) -> TrieSummary {
+    precondition(subtrees.count.nonzeroBitCount == 1, "\(subtrees.count) parts make no tree")
+    var level = subtrees
     while level.count > 1 {
       level = stride(from: 0, to: level.count, by: 2).map { joined(level[$0], level[$0 + 1]) }
     }
@@ -77,7 +73,7 @@ package enum TriePart: Hashable, Sendable {
 }
 
 extension Digest {
-  /// The number that the first `count` bits make, most significant first; up to 32 bits.
+  /// Returns the first `count` bits, at most 32, as a big-endian integer.
   package func leadingBits(_ count: Int) -> Int {
     precondition((0...32).contains(count), "\(count) leading bits")
     return count == 0 ? 0 : Int(truncatingIfNeeded: bigEndianFirst >> UInt64(64 - count))
