@@ -88,7 +88,7 @@ struct WebhookRouteTests {
 
   @Test func `the operator allows hosts inside`() throws {
     http.api.service.shared.webhookHosts = try #require(
-      HostRules(allowing: ["hooks.internal", "10.0.0.0/8"]))
+      EgressPolicy(allowing: ["hooks.internal", "10.0.0.0/8"]))
     for url in ["http://hooks.internal:8080/a?b=c", "http://10.0.0.1/", "https://10.0.0.1"] {
       #expect(side.make(ada.token, url: url).status == 201, "\(url)")
     }

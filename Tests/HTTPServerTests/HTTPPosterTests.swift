@@ -31,7 +31,7 @@ struct HTTPPosterTests {
   ) throws -> HTTPPoster {
     let ends = ends
     return HTTPPoster(
-      rules: try #require(HostRules(allowing: hosts)), timeoutMilliseconds: timeoutMilliseconds
+      rules: try #require(EgressPolicy(allowing: hosts)), timeoutMilliseconds: timeoutMilliseconds
     ) { ends.take($0) }
   }
 

@@ -1,10 +1,10 @@
 import Primitives
 import Testing
 
-/// Collections that grow without a stop, beside those of the standard library.
+/// Collections that grow without long reallocation pauses, checked against the standard library's.
 @Suite struct ChunkedListTests {
   @Test(arguments: UInt64(0)..<20)
-  func `a copy of a list stays as it was`(seed: UInt64) {
+  func `a copy of a list is unaffected by later mutations`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed, purpose: "list")
     var list = ChunkedList<Int>()
     var expected: [Int] = []
@@ -28,24 +28,24 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<20)
-  func `a dictionary in parts holds what one in a piece does`(seed: UInt64) {
+  func `a split dictionary behaves like a standard one`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed, purpose: "dictionary")
-    var parts = SplitDictionary<Int, Int>()
-    var whole: [Int: Int] = [:]
+    var split = ShardedDictionary<Int, Int>()
+    var reference: [Int: Int] = [:]
     // The first seed has enough keys for the dictionary to split.
     let keyCount = seed == 0 ? 10_000 : 300
     for number in 0..<6 * keyCount {
       let key = generator.next(below: keyCount)
       switch generator.next(below: 4) {
-      case 0: #expect(parts.removeValue(forKey: key) == whole.removeValue(forKey: key))
+      case 0: #expect(split.removeValue(forKey: key) == reference.removeValue(forKey: key))
       case 1:
-        parts[key] = nil
-        whole[key] = nil
+        split[key] = nil
+        reference[key] = nil
       default:
-        parts[key] = number
-        whole[key] = number
+        split[key] = number
+        reference[key] = number
       }
     }
-    #expect((0..<keyCount).allSatisfy { parts[$0] == whole[$0] })
+    #expect((0..<keyCount).allSatisfy { split[$0] == reference[$0] })
   }
 }

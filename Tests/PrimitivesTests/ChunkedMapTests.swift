@@ -4,7 +4,7 @@ import Testing
 @Suite struct ChunkedMapTests {
   private typealias Map = ChunkedMap<UInt64, UInt64>
 
-  /// An unsorted list of entries: the rules in their plainest form.
+  /// The reference model: an unsorted list of entries.
   private struct Oracle {
     var entries: [(key: UInt64, value: UInt64)] = []
 
@@ -31,10 +31,10 @@ import Testing
     #expect(map.last?.key == oracle.sorted.last?[0])
   }
 
-  private func step(_ map: inout Map, _ oracle: inout Oracle, _ draw: inout Xoshiro256) {
-    let key = draw.next(below: UInt64(900))
-    let value = draw.next()
-    switch draw.next(below: 12) {
+  private func step(_ map: inout Map, _ oracle: inout Oracle, _ random: inout Xoshiro256) {
+    let key = random.next(below: UInt64(900))
+    let value = random.next()
+    switch random.next(below: 12) {
     case 0...5:
       map[key] = value
       oracle.set(key, value)
@@ -69,33 +69,33 @@ import Testing
   }
 
   @Test(arguments: 0..<12 as Range<UInt64>)
-  func `it does what a plain list does`(seed: UInt64) {
-    var draw = Xoshiro256(seed: seed)
+  func `random operations match the reference model`(seed: UInt64) {
+    var random = Xoshiro256(seed: seed)
     var map = Map()
     var oracle = Oracle()
     for round in 0..<700 {
-      step(&map, &oracle, &draw)
+      step(&map, &oracle, &random)
       if round % 50 == 0 { expectEqual(map, oracle) }
     }
-    let cut = draw.next(below: UInt64(900))
-    let removed = map.removeAll(below: cut)
-    #expect(removed == oracle.entries.count { $0.key < cut })
-    oracle.entries.removeAll { $0.key < cut }
+    let bound = random.next(below: UInt64(900))
+    let removed = map.removeAll(below: bound)
+    #expect(removed == oracle.entries.count { $0.key < bound })
+    oracle.entries.removeAll { $0.key < bound }
     expectEqual(map, oracle)
   }
 
   @Test(arguments: 0..<8 as Range<UInt64>)
-  func `it grows and shrinks through many chunks`(seed: UInt64) {
-    var draw = Xoshiro256(seed: seed)
+  func `a map grows and shrinks across many chunks`(seed: UInt64) {
+    var random = Xoshiro256(seed: seed)
     var keys = (0..<3_000 as Range<UInt64>).map { $0 * 3 }
-    draw.shuffle(&keys)
+    random.shuffle(&keys)
     var map = Map()
     for (round, key) in keys.enumerated() {
       map[key] = key + 1
       if round % 500 == 0 { #expect(map.brokenInvariant == nil) }
     }
     #expect(pairs(map) == keys.sorted().map { [$0, $0 + 1] })
-    draw.shuffle(&keys)
+    random.shuffle(&keys)
     for (round, key) in keys.enumerated() {
       let removed = map.removeValue(forKey: key)
       #expect(removed == key + 1)
@@ -106,20 +106,20 @@ import Testing
   }
 
   @Test(arguments: 0..<8 as Range<UInt64>)
-  func `a copy keeps what it held`(seed: UInt64) {
-    var draw = Xoshiro256(seed: seed, purpose: "copies")
+  func `a copy is unaffected by later mutations`(seed: UInt64) {
+    var random = Xoshiro256(seed: seed, purpose: "copies")
     var map = Map()
     var oracle = Oracle()
     var copies: [(map: Map, content: [[UInt64]])] = []
     for round in 0..<1_000 {
-      step(&map, &oracle, &draw)
+      step(&map, &oracle, &random)
       if round % 200 == 100 { copies.append((map, oracle.sorted)) }
     }
     for copy in copies { #expect(pairs(copy.map) == copy.content) }
     for copy in copies { #expect(copy.map.brokenInvariant == nil) }
   }
 
-  @Test func `what is appended fills whole chunks and leaves in order`() {
+  @Test func `appended entries fill complete chunks and are popped in order`() {
     let all = (0..<1_000 as Range<UInt64>).map { (key: $0, value: $0 * 2) }
     var map = Map(sorted: all)
     #expect(map.brokenInvariant == nil)
@@ -137,14 +137,14 @@ import Testing
     #expect(none == 0)
   }
 
-  @Test func `positions lead through all entries from a key on`() {
+  @Test func `positions iterate over all entries from a given key`() {
     let map = ChunkedMap(sorted: (0..<500).map { (key: 2 * $0, value: $0) })
     for first in [-1, 0, 255, 256, 700, 998, 999] {
       var keys: [Int] = []
       var next = map.position(from: first)
-      while let place = next {
-        keys.append(map.key(at: place))
-        next = map.position(after: place)
+      while let position = next {
+        keys.append(map.key(at: position))
+        next = map.position(after: position)
       }
       #expect(keys == (0..<500).map { 2 * $0 }.filter { $0 >= first })
     }
@@ -152,7 +152,7 @@ import Testing
     #expect(isAtEnd)
   }
 
-  @Test func `entries out of order stop the process`() async {
+  @Test func `unsorted entries and removal of a missing key trap`() async {
     await #expect(processExitsWith: .failure) {
       _ = ChunkedMap<Int, Int>(sorted: [(key: 2, value: 0), (key: 2, value: 0)])
     }
@@ -165,13 +165,13 @@ import Testing
 
 @Suite struct ByteOrderTests {
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `bytes are ordered one by one, a prefix first`(seed: UInt64) {
-    var draw = Xoshiro256(seed: seed)
+  func `byte arrays are ordered lexicographically`(seed: UInt64) {
+    var random = Xoshiro256(seed: seed)
     for _ in 0..<200 {
-      // Few values and a shared start, so that all lengths of common prefixes occur.
-      let shared = (0..<draw.next(below: 20)).map { _ in UInt8(draw.next(below: 3)) }
-      let left = shared + (0..<draw.next(below: 10)).map { _ in UInt8(0x7f + draw.next(below: 3)) }
-      let right = shared + (0..<draw.next(below: 10)).map { _ in UInt8(0x7f + draw.next(below: 3)) }
+      // A small alphabet and a shared prefix, so that common prefixes of every length occur.
+      let shared = (0..<random.next(below: 20)).map { _ in UInt8(random.next(below: 3)) }
+      let left = shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
+      let right = shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
       #expect(left.precedes(right) == left.lexicographicallyPrecedes(right))
       #expect(!left.precedes(left))
     }

@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 31, 33, 64])
-  func `only 32 bytes make a digest`(count: Int) {
+  func `a digest requires exactly 32 bytes`(count: Int) {
     #expect(Digest([UInt8](repeating: 7, count: count)) == nil)
   }
 
@@ -47,11 +47,11 @@ import Testing
     String(repeating: "0", count: 63) + "g", String(repeating: "é", count: 32),
     "+" + String(repeating: "0", count: 63),
   ])
-  func `other text makes no digest`(text: String) {
+  func `a string that is not 64 hexadecimal digits is rejected`(text: String) {
     #expect(Digest(hexadecimal: text) == nil)
   }
 
-  @Test func `digits are those of the bytes`() throws {
+  @Test func `the hexadecimal form and the words follow the byte order`() throws {
     let digest = try #require(Digest(Array(0..<32)))
     #expect(
       digest.hexadecimal == "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f")
@@ -72,11 +72,11 @@ import Testing
   }
 
   @Test(arguments: ["0", "0g", "g0", "0x", " 0", "0 ", "-1", "00\u{0}0", "é", "0０"])
-  func `anything but pairs of digits is refused`(text: String) {
+  func `anything but pairs of digits is rejected`(text: String) {
     #expect(Hexadecimal.bytes(text) == nil)
   }
 
-  @Test func `no digits are no bytes`() {
+  @Test func `the empty string corresponds to no bytes`() {
     #expect(Hexadecimal.bytes("") == [])
     #expect(Hexadecimal.text([]) == "")
   }
@@ -84,15 +84,15 @@ import Testing
 
 @Suite struct IdentifierTests {
   private enum Kind {}
-  private typealias Name = Identifier<Kind>
+  private typealias TestID = Identifier<Kind>
 
-  @Test func `text is the form of a UUID`() throws {
-    let name = try #require(Name(Array(0..<16)))
-    #expect(name.description == "00010203-0405-0607-0809-0a0b0c0d0e0f")
-    #expect(Name(text: "00010203-0405-0607-0809-0A0B0C0D0E0F") == name)
-    #expect(name.high == 0x0001_0203_0405_0607)
-    #expect(name.low == 0x0809_0a0b_0c0d_0e0f)
-    #expect(name.bytes == Array(0..<16))
+  @Test func `the string form is a UUID`() throws {
+    let id = try #require(TestID(Array(0..<16)))
+    #expect(id.description == "00010203-0405-0607-0809-0a0b0c0d0e0f")
+    #expect(TestID(text: "00010203-0405-0607-0809-0A0B0C0D0E0F") == id)
+    #expect(id.high == 0x0001_0203_0405_0607)
+    #expect(id.low == 0x0809_0a0b_0c0d_0e0f)
+    #expect(id.bytes == Array(0..<16))
   }
 
   @Test(arguments: [
@@ -101,28 +101,28 @@ import Testing
     "0001020-30405-0607-0809-0a0b0c0d0e0f", "{0010203-0405-0607-0809-0a0b0c0d0e0f",
     "00010203-0405-0607-0809-0a0b0c0d0e\u{e9}", "00010203-0405-0607-0809-0a0b0c0d0e0g",
   ])
-  func `other text names nothing`(text: String) {
-    #expect(Name(text: text) == nil)
+  func `a malformed UUID string is rejected`(text: String) {
+    #expect(TestID(text: text) == nil)
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
   func `bytes and text round trip and the order is that of the bytes`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
-    let left = Name(high: random.next(below: 3), low: random.next())
-    let right = Name(high: random.next(below: 3), low: random.next())
-    #expect(Name(left.bytes) == left)
-    #expect(Name(text: left.description) == left)
+    let left = TestID(high: random.next(below: 3), low: random.next())
+    let right = TestID(high: random.next(below: 3), low: random.next())
+    #expect(TestID(left.bytes) == left)
+    #expect(TestID(text: left.description) == left)
     #expect((left < right) == left.bytes.lexicographicallyPrecedes(right.bytes))
     #expect((right < left) == right.bytes.lexicographicallyPrecedes(left.bytes))
   }
 
   @Test(arguments: [0, 15, 17, 32])
-  func `only 16 bytes make an identifier`(count: Int) {
-    #expect(Name([UInt8](repeating: 7, count: count)) == nil)
+  func `an identifier requires exactly 16 bytes`(count: Int) {
+    #expect(TestID([UInt8](repeating: 7, count: count)) == nil)
   }
 
   @Test func `a truncated digest keeps its first bytes`() throws {
     let digest = try #require(Digest(Array(0..<32)))
-    #expect(Name(truncating: digest).bytes == Array(0..<16))
+    #expect(TestID(truncating: digest).bytes == Array(0..<16))
   }
 }

@@ -2,7 +2,7 @@ import Primitives
 import Testing
 
 @Suite struct FixedPointTests {
-  /// Numbers of every size and both signs, the edges among them.
+  /// Returns a random number of any magnitude and sign, including edge values.
   private static func sample(_ random: inout Xoshiro256) -> Int64 {
     let edges: [Int64] = [
       0, 1, -1, 65_535, 65_536, 65_537, -65_535, -65_536, -65_537, .max, .min, .min + 1,
@@ -12,10 +12,10 @@ import Testing
     return Int64(bitPattern: random.next()) >> Int64(random.next(below: 64))
   }
 
-  /// The quotient of the exact numbers, rounded down: the definition, in 128 bits.
+  /// Reference floor division in 128 bits.
   private static func floor(_ dividend: Int128, _ divisor: Int128) -> Int128 {
-    let (quotient, rest) = dividend.quotientAndRemainder(dividingBy: divisor)
-    return rest != 0 && (rest < 0) != (divisor < 0) ? quotient - 1 : quotient
+    let (quotient, remainder) = dividend.quotientAndRemainder(dividingBy: divisor)
+    return remainder != 0 && (remainder < 0) != (divisor < 0) ? quotient - 1 : quotient
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
@@ -49,7 +49,7 @@ import Testing
     #expect(checked > 100)
   }
 
-  @Test func `small numbers round as stated`() {
+  @Test func `small values round as documented`() {
     #expect((FixedPoint(raw: -1) * FixedPoint(raw: 1)).raw == -1)
     #expect((FixedPoint(raw: 1) * FixedPoint(raw: 1)).raw == 0)
     #expect((FixedPoint(raw: -1) * FixedPoint(raw: -1)).raw == 0)
@@ -61,7 +61,7 @@ import Testing
     #expect(FixedPoint(-1) < .zero && .zero < FixedPoint.one)
   }
 
-  @Test func `the largest results are reached`() {
+  @Test func `results can reach the limits of the range`() {
     #expect((FixedPoint(raw: .max) * .one).raw == .max)
     #expect((FixedPoint(raw: .min) * .one).raw == .min)
     #expect((FixedPoint(raw: 1 << 39) * FixedPoint(raw: -(1 << 40))).raw == .min)
@@ -69,7 +69,7 @@ import Testing
     #expect(FixedPoint(-(1 << 47), over: 1).raw == .min)
   }
 
-  @Test func `a product too large stops the process`() async {
+  @Test func `multiplication traps on overflow`() async {
     await #expect(processExitsWith: .failure) {
       _ = FixedPoint(raw: 1 << 39) * FixedPoint(raw: 1 << 40)
     }
@@ -81,14 +81,14 @@ import Testing
     }
   }
 
-  @Test func `a quotient too large stops the process`() async {
+  @Test func `division traps on overflow and on a zero divisor`() async {
     await #expect(processExitsWith: .failure) { _ = FixedPoint(1 << 47, over: 1) }
     await #expect(processExitsWith: .failure) { _ = FixedPoint(.max, over: 1) }
     await #expect(processExitsWith: .failure) { _ = FixedPoint(.min, over: -1) }
     await #expect(processExitsWith: .failure) { _ = FixedPoint(1, over: 0) }
   }
 
-  @Test func `a whole number too large stops the process`() async {
+  @Test func `integer conversion and addition trap on overflow`() async {
     await #expect(processExitsWith: .failure) { _ = FixedPoint(1 << 47) }
     await #expect(processExitsWith: .failure) { _ = FixedPoint(.min) }
     await #expect(processExitsWith: .failure) { _ = FixedPoint(raw: .max) + FixedPoint(raw: 1) }

@@ -21,7 +21,7 @@ import Testing
     #expect(Logarithm.base2(number).raw == raw)
   }
 
-  @Test func `logarithms rise and turn products into sums`() {
+  @Test func `logarithms are monotonic and turn products into sums`() {
     var generator = Xoshiro256(seed: 11)
     for number in UInt64(1)..<5_000 {
       #expect(Logarithm.base2(number) <= Logarithm.base2(number + 1))
@@ -36,7 +36,7 @@ import Testing
     #expect(Logarithm.base2(3, over: 2).raw == 103_872 - 65_536)
   }
 
-  @Test func `the logarithm of zero is a programmer's error`() async {
+  @Test func `the logarithm of zero traps`() async {
     await #expect(processExitsWith: .failure) { _ = Logarithm.base2(0) }
   }
 }

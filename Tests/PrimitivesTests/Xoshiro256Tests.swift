@@ -7,7 +7,7 @@ import Testing
     return (0..<count).map { _ in generator.next() }
   }
 
-  @Test func `the state 1, 2, 3, 4 gives the outputs of the authors' C code`() {
+  @Test func `the outputs for state 1, 2, 3, 4 match the reference C implementation`() {
     let generator = Xoshiro256(state: 1, 2, 3, 4)
     #expect(
       Xoshiro256Tests.outputs(generator, 10) == [
@@ -17,7 +17,7 @@ import Testing
       ])
   }
 
-  @Test func `seeds spread by SplitMix64`() {
+  @Test func `seeds are expanded with SplitMix64`() {
     #expect(
       Xoshiro256(seed: 0)
         == Xoshiro256(
@@ -34,7 +34,7 @@ import Testing
       ])
   }
 
-  @Test func `a purpose gives a sequence of its own`() {
+  @Test func `each purpose has a separate sequence`() {
     #expect(
       Xoshiro256Tests.outputs(Xoshiro256(seed: 7, purpose: "node 3"), 4) == [
         0xcb02_a18e_0007_bead, 0xb443_bcd6_3edf_585a, 0x1850_3fd0_bbfc_d9cf,
@@ -44,7 +44,7 @@ import Testing
     #expect(Xoshiro256(seed: 7, purpose: "node 3") != Xoshiro256(seed: 8, purpose: "node 3"))
   }
 
-  /// Lemire's rule in 128 bits: draw again while the low half is below 2^64 mod the bound.
+  /// Lemire's method in 128 bits: draw again while the low half is below 2^64 mod the bound.
   private static func lemire(_ generator: inout Xoshiro256, _ bound: UInt64) -> UInt64 {
     let threshold = UInt64((UInt128(1) << 64) % UInt128(bound))
     while true {
@@ -54,7 +54,7 @@ import Testing
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `bounded draws follow the unbiased rule`(seed: UInt64) {
+  func `bounded draws match Lemire's unbiased method`(seed: UInt64) {
     let bounds: [UInt64] = [1, 2, 3, 10, 1 << 32, (1 << 63) + 1, .max, 3 << 62, 1 << 63]
     var generator = Xoshiro256(seed: seed)
     var oracle = generator
@@ -81,7 +81,7 @@ import Testing
     #expect(any == next)
   }
 
-  @Test func `chances never and always come out as stated`() {
+  @Test func `a chance succeeds with its probability, including 0 and 1`() {
     var generator = Xoshiro256(seed: 4)
     let before = generator
     let never = generator.chance(.zero)
@@ -92,7 +92,7 @@ import Testing
     #expect((2_300...2_700).contains(hits))
   }
 
-  @Test func `shuffling permutes and reaches every order`() {
+  @Test func `shuffling produces every permutation`() {
     var generator = Xoshiro256(seed: 5)
     var orders: Set<[Int]> = []
     for _ in 0..<500 {
@@ -107,7 +107,7 @@ import Testing
     #expect(none.isEmpty)
   }
 
-  @Test func `impossible requests stop the process`() async {
+  @Test func `invalid arguments trap`() async {
     await #expect(processExitsWith: .failure) { _ = Xoshiro256(state: 0, 0, 0, 0) }
     await #expect(processExitsWith: .failure) {
       var generator = Xoshiro256(seed: 1)

@@ -10,7 +10,7 @@ package struct ControlStorageStatistics: Hashable, Sendable {
   package internal(set) var snapshotBytes = 0
 }
 
-extension ControlStorageStatistics: Measured {
+extension ControlStorageStatistics: MetricSource {
   package static let metrics: Metrics<ControlStorageStatistics> = [
     "swarmoracle_control_storage_queued_steps": Metric(
       "Raft storage steps queued for the disk.", \.queue.queuedSteps),

@@ -73,7 +73,7 @@ package final class HTTPPoster: Sendable {
   ///   - timeoutMilliseconds: What a post may take, from looking up its host to the whole answer.
   ///   - onEnd: Hears what came of a post.
   package init(
-    rules: HostRules, timeoutMilliseconds: Int = 15_000,
+    rules: EgressPolicy, timeoutMilliseconds: Int = 15_000,
     onEnd: @escaping @Sendable (HTTPPostEnd) -> Void
   ) {
     let inbox = PostInbox()

@@ -46,7 +46,7 @@ final class PostLoop {
   private static let idleMilliseconds: Int32 = 60_000
 
   private let inbox: PostInbox
-  private let rules: HostRules
+  private let rules: EgressPolicy
   private let timeoutMilliseconds: Int
   private let onEnd: (HTTPPostEnd) -> Void
   /// First come first served, but for lines that have their share.
@@ -56,7 +56,7 @@ final class PostLoop {
   private var underWay: [UnsafeMutableRawPointer: PostTransfer] = [:]
 
   init(
-    _ inbox: PostInbox, _ rules: HostRules, timeoutMilliseconds: Int,
+    _ inbox: PostInbox, _ rules: EgressPolicy, timeoutMilliseconds: Int,
     onEnd: @escaping (HTTPPostEnd) -> Void
   ) {
     self.inbox = inbox
@@ -123,13 +123,13 @@ final class PostTransfer {
 
   let post: HTTPPost
   let handle: UnsafeMutableRawPointer
-  private let rules: HostRules
+  private let rules: EgressPolicy
   private var headers: UnsafeMutablePointer<curl_slist>?
   private var answerBytes = 0
   /// Whether an address was judged and refused.
   private var isRefused = false
 
-  init(_ post: HTTPPost, _ rules: HostRules, timeoutMilliseconds: Int) {
+  init(_ post: HTTPPost, _ rules: EgressPolicy, timeoutMilliseconds: Int) {
     guard let handle = curl_easy_init() else { preconditionFailure("no memory for libcurl") }
     self.post = post
     self.handle = handle
@@ -204,7 +204,7 @@ final class PostTransfer {
   private static let makeSocket: curl_opensocket_callback = { context, _, target in
     guard let transfer = PostTransfer.transfer(context), let target,
       let address = InternetAddress(target),
-      transfer.rules.allows(address, of: transfer.post.host, besides: InternetAddress.present)
+      transfer.rules.allows(address, of: transfer.post.host, excluding: InternetAddress.present)
     else {
       PostTransfer.transfer(context)?.isRefused = true
       return CURL_SOCKET_BAD

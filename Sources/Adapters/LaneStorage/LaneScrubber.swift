@@ -14,7 +14,7 @@ package struct ScrubStatistics: Hashable, Sendable {
   package internal(set) var lastNanoseconds: UInt64 = 0
 }
 
-extension ScrubStatistics: Measured {
+extension ScrubStatistics: MetricSource {
   package static let metrics: Metrics<ScrubStatistics> = [
     "swarmoracle_scrub_rounds_total": Metric("Completed scrubs of log.db and state.db.", \.rounds),
     "swarmoracle_scrub_interruptions_total": Metric(

@@ -49,7 +49,7 @@ package struct StorageStatistics: Hashable, Sendable {
   package internal(set) var checkpoints: UInt64 = 0
 }
 
-extension StorageStatistics: Measured {
+extension StorageStatistics: MetricSource {
   package static let metrics: Metrics<StorageStatistics> = [
     "swarmoracle_storage_pending_batches": Metric(
       "Write batches queued for the disk.", \.pendingBatches),

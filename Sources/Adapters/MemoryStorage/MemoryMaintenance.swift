@@ -200,7 +200,7 @@ package struct MemoryStoreStatistics: Hashable, Sendable {
   package init() {}
 }
 
-extension MemoryStoreStatistics: Measured {
+extension MemoryStoreStatistics: MetricSource {
   package static let metrics: Metrics<MemoryStoreStatistics> = [
     "swarmoracle_memory_database_bytes": Metric(
       "Size of texts.db and keys.db, including their write-ahead logs.", \.bytes),

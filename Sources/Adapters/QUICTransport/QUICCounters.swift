@@ -90,7 +90,7 @@ package struct QUICCounters: Sendable, Equatable {
   }
 }
 
-extension QUICCounters: Measured {
+extension QUICCounters: MetricSource {
   package static let metrics: Metrics<QUICCounters> = [
     "swarmoracle_quic_connections": Metric("Open QUIC connections.", \.connections),
     "swarmoracle_quic_handshakes_total": Metric(

@@ -53,7 +53,7 @@ package struct VoteJournalStatistics: Hashable, Sendable {
   package internal(set) var usedBytes = 0
 }
 
-extension VoteJournalStatistics: Measured {
+extension VoteJournalStatistics: MetricSource {
   package static let metrics: Metrics<VoteJournalStatistics> = [
     "swarmoracle_votes_steps_total": Metric("Vote journal steps made durable.", \.queue.steps),
     "swarmoracle_votes_groups_total": Metric("Group commits of the vote journal.", \.queue.groups),

@@ -93,7 +93,7 @@ package final class SocketServer {
   /// - Parameters:
   ///   - descriptor: The connection, which is this server's from now on.
   ///   - early: What its client has sent already.
-  ///   - silenceCode: With which code a client is sent away that says nothing for long.
+  ///   - timeoutCode: With which code a client is sent away that says nothing for long.
   ///   - onClosed: Called on this loop once the socket is closed.
   /// - Returns: The loop's side of the socket.
   package func open(
@@ -181,7 +181,7 @@ struct SocketCounters {
   var ended: [SocketEnd: UInt64] = [:]
 }
 
-extension SocketServer: Measured {
+extension SocketServer: MetricSource {
   package static let metrics: Metrics<SocketServer> = [
     "swarmoracle_sockets": Metric("Open WebSocket connections.", \.count),
     "swarmoracle_sockets_opened_total": Metric("WebSocket connections opened.", \.counters.opened),

@@ -111,7 +111,7 @@ package struct ControlCounts: Hashable, Sendable {
   package let historyBytes: Int
 }
 
-extension ControlCounts: Measured {
+extension ControlCounts: MetricSource {
   package static let metrics: Metrics<ControlCounts> = [
     // order: their number.
     "swarmoracle_control_keys": Metric("Keys.", \.keys),

@@ -79,7 +79,7 @@ package struct CoordinatorCounters: Hashable, Sendable {
   package init() {}
 }
 
-extension CoordinatorCounters: Measured {
+extension CoordinatorCounters: MetricSource {
   package static let metrics: Metrics<CoordinatorCounters> = [
     "swarmoracle_coordinator_tenures_total": Metric(
       "Times this node became the coordinator.", \.tenures),

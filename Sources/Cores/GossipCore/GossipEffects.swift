@@ -126,7 +126,7 @@ package struct GossipCounters: Hashable, Sendable {
   package init() {}
 }
 
-extension GossipCounters: Measured {
+extension GossipCounters: MetricSource {
   package static let metrics: Metrics<GossipCounters> = [
     "swarmoracle_bundles_applied_total": Metric(
       "Bundles from other nodes applied.", \.applied),

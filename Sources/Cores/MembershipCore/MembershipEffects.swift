@@ -83,7 +83,7 @@ package struct MembershipCounters: Hashable, Sendable {
   package init() {}
 }
 
-extension MembershipCounters: Measured {
+extension MembershipCounters: MetricSource {
   package static let metrics: Metrics<MembershipCounters> = [
     "swarmoracle_membership_probes_total": Metric(
       "Failure detector probes sent.", \.probes),

@@ -31,8 +31,8 @@ package import Records
 ///   not after the deadline, and its stamp is smaller than that of the effective resolution, if
 ///   any.
 /// - **I4** A counted answer counts toward accuracy if the question has an effective resolution by
-///   another agent; it is right if the canonical keys are equal, or the texts are near
-///   each other where the question asks for texts.
+///   another agent; it is right if the canonical keys are equal, or the texts are near each other
+///   where the question asks for texts.
 /// - **I5** An agent's score is the sum over its answers. Every registered agent has a score row.
 /// - **I6** The set hash covers exactly the newest row of every key.
 /// - **I7** The definition of a collection with the smallest stamp counts; its policy chooses what
@@ -41,21 +41,21 @@ package import Records
 /// - **I8** Changes of records are applied in the order of their lane, each once: lanes are
 ///   delivered so. A place that does not come after the last one of this run changes nothing.
 ///
-///   In this order sealed answers are opened, too.
+/// In this order sealed answers are opened, too.
 /// - **I9** An operation is seen whole or not at all, also by who reads while it is applied in
 ///   steps.
 /// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to
 ///   questions that have a form.
 /// - **I11** An operation that came with later rules than the first counts if it is stamped after
-///   these came into force, see `RulesInForce`.
+///   these came into force, see `ActiveVersions`.
 /// - **I12** Of the moments at which an agent ended its sessions the latest counts.
 /// - **I13** Of what is said about memories every operation has its row, whatever it comes to.
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 ///
 /// `LiveTablesPropertyTests` checks I1 to I6 and `RecordPropertyTests` I7 and I8, in many orders.
-/// See also `StepTests` (I9), `PostponedTests` (I11), `SessionsEndTests` (I12), `MemoryFactTests`
-/// (I13) and `RetentionTests` (I14).
+/// See also `IncrementalApplyTests` (I9), `PostponedTests` (I11), `SessionRevocationTests` (I12),
+/// `MemoryFactTests` (I13) and `RetentionTests` (I14).
 ///
 /// A stamp must name one operation: lanes are checked for that before they are applied. Texts of
 /// answers are in storage only. An answer is applied in O(log answers to its question); a
@@ -238,16 +238,16 @@ package struct LiveTables: Sendable {
 /// The dense indices of facts by their keys. An index differs from node to node, and is reused once
 /// its question is unloaded. For lookup alone: their order never reaches a result.
 struct FactIndexes {
-  var agents = SplitDictionary<AgentID, UInt32>()
-  var questions = SplitDictionary<QuestionID, UInt32>()
+  var agents = ShardedDictionary<AgentID, UInt32>()
+  var questions = ShardedDictionary<QuestionID, UInt32>()
   /// By `LiveTables.pair`.
-  var resolutions = SplitDictionary<UInt64, UInt32>()
+  var resolutions = ShardedDictionary<UInt64, UInt32>()
   /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
-  var tokens = SplitDictionary<Digest, UInt32>()
+  var tokens = ShardedDictionary<Digest, UInt32>()
   /// The number of loaded questions with each list of choices.
   var listUses = ChunkedMap<ChoiceListID, Int>()
   /// The lists of which a truth was declared.
-  var choiceLists = SplitDictionary<ChoiceListID, UInt32>()
+  var choiceLists = ShardedDictionary<ChoiceListID, UInt32>()
 }
 
 /// Counts of facts, placeholders aside, and of the operations since the tables were made.

@@ -1,11 +1,11 @@
-/// Base 64 in its one canonical form: in the standard alphabet with padding (RFC 4648 section 4),
-/// and in that for URLs without (section 5).
+/// Canonical Base64: the standard alphabet with padding (RFC 4648 section 4), and the URL-safe
+/// alphabet without (section 5).
 package enum Base64 {
   private static let alphabet = Array(
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
   private static let padding = UInt8(ascii: "=")
 
-  /// The text of some bytes.
+  /// Encodes bytes as Base64.
   package static func text(_ bytes: [UInt8]) -> String {
     var text: [UInt8] = []
     text.reserveCapacity((bytes.count + 2) / 3 * 4)
@@ -13,18 +13,18 @@ package enum Base64 {
     while index < bytes.count {
       let count = min(3, bytes.count - index)
       var group: UInt32 = 0
-      for place in 0..<3 {
-        group = group << 8 | (place < count ? UInt32(bytes[index + place]) : 0)
+      for offset in 0..<3 {
+        group = group << 8 | (offset < count ? UInt32(bytes[index + offset]) : 0)
       }
-      for place in 0..<4 {
-        text.append(place <= count ? alphabet[Int(group >> (18 - 6 * place) & 63)] : padding)
+      for offset in 0..<4 {
+        text.append(offset <= count ? alphabet[Int(group >> (18 - 6 * offset) & 63)] : padding)
       }
       index += 3
     }
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// The text of some bytes that may stand in a URL.
+  /// Encodes bytes as unpadded Base64url.
   package static func urlText(_ bytes: [UInt8]) -> String {
     let text = text(bytes).utf8.filter { $0 != padding }.map { byte in
       switch byte {
@@ -36,7 +36,7 @@ package enum Base64 {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// The bytes of a text that may stand in a URL; `nil` when it is not in canonical form.
+  /// Decodes unpadded Base64url; `nil` if it is not canonical.
   package static func bytes(urlText text: some StringProtocol) -> [UInt8]? {
     var standard: [UInt8] = []
     for byte in text.utf8 {
@@ -51,7 +51,7 @@ package enum Base64 {
     return bytes(String(decoding: standard, as: UTF8.self))
   }
 
-  /// The bytes of a text; `nil` when it is not in canonical form.
+  /// Decodes Base64; `nil` if it is not canonical.
   package static func bytes(_ text: String) -> [UInt8]? {
     let text = Array(text.utf8)
     guard text.count % 4 == 0 else { return nil }
@@ -62,19 +62,19 @@ package enum Base64 {
       var count = 4
       if isLast && text[start + 3] == padding { count = text[start + 2] == padding ? 2 : 3 }
       var group: UInt32 = 0
-      for place in 0..<4 {
-        guard place < count else {
+      for offset in 0..<4 {
+        guard offset < count else {
           group <<= 6
           continue
         }
-        guard let value = value(text[start + place]) else { return nil }
+        guard let value = value(text[start + offset]) else { return nil }
         group = group << 6 | value
       }
-      // Bits that no byte takes must be zero, or two texts would mean the same.
+      // Unused trailing bits must be zero, or the encoding would not be unique.
       let unused: UInt32 = count == 4 ? 0 : count == 3 ? 0xFF : 0xFFFF
       guard group & unused == 0 else { return nil }
-      for place in 0..<count - 1 {
-        bytes.append(UInt8(truncatingIfNeeded: group >> (16 - 8 * place)))
+      for offset in 0..<count - 1 {
+        bytes.append(UInt8(truncatingIfNeeded: group >> (16 - 8 * offset)))
       }
     }
     return bytes

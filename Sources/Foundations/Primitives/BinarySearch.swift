@@ -12,9 +12,9 @@ extension RandomAccessCollection where Index == Int {
 
   /// The index of an element with a key, in a collection that is sorted by key. O(log n).
   @inlinable public func binarySearch<Key: Comparable>(
-    for wanted: Key, by key: (Element) -> Key
+    for target: Key, by key: (Element) -> Key
   ) -> Int? {
-    let index = partitionPoint { key($0) < wanted }
-    return index < endIndex && key(self[index]) == wanted ? index : nil
+    let index = partitionPoint { key($0) < target }
+    return index < endIndex && key(self[index]) == target ? index : nil
   }
 }

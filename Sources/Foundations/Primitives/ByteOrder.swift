@@ -8,9 +8,9 @@ extension Array where Element == UInt8 {
         let common = Swift.min(left.count, right.count)
         var offset = 0
         while offset &+ 8 <= common {
-          let mine = left.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-          let theirs = right.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-          if mine != theirs { return mine.bigEndian < theirs.bigEndian }
+          let leftWord = left.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+          let rightWord = right.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+          if leftWord != rightWord { return leftWord.bigEndian < rightWord.bigEndian }
           offset &+= 8
         }
         // `offset` stays at most `common`, which is a count: neither sum can wrap.

@@ -1,27 +1,27 @@
-/// Milliseconds since 1970 in UTC as RFC 3339 text and back, without locale or time zone tables.
+/// Conversion between Unix milliseconds and RFC 3339 strings, without locale or time zone tables.
 ///
 /// Days are counted by the algorithm of Howard Hinnant, "chrono-compatible low-level date
 /// algorithms" (2014), which is exact for the proleptic Gregorian calendar.
 package enum CalendarTime {
-  /// The last millisecond that four digits of year can show: the end of the year 9999.
+  /// The last millisecond with a four-digit year: the end of 9999.
   package static let millisecondsMax: UInt64 = 253_402_300_799_999
 
   /// The years 1 to 9999, in milliseconds since 1970.
   package static let range: ClosedRange<Int64> = -62_135_596_800_000...Int64(millisecondsMax)
 
-  /// Writes `2026-01-31T08:15:00.250Z`; times beyond the year 9999 are shown as its end.
+  /// Formats a time as `2026-01-31T08:15:00.250Z`, clamped to the end of the year 9999.
   package static func text(milliseconds: UInt64) -> String {
     let characters = characters(milliseconds: milliseconds)
     return characters.span.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// The same for a time that may lie before 1970.
+  /// Formats a time that may precede 1970.
   package static func text(signed milliseconds: Int64) -> String {
     let characters = characters(signed: milliseconds)
     return characters.span.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// The same as ASCII.
+  /// Formats a time as ASCII bytes.
   package static func characters(milliseconds: UInt64) -> InlineArray<24, UInt8> {
     characters(signed: Int64(clamping: milliseconds))
   }
@@ -48,20 +48,20 @@ package enum CalendarTime {
     return text
   }
 
-  /// Reads a date-time of RFC 3339 section 5.6; parts of a millisecond are dropped, a leap second
-  /// counts as the first second of the next minute. `nil` for anything else and before 1970.
+  /// Parses an RFC 3339 date-time (section 5.6), truncated to milliseconds. A leap second counts as
+  /// the first second of the next minute. Returns `nil` if malformed or before 1970.
   package static func milliseconds(_ text: String) -> UInt64? {
     signedMilliseconds(text).flatMap { UInt64(exactly: $0) }
   }
 
-  /// The same from the year 1 on.
+  /// Parses an RFC 3339 date-time from the year 1 on.
   package static func signedMilliseconds(_ text: String) -> Int64? {
     var scanner = Scanner(bytes: Array(text.utf8))
-    guard let year = scanner.number(4), scanner.take("-"),
-      let month = scanner.number(2), scanner.take("-"),
-      let day = scanner.number(2), scanner.take("T") || scanner.take("t"),
-      let hour = scanner.number(2), scanner.take(":"),
-      let minute = scanner.number(2), scanner.take(":"),
+    guard let year = scanner.number(4), scanner.accept("-"),
+      let month = scanner.number(2), scanner.accept("-"),
+      let day = scanner.number(2), scanner.accept("T") || scanner.accept("t"),
+      let hour = scanner.number(2), scanner.accept(":"),
+      let minute = scanner.number(2), scanner.accept(":"),
       let second = scanner.number(2),
       let thousandths = scanner.fraction(),
       let offsetMinutes = scanner.offset(), scanner.isAtEnd,
@@ -82,11 +82,11 @@ package enum CalendarTime {
 
   /// Writes `number` in decimal with leading zeros.
   private static func write(
-    _ number: UInt64, to text: inout InlineArray<24, UInt8>, _ places: Range<Int>
+    _ number: UInt64, to text: inout InlineArray<24, UInt8>, _ indexes: Range<Int>
   ) {
     var rest = number
-    for place in places.reversed() {
-      text[place] = UInt8(ascii: "0") + UInt8(rest % 10)
+    for index in indexes.reversed() {
+      text[index] = UInt8(ascii: "0") + UInt8(rest % 10)
       rest /= 10
     }
   }
@@ -128,7 +128,7 @@ package enum CalendarTime {
 
     var isAtEnd: Bool { index == bytes.count }
 
-    mutating func take(_ character: Unicode.Scalar) -> Bool {
+    mutating func accept(_ character: Unicode.Scalar) -> Bool {
       guard index < bytes.count, bytes[index] == UInt8(ascii: character) else { return false }
       index += 1
       return true
@@ -146,9 +146,9 @@ package enum CalendarTime {
       return value
     }
 
-    /// Reads `.5` or nothing as thousandths; digits behind the third are dropped.
+    /// Reads `.5` or nothing as thousandths; digits after the third are dropped.
     mutating func fraction() -> Int64? {
-      guard take(".") else { return 0 }
+      guard accept(".") else { return 0 }
       var value: Int64 = 0
       var digits = 0
       while index < bytes.count, bytes[index] &- UInt8(ascii: "0") < 10 {
@@ -163,9 +163,9 @@ package enum CalendarTime {
 
     /// Reads `Z` or `+01:30` as minutes ahead of UTC.
     mutating func offset() -> Int64? {
-      if take("Z") || take("z") { return 0 }
-      let isAhead = take("+")
-      guard isAhead || take("-"), let hours = number(2), take(":"), let minutes = number(2),
+      if accept("Z") || accept("z") { return 0 }
+      let isAhead = accept("+")
+      guard isAhead || accept("-"), let hours = number(2), accept(":"), let minutes = number(2),
         hours < 24, minutes < 60
       else { return nil }
       let total = hours * 60 + minutes

@@ -1,5 +1,5 @@
 extension ChunkedMap: Sequence {
-  /// Walks entries in ascending order of key.
+  /// An iterator over entries in ascending key order.
   public struct Iterator: IteratorProtocol, Sequence, Sendable {
     @usableFromInline let chunks: [[Slot]]
     @usableFromInline var chunk: Int
@@ -45,16 +45,16 @@ extension ChunkedMap: Sequence {
 
   /// The position of the first entry whose key is not less than `key`; `nil` when there is none.
   @inlinable public func position(from key: Key) -> Position? {
-    let place = search(key)
-    return position(chunk: place.chunk, offset: place.offset)
+    let found = search(key)
+    return position(chunk: found.chunk, offset: found.offset)
   }
 
-  /// The position of the entry after one that was found; `nil` behind the last.
+  /// The position after that of an existing entry; `nil` at the last entry.
   @inlinable public func position(after position: Position) -> Position? {
     self.position(chunk: position.chunk, offset: position.offset + 1)
   }
 
-  /// The position of the entry before one that was found; `nil` before the first.
+  /// The position before that of an existing entry; `nil` at the first entry.
   @inlinable public func position(before position: Position) -> Position? {
     if position.offset > 0 {
       return self.position(chunk: position.chunk, offset: position.offset - 1)
@@ -69,13 +69,13 @@ extension ChunkedMap: Sequence {
     return chunk + 1 < chunks.count ? Position(chunk: chunk + 1, offset: 0, isFound: true) : nil
   }
 
-  /// The key of the entry at a position that was found.
+  /// The key of an existing entry.
   @inlinable public func key(at position: Position) -> Key {
     precondition(position.isFound, "the key of an entry that was not found")
     return chunks[position.chunk][position.offset].key
   }
 
-  /// The first invariant, by number, that does not hold.
+  /// The number and description of the first violated invariant, if any.
   public var brokenInvariant: String? {
     var total = 0
     var previous: Key?
@@ -97,7 +97,7 @@ extension ChunkedMap: Sequence {
 }
 
 extension ChunkedMap: Equatable where Value: Equatable {
-  /// Whether both hold the same entries, however they are cut into chunks.
+  /// Whether both hold the same entries, regardless of chunk boundaries.
   public static func == (left: Self, right: Self) -> Bool {
     left.count == right.count
       && left.elementsEqual(right) { $0.key == $1.key && $0.value == $1.value }

@@ -1,15 +1,15 @@
 /// An ordered map for up to millions of entries, kept as sorted chunks of bounded size.
 ///
-/// Lookup is two binary searches; insertion and removal move at most one chunk's elements and, once
-/// in some dozens of times, the references of the directory of chunks. A copy shares all chunks:
-/// the first change after a copy copies the directory, one reference per chunk, and each chunk is
-/// copied when it is first changed. So a copy can be read on another thread at leisure.
+/// Lookup is two binary searches; insertion and removal move at most one chunk's elements and,
+/// every few dozen operations, the references in the chunk directory. A copy shares all chunks: the
+/// first change after a copy copies the directory, one reference per chunk, and each chunk is
+/// copied when it is first changed. A copy is thus a cheap snapshot that another thread can read.
 ///
 /// Invariants:
 /// 1. Keys ascend strictly, within a chunk and from chunk to chunk.
 /// 2. No chunk is empty or holds more than `chunkMax` entries.
 /// 3. For i > 0, `floors[i]` is at most the first key of chunk `i` and above all keys before. It
-///    may be the key of an entry that is gone.
+///    may be the key of a removed entry.
 /// 4. `count` is the number of entries.
 ///
 /// Public for the same reason as `SortedMap`.
@@ -30,13 +30,13 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
     @inlinable var element: Element { (key, value) }
   }
 
-  /// The most entries of a chunk.
+  /// The maximum number of entries per chunk.
   @inlinable public static var chunkMax: Int { 128 }
-  /// A chunk with fewer entries is joined with a neighbour if both are short enough.
-  @inlinable static var chunkLow: Int { 32 }
-  /// The most entries of a chunk that two were joined to: far from `chunkMax`, so that joining and
-  /// splitting do not alternate.
-  @inlinable static var joinedMax: Int { 96 }
+  /// A chunk with fewer entries is merged with a neighbour if both are short enough.
+  @inlinable static var mergeThreshold: Int { 32 }
+  /// The maximum size of a merged chunk: well below `chunkMax`, so that merges and splits do not
+  /// alternate.
+  @inlinable static var mergedMax: Int { 96 }
 
   @usableFromInline var chunks: [[Slot]] = []
   @usableFromInline var floors: [Key] = []
@@ -45,7 +45,7 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
   @inlinable public var count: Int { storedCount }
   @usableFromInline var storedCount = 0
 
-  /// Where an entry is, or where it would be. Every change makes it void.
+  /// An entry's location or insertion point. Any mutation invalidates it.
   public struct Position: Sendable {
     @usableFromInline var chunk: Int
     @usableFromInline var offset: Int
@@ -104,7 +104,7 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
 // MARK: - Positions
 
 extension ChunkedMap {
-  /// Finds the entry with this key, or the place before which all keys are smaller.
+  /// Finds the entry with this key, or its insertion point.
   @inlinable public func search(_ key: Key) -> Position {
     if chunks.isEmpty { return Position(chunk: 0, offset: 0, isFound: false) }
     // The last chunk whose floor is not beyond the key; the first chunk has no floor.
@@ -114,7 +114,7 @@ extension ChunkedMap {
     return Position(chunk: chunk, offset: from, isFound: isFound)
   }
 
-  /// The value at a position that was found.
+  /// The value of an existing entry.
   @inlinable public subscript(position: Position) -> Value {
     _read {
       precondition(position.isFound, "the value of an entry that was not found")
@@ -126,7 +126,7 @@ extension ChunkedMap {
     }
   }
 
-  /// Adds an entry where searching for its key has not found one.
+  /// Inserts an entry at the insertion point that `search` returned for its key.
   @inlinable public mutating func insert(_ key: Key, _ value: Value, at position: Position) {
     precondition(!position.isFound, "an entry is there")
     storedCount += 1
@@ -145,7 +145,7 @@ extension ChunkedMap {
       return
     }
     if position.chunk == chunks.count - 1 && position.offset == size {
-      // What grows at its end fills its chunks.
+      // Sequential appends leave full chunks instead of splitting them.
       chunks.append([Slot(key, value)])
       floors.append(key)
       return
@@ -159,7 +159,7 @@ extension ChunkedMap {
     }
   }
 
-  /// Adds an entry behind all others.
+  /// Appends an entry whose key is greater than all others.
   @inlinable public mutating func append(_ key: Key, _ value: Value) {
     if let chunk = chunks.last {
       precondition(chunk[chunk.count - 1].key < key, "an entry appended out of order")
@@ -170,13 +170,13 @@ extension ChunkedMap {
       at: Position(chunk: chunk, offset: chunks.last?.count ?? 0, isFound: false))
   }
 
-  /// Removes the entry at a position that was found, and returns its value.
+  /// Removes an existing entry and returns its value.
   @discardableResult
   @inlinable public mutating func remove(at position: Position) -> Value {
     precondition(position.isFound, "an entry that was not found")
     storedCount -= 1
     let value = chunks[position.chunk].remove(at: position.offset).value
-    if chunks[position.chunk].count < Self.chunkLow { join(position.chunk) }
+    if chunks[position.chunk].count < Self.mergeThreshold { merge(position.chunk) }
     return value
   }
 
@@ -195,7 +195,7 @@ extension ChunkedMap {
     return first
   }
 
-  /// Removes all entries with smaller keys, and returns how many they were.
+  /// Removes all entries with smaller keys and returns their count.
   @discardableResult
   @inlinable public mutating func removeAll(below key: Key) -> Int {
     let position = search(key)
@@ -206,11 +206,11 @@ extension ChunkedMap {
     chunks.removeSubrange(0..<position.chunk)
     floors.removeSubrange(0..<position.chunk)
     chunks[0].removeSubrange(0..<position.offset)
-    if chunks[0].count < Self.chunkLow { join(0) }
+    if chunks[0].count < Self.mergeThreshold { merge(0) }
     return before - storedCount
   }
 
-  /// Cuts a chunk into halves.
+  /// Splits a chunk in half.
   @inlinable mutating func split(_ chunk: Int) {
     let half = chunks[chunk].count / 2
     var upper: [Slot] = []
@@ -221,19 +221,19 @@ extension ChunkedMap {
     chunks.insert(upper, at: chunk + 1)
   }
 
-  /// Removes a chunk that is empty, or joins it with a neighbour when both are short.
-  @inlinable mutating func join(_ chunk: Int) {
+  /// Removes a chunk that is empty, or merges it with a neighbour when both are short.
+  @inlinable mutating func merge(_ chunk: Int) {
     if chunks[chunk].isEmpty {
       chunks.remove(at: chunk)
       floors.remove(at: chunk)
       return
     }
     let size = chunks[chunk].count
-    if chunk + 1 < chunks.count, size + chunks[chunk + 1].count <= Self.joinedMax {
+    if chunk + 1 < chunks.count, size + chunks[chunk + 1].count <= Self.mergedMax {
       chunks[chunk].append(contentsOf: chunks[chunk + 1])
       chunks.remove(at: chunk + 1)
       floors.remove(at: chunk + 1)
-    } else if chunk > 0, size + chunks[chunk - 1].count <= Self.joinedMax {
+    } else if chunk > 0, size + chunks[chunk - 1].count <= Self.mergedMax {
       chunks[chunk - 1].append(contentsOf: chunks[chunk])
       chunks.remove(at: chunk)
       floors.remove(at: chunk)

@@ -1,4 +1,4 @@
-/// Thirty-two bytes that name or commit to something: a hash, a public key, a lane.
+/// A 32-byte identifier or commitment, such as a hash, a public key or a lane ID.
 ///
 /// Stored as four big-endian words, so that copies are trivial, the order is the order of the bytes
 /// and a dictionary hashes two words. Comparison stops at the first difference: digests that are
@@ -35,8 +35,8 @@ public struct Digest: Hashable, Comparable, Sendable {
     self.words = words
   }
 
-  /// Reads exactly 32 bytes; `nil` for any other count. Said apart because arrays are what is read
-  /// most, and a generic function of another module reads them byte by byte through a witness.
+  /// Reads exactly 32 bytes; `nil` for any other count. A fast path for arrays, the common case:
+  /// across modules, the generic version reads each byte through a witness table.
   package init?(_ bytes: [UInt8]) {
     guard bytes.count == Digest.byteCount else { return nil }
     words = bytes.withUnsafeBytes { buffer in
@@ -95,7 +95,7 @@ public struct Digest: Hashable, Comparable, Sendable {
     return left.words.3 < right.words.3
   }
 
-  /// Feeds two of the words to a hasher: they are as good as random.
+  /// Hashes only two words, since digests are uniformly distributed.
   @inlinable public func hash(into hasher: inout Hasher) {
     hasher.combine(words.0)
     hasher.combine(words.3)

@@ -1,4 +1,4 @@
-/// A number in Q47.16: a signed 64-bit count of 65,536ths, equal on every machine.
+/// A number in Q47.16: a signed 64-bit count of 65,536ths, deterministic across machines.
 ///
 /// Every operation traps when its result does not fit, like `Int64`; callers bound their inputs.
 /// Mind the rounding: a product rounds toward negative infinity, a quotient toward zero.
@@ -28,10 +28,8 @@ package struct FixedPoint: Hashable, Comparable, Sendable {
     self.raw = raw
   }
 
-  /// Nothing.
   package static let zero = FixedPoint(raw: 0)
 
-  /// One.
   package static let one = FixedPoint(raw: 1 << 16)
 
   package static func < (left: FixedPoint, right: FixedPoint) -> Bool { left.raw < right.raw }

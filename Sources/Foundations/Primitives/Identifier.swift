@@ -1,4 +1,4 @@
-/// A sixteen-byte name of one kind of thing, written as a UUID; `Kind` keeps kinds apart.
+/// A 16-byte ID, formatted as a UUID. The phantom type `Kind` prevents mixing up kinds of ID.
 ///
 /// Public so that hashing and comparison are inlined in other modules.
 public struct Identifier<Kind>: Hashable, Comparable, Sendable {
@@ -16,7 +16,7 @@ public struct Identifier<Kind>: Hashable, Comparable, Sendable {
     self.low = low
   }
 
-  /// Takes the first sixteen bytes of a digest.
+  /// Truncates a digest to its first 16 bytes.
   package init(truncating digest: Digest) {
     self.init(high: digest.words.0, low: digest.words.1)
   }
@@ -37,8 +37,8 @@ public struct Identifier<Kind>: Hashable, Comparable, Sendable {
     self.init(high: words.high, low: words.low)
   }
 
-  /// Reads exactly 16 bytes; `nil` for any other count. Said apart because arrays are what is read
-  /// most, and a generic function of another module reads them byte by byte through a witness.
+  /// Reads exactly 16 bytes; `nil` for any other count. A fast path for arrays, the common case:
+  /// across modules, the generic version reads each byte through a witness table.
   package init?(_ bytes: [UInt8]) {
     guard bytes.count == 16 else { return nil }
     let words = bytes.withUnsafeBytes { buffer in
@@ -50,7 +50,7 @@ public struct Identifier<Kind>: Hashable, Comparable, Sendable {
     self.init(high: UInt64(bigEndian: words.0), low: UInt64(bigEndian: words.1))
   }
 
-  /// Reads the form 8-4-4-4-12 of a UUID, either case; `nil` for anything else.
+  /// Parses an 8-4-4-4-12 UUID string in either case; `nil` if malformed.
   package init?(text: some StringProtocol) {
     let characters = Array(text.utf8)
     guard characters.count == 36 else { return nil }
@@ -95,7 +95,7 @@ public struct Identifier<Kind>: Hashable, Comparable, Sendable {
 }
 
 extension Identifier: CustomStringConvertible {
-  /// The form 8-4-4-4-12 of a UUID, lower case.
+  /// The lowercase 8-4-4-4-12 UUID string.
   public var description: String {
     let digits = Array(Hexadecimal.text(bytes).utf8)
     var text: [UInt8] = []

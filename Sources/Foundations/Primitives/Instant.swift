@@ -1,14 +1,11 @@
-/// A length of time in whole nanoseconds.
+/// A duration in nanoseconds.
 package struct TimeSpan: Hashable, Comparable, Sendable {
-  /// The length in nanoseconds.
   package let nanoseconds: UInt64
 
-  /// Makes a span of `nanoseconds`.
   package init(nanoseconds: UInt64) {
     self.nanoseconds = nanoseconds
   }
 
-  /// No time at all.
   package static let zero = TimeSpan(nanoseconds: 0)
 
   /// Makes a span of whole microseconds, saturating at the largest span (584 years).
@@ -37,15 +34,14 @@ package struct TimeSpan: Hashable, Comparable, Sendable {
   }
 }
 
-/// A reading of a monotonic clock, in nanoseconds since an origin that only its owner knows.
+/// A monotonic clock reading, in nanoseconds since an arbitrary origin.
 ///
-/// Instants of one process compare; instants of two processes do not. Cores receive the present as
-/// an argument and never read a clock.
+/// Instants are comparable only within one process. Cores receive the current time as an argument
+/// and never read a clock.
 package struct Instant: Hashable, Comparable, Sendable {
   /// Nanoseconds since the clock's origin.
   package let nanoseconds: UInt64
 
-  /// Makes the instant `nanoseconds` after the clock's origin.
   package init(nanoseconds: UInt64) {
     self.nanoseconds = nanoseconds
   }
@@ -57,7 +53,7 @@ package struct Instant: Hashable, Comparable, Sendable {
     left.nanoseconds < right.nanoseconds
   }
 
-  /// The instant `span` later, saturating at the end of time.
+  /// The instant `span` later, saturating at the largest instant.
   package static func + (instant: Instant, span: TimeSpan) -> Instant {
     let (sum, overflow) = instant.nanoseconds.addingReportingOverflow(span.nanoseconds)
     return Instant(nanoseconds: overflow ? .max : sum)

@@ -1,8 +1,8 @@
-/// An address of a host on the Internet: four bytes or sixteen, without a port.
+/// An IPv4 or IPv6 address, without a port.
 package struct InternetAddress: Hashable, Sendable {
-  /// How many bits it has: 32 or 128.
+  /// The address width: 32 or 128.
   package let bitCount: Int
-  /// Its bits, the first of them highest.
+  /// The address bits, left-aligned.
   fileprivate let bits: UInt128
 
   /// Reads 4 or 16 bytes; `nil` for any other count.
@@ -13,8 +13,8 @@ package struct InternetAddress: Hashable, Sendable {
     bits = number << (128 - bitCount)
   }
 
-  /// Reads `192.0.2.1`, or an address of sixteen bytes as RFC 4291, section 2.2, writes it, without
-  /// dots; `nil` for anything else.
+  /// Parses dotted-decimal IPv4, or IPv6 (RFC 4291, section 2.2) without an embedded dotted quad;
+  /// `nil` for anything else.
   package init?(_ text: some StringProtocol) {
     let text = String(text)
     guard text.contains(":") else {
@@ -31,7 +31,7 @@ package struct InternetAddress: Hashable, Sendable {
   }
 
   private static func bits(ofGroups text: String) -> UInt128? {
-    // The one gap stands for as many zeros as are missing, and for one at least.
+    // A single `::` expands to one or more zero groups.
     let sides = text.split(separator: "::", maxSplits: 1, omittingEmptySubsequences: false)
     guard var groups = self.groups(sides[0]) else { return nil }
     if sides.count == 2 {
@@ -53,16 +53,15 @@ package struct InternetAddress: Hashable, Sendable {
     return groups
   }
 
-  /// Whether it can belong to a host that everybody on the Internet reaches: not to this host or
-  /// its network, not to several hosts, and not to one that a translator reads out of it.
+  /// Whether this is a globally routable unicast address: not loopback, private, reserved or
+  /// multicast, nor a NAT64 mapping of such an address.
   package var isPublic: Bool {
-    if InternetNetwork.translated.contains(self) {
-      // Names that have only addresses of four bytes lead there in networks without them (RFC
-      // 6052).
+    if InternetNetwork.nat64.contains(self) {
+      // On IPv6-only networks, IPv4-only hosts resolve to this prefix (RFC 6052).
       return InternetAddress(bitCount: 32, bits: bits << 96).isPublic
     }
-    let isAssigned = bitCount == 32 || InternetNetwork.unicast.contains(self)
-    return isAssigned && !InternetNetwork.special.contains { $0.contains(self) }
+    let isAssigned = bitCount == 32 || InternetNetwork.globalUnicast.contains(self)
+    return isAssigned && !InternetNetwork.reserved.contains { $0.contains(self) }
   }
 
   private init(bitCount: Int, bits: UInt128) {
@@ -71,48 +70,47 @@ package struct InternetAddress: Hashable, Sendable {
   }
 }
 
-/// All addresses that begin with the same bits.
+/// An IP network: all addresses with a common prefix.
 package struct InternetNetwork: Hashable, Sendable {
-  private let start: InternetAddress
+  private let base: InternetAddress
   private let bitCount: Int
 
-  /// Reads `10.0.0.0/8` or `fd00::/8`, or an address, which is a network by itself; `nil` for
-  /// anything else, also when bits are set that do not count.
+  /// Parses CIDR notation (`10.0.0.0/8`, `fd00::/8`) or a single address; `nil` if malformed or if
+  /// host bits are set.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-    guard let start = InternetAddress(parts[0]) else { return nil }
-    var bitCount = start.bitCount
+    guard let base = InternetAddress(parts[0]) else { return nil }
+    var bitCount = base.bitCount
     if parts.count == 2 {
       guard let count = Int(parts[1]), "\(count)" == parts[1], (0...bitCount).contains(count) else {
         return nil
       }
       bitCount = count
     }
-    guard start.bits << bitCount == 0 else { return nil }
-    self.start = start
+    guard base.bits << bitCount == 0 else { return nil }
+    self.base = base
     self.bitCount = bitCount
   }
 
-  /// Whether an address is one of them; those of four bytes are never those of sixteen.
+  /// Whether the network contains an address. IPv4 and IPv6 never match each other.
   package func contains(_ address: InternetAddress) -> Bool {
-    address.bitCount == start.bitCount
-      && (address.bits ^ start.bits) >> (128 - bitCount) == 0
+    address.bitCount == base.bitCount
+      && (address.bits ^ base.bits) >> (128 - bitCount) == 0
   }
 
-  /// What is assigned to single hosts, of sixteen bytes (RFC 4291, section 2.4).
-  fileprivate static let unicast = known("2000::/3")
-  /// Addresses that hold one of four bytes (RFC 6052, section 2.1).
-  fileprivate static let translated = known("64:ff9b::/96")
-  /// What IANA's registries of special addresses say is not reached by everybody, and what is meant
-  /// for several hosts.
-  fileprivate static let special = [
+  /// The IPv6 global unicast range (RFC 4291, section 2.4).
+  fileprivate static let globalUnicast = literal("2000::/3")
+  /// The NAT64 well-known prefix, which embeds an IPv4 address (RFC 6052, section 2.1).
+  fileprivate static let nat64 = literal("64:ff9b::/96")
+  /// Multicast ranges, and IANA special-purpose ranges that are not globally reachable.
+  fileprivate static let reserved = [
     "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
     "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24", "192.168.0.0/16", "198.18.0.0/15",
     "198.51.100.0/24", "203.0.113.0/24", "224.0.0.0/3", "2001::/23", "2001:db8::/32", "2002::/16",
     "3fff::/20",
-  ].map(known)
+  ].map(literal)
 
-  private static func known(_ text: String) -> InternetNetwork {
+  private static func literal(_ text: String) -> InternetNetwork {
     guard let network = InternetNetwork(text) else { preconditionFailure("\(text) is no network") }
     return network
   }

@@ -1,6 +1,6 @@
-/// Logarithms to base 2 in Q47.16, by integers alone.
+/// Base-2 logarithms in Q47.16, using only integer arithmetic.
 ///
-/// The whole part is the position of the highest bit. Each further bit comes from squaring the
+/// The integer part is the position of the highest bit. Each further bit comes from squaring the
 /// mantissa: if the square reaches 2, the bit is one and the square is halved (Turner, "A fast
 /// binary logarithm algorithm", 2010). The mantissa has 63 fraction bits and each squaring drops
 /// less than 2^-63, which the following squarings double: after sixteen steps the error is below

@@ -1,25 +1,24 @@
-/// Something that counts for operators, with a table of what it counts beside it.
-package protocol Measured {
-  /// Its metrics by their names; those of counters end in `_total`.
+/// A type that exports metrics.
+package protocol MetricSource {
+  /// The metrics by name. Counter names end in `_total`.
   static var metrics: Metrics<Self> { get }
 }
 
-/// The metrics of a subject by their names.
+/// A subject's metrics by name.
 package typealias Metrics<Subject> = KeyValuePairs<String, Metric<Subject>>
 
-/// What a metric says, and how it is read from its subject.
+/// A metric's help text and the closures that read it from its subject.
 package struct Metric<Subject>: Sendable {
-  /// A number, with the name and the value of its label if it has one.
+  /// One time series: an optional label and a closure that reads its value.
   package typealias Sample = (
     label: (name: String, value: String)?, read: @Sendable (Subject) -> UInt64
   )
 
-  /// What it says, for people.
   package let help: String
-  /// Its numbers: one, or one for each value of a label.
+  /// A single sample, or one per label value.
   package let samples: [Sample]
 
-  /// Declares a number.
+  /// Declares an unlabeled metric.
   package init<Number: BinaryInteger & SendableMetatype>(
     _ help: String, _ read: @escaping @Sendable (Subject) -> Number
   ) {
@@ -27,7 +26,7 @@ package struct Metric<Subject>: Sendable {
     samples = [(nil, { UInt64(read($0)) })]
   }
 
-  /// Declares a number for each value of a label.
+  /// Declares a metric with one sample per label value.
   package init(
     _ help: String, by label: String,
     _ samples: (value: String, read: @Sendable (Subject) -> UInt64)...

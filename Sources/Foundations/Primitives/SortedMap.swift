@@ -1,9 +1,10 @@
-/// A map kept as one sorted array: its order is its keys' order on every machine.
+/// A map stored as one array sorted by key, so iteration is deterministic.
 ///
 /// Lookup is a binary search, O(log n); insertion and removal move elements, O(n): right for peers,
-/// lanes and other small sets, wrong for millions of rows. Public and inlinable, as are the names
-/// used as keys: the cores look lanes up in every step, the compiler specialises no `package` code
-/// across modules, and unspecialised code spends ten times more on metadata than on the search.
+/// lanes and other small sets, wrong for millions of rows. Public and inlinable, as are the ID
+/// types used as keys: the cores look lanes up in every step, the compiler specialises no `package`
+/// code across modules, and unspecialised code spends ten times more on metadata than on the
+/// search.
 public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   @usableFromInline var storage: [(key: Key, value: Value)] = []
 
@@ -37,7 +38,7 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     }
   }
 
-  /// The value at `key`, with `fallback` standing in (and stored on mutation) when absent.
+  /// The value at `key`, or `fallback` if absent. A mutation inserts it.
   @inlinable public subscript(key: Key, default fallback: @autoclosure () -> Value) -> Value {
     get { self[key] ?? fallback() }
     _modify {

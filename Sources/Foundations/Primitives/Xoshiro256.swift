@@ -1,19 +1,16 @@
-/// A fraction in integers: a probability that every machine computes alike.
+/// An integer fraction, for deterministic probabilities.
 package struct Ratio: Hashable, Sendable {
-  /// The part.
   package let numerator: UInt64
 
-  /// The whole, never zero.
+  /// Never zero.
   package let denominator: UInt64
 
-  /// Makes `numerator / denominator`.
   package init(_ numerator: UInt64, in denominator: UInt64) {
     precondition(denominator > 0, "ratio with a zero denominator: \(numerator)/0")
     self.numerator = numerator
     self.denominator = denominator
   }
 
-  /// Never.
   package static let zero = Ratio(0, in: 1)
 }
 
@@ -30,13 +27,13 @@ package struct Xoshiro256: Hashable, Sendable {
     state = (mixer.next(), mixer.next(), mixer.next(), mixer.next())
   }
 
-  /// Makes a generator in a given state, as published outputs state it; not all words may be zero.
+  /// Creates a generator from a raw state, as in published test vectors. It must not be all zeros.
   package init(state first: UInt64, _ second: UInt64, _ third: UInt64, _ fourth: UInt64) {
     precondition(first | second | third | fourth != 0, "a generator of zeros yields only zeros")
     state = (first, second, third, fourth)
   }
 
-  /// Makes a generator for the purpose `name`, so that draws for one purpose never shift another.
+  /// Creates an independent stream for `name`, so that draws for one purpose never affect another.
   package init(seed: UInt64, purpose name: String) {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     for byte in name.utf8 {

@@ -121,10 +121,10 @@ package struct JSONFields {
   /// Takes a list of hosts and networks, which may be empty; `nil` when the key is absent.
   mutating func optionalHosts(_ key: String) throws -> [String]? {
     try optionalList(
-      key, count: 0...HostRules.countMax, of: "hosts and networks",
+      key, count: 0...EgressPolicy.countMax, of: "hosts and networks",
       "expected a lowercase host name, an address or a network, such as hooks.internal, "
         + "192.0.2.7 or 10.0.0.0/8"
-    ) { HostRules(allowing: [$0]) == nil ? nil : $0 }
+    ) { EgressPolicy(allowing: [$0]) == nil ? nil : $0 }
   }
 
   /// Takes a list of words; `nil` when the key is absent.

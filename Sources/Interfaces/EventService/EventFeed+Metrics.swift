@@ -19,7 +19,7 @@ struct FeedCounters {
   }
 }
 
-extension EventFeed: Measured {
+extension EventFeed: MetricSource {
   package static let metrics: Metrics<EventFeed> = [
     "swarmoracle_event_followers": Metric("Open event subscriptions.", \.followerCount),
     "swarmoracle_event_followers_refused_total": Metric(

@@ -30,7 +30,7 @@ package final class SharedServices {
   /// The swarm's name.
   package var swarm = "main"
   /// The hosts that webhooks may post to.
-  package var webhookHosts = HostRules()
+  package var webhookHosts = EgressPolicy()
   /// Whether the swarm is closed for a repair.
   package var isSuspended = false
   /// Whether the node is about to stop, which ends long polls.

@@ -86,7 +86,7 @@ package struct DecisionStatus: DescribedObject {
   ]
 }
 
-extension Decisions: Measured {
+extension Decisions: MetricSource {
   static let metrics: Metrics<Decisions> = [
     "swarmoracle_decisions_total": Metric(
       "Outcome lookups, by result.", by: "outcome",

@@ -8,7 +8,7 @@ internal import ServiceKit
 internal import Glibc
 
 /// The progress of an exporter.
-struct ExportStatus: Sendable, Measured {
+struct ExportStatus: Sendable, MetricSource {
   var rows: UInt64 = 0
   var failures: UInt64 = 0
   /// The last height that a node has executed, and the first that the sink lacks.

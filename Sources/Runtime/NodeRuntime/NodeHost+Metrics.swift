@@ -10,7 +10,7 @@ internal import Reactor
 internal import ServiceKit
 internal import SwarmRuntime
 
-extension NodeHost: Measured {
+extension NodeHost: MetricSource {
   static let metrics: Metrics<NodeHost> = [
     "swarmoracle_disk_full": Metric("Whether the disk is full: 1 or 0.") { $0.isDiskFull ? 1 : 0 },
     "swarmoracle_log_lines_lost_total": Metric("Log lines dropped.") {

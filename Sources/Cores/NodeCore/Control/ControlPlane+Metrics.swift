@@ -2,7 +2,7 @@ internal import ControlCore
 package import Primitives
 internal import RaftCore
 
-extension ControlPlane: Measured {
+extension ControlPlane: MetricSource {
   package static let metrics: Metrics<ControlPlane> = [
     "swarmoracle_is_leader": Metric("Whether this node is the Raft leader: 1 or 0.") {
       $0.raft.isLeader ? 1 : 0
@@ -41,7 +41,7 @@ package struct ControlPlaneCounters: Hashable, Sendable {
   package init() {}
 }
 
-extension ControlPlaneCounters: Measured {
+extension ControlPlaneCounters: MetricSource {
   package static let metrics: Metrics<ControlPlaneCounters> = [
     "swarmoracle_control_entries_applied_total": Metric(
       "Raft log entries applied.", \.applied),

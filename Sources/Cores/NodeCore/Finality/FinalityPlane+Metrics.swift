@@ -2,7 +2,7 @@ internal import BFTCore
 package import Primitives
 internal import Records
 
-extension FinalityPlane: Measured {
+extension FinalityPlane: MetricSource {
   package static let metrics: Metrics<FinalityPlane> = [
     "swarmoracle_finality_epoch": Metric("Current validator epoch.", \.engine.epoch),
     "swarmoracle_finality_view": Metric("Current BFT view in the epoch.", \.engine.view),

@@ -146,7 +146,7 @@ extension LiveTables {
     var copy = self
     (copy.questions, copy.resolutions, copy.texts) = (ChunkedList(), ChunkedList(), ChunkedMap())
     (copy.indexes.questions, copy.indexes.resolutions, copy.indexes.listUses) = (
-      SplitDictionary(), SplitDictionary(), ChunkedMap()
+      ShardedDictionary(), ShardedDictionary(), ChunkedMap()
     )
     copy.unloading = Unloading(changed: unloading.changed)
     copy.work.earlier?.questions = ChunkedMap()

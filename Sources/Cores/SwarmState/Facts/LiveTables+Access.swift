@@ -4,10 +4,10 @@ package import Records
 
 /// The replaced keys and ended sessions of agents. For lookup alone.
 struct AccessState {
-  var sessionsEnds = SplitDictionary<AgentID, SessionsEndEntry>()
-  private(set) var credentials = SplitDictionary<AgentID, CredentialEntry>()
+  var sessionsEnds = ShardedDictionary<AgentID, SessionsEndEntry>()
+  private(set) var credentials = ShardedDictionary<AgentID, CredentialEntry>()
   /// The inverse of `credentials`: agents by the digest of their key.
-  private(set) var credentialHolders = SplitDictionary<Digest, [AgentID]>()
+  private(set) var credentialHolders = ShardedDictionary<Digest, [AgentID]>()
 
   /// Installs an agent's key; returns the one before.
   mutating func replace(_ entry: CredentialEntry) -> CredentialEntry? {

@@ -61,8 +61,8 @@ package struct OutcomeInput: Sendable {
   /// What the answers that count amount to. O(n log n) in the answers.
   package func decide() -> QuestionOutcome { explain().outcome }
 
-  /// The same, wherever the answers are; adds to `read` what had to be read. Throws `AnswersMoved`
-  /// when storage has others by now.
+  /// The same, wherever the answers are; adds to `read` what had to be read. Throws
+  /// `AnswersChanged` when storage has others by now.
   package func decide(
     reading source: some RowSource, into read: inout [CountedAnswers]
   ) throws -> QuestionOutcome {
@@ -279,7 +279,7 @@ private struct EvictedAnswers {
   let judgement: Judgement?
   /// The stamp of the resolution that closes the question.
   let end: OperationStamp?
-  let agents: SplitDictionary<AgentID, UInt32>
+  let agents: ShardedDictionary<AgentID, UInt32>
 }
 
 /// The answers to a question that count, in the order of their stamps: what its outcome follows

@@ -7,10 +7,10 @@ struct RecordStore {
   var collections = ChunkedList<CollectionEntry>()
   var records = ChunkedList<RecordEntry>()
   // For lookup alone.
-  private(set) var collectionIndexes = SplitDictionary<String, UInt32>()
-  private(set) var recordIndexes = SplitDictionary<RecordID, UInt32>()
-  var elements = SplitDictionary<Identifier<ElementKind>, ElementEntry>()
-  var requests = SplitDictionary<RecordRequestID, RequestEntry>()
+  private(set) var collectionIndexes = ShardedDictionary<String, UInt32>()
+  private(set) var recordIndexes = ShardedDictionary<RecordID, UInt32>()
+  var elements = ShardedDictionary<Identifier<ElementKind>, ElementEntry>()
+  var requests = ShardedDictionary<RecordRequestID, RequestEntry>()
   var definedCollections = 0
   /// How many of the first records may have more writes than the rules keep.
   var recordsToThin = 0

@@ -125,7 +125,7 @@ final class Admission {
   }
 }
 
-extension Admission: Measured {
+extension Admission: MetricSource {
   static var metrics: Metrics<Admission> {
     [
       "swarmoracle_request_memory_bytes": Metric(

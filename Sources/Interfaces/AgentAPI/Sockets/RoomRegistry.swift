@@ -121,7 +121,7 @@ package final class RoomRegistry {
   }
 }
 
-extension RoomRegistry: Measured {
+extension RoomRegistry: MetricSource {
   package static let metrics: Metrics<RoomRegistry> = [
     "swarmoracle_rooms": Metric(
       "Topics with WebSocket subscribers, excluding agent topics.", \.audiences.count),

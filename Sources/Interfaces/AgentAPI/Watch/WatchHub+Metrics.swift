@@ -1,6 +1,6 @@
 package import Primitives
 
-extension WatchHub: Measured {
+extension WatchHub: MetricSource {
   package static let metrics: Metrics<WatchHub> = [
     "swarmoracle_watches": Metric("Open watches.", \.watchCount),
     "swarmoracle_event_streams": Metric("Open event streams.", \.streams.count),

@@ -189,7 +189,7 @@ struct WebhookCounters {
   }
 }
 
-extension WebhookDispatcher: Measured {
+extension WebhookDispatcher: MetricSource {
   package static let metrics: Metrics<WebhookDispatcher> = [
     "swarmoracle_webhooks": Metric("Webhooks delivered by this node.") { $0.errands.count },
     "swarmoracle_webhook_deliveries_total": Metric(

@@ -236,7 +236,7 @@ extension WebhookHandler {
     guard let url = WebhookURL(text) else {
       throw APIProblem(field: "url", rule: "format", WebhookURL.expectation)
     }
-    guard url.isEncrypted || hosts.isNamed(url.host) else {
+    guard url.isEncrypted || hosts.isAllowlisted(url.host) else {
       throw APIProblem(
         field: "url", rule: "scheme",
         "must begin with https://, unless the operator lists the host in api.webhookHosts")

@@ -67,7 +67,7 @@ final class WebhookSubscription: EventFollower {
 
   private func post(_ parcel: WebhookDeliveryQueue.Payload) {
     let terms = courier.terms
-    guard let url = WebhookURL(terms.url), url.isEncrypted || shared.webhookHosts.isNamed(url.host)
+    guard let url = WebhookURL(terms.url), url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
     else {
       // Another node has taken it, whose operator allows more.
       courier.end(.failed(.addressRefused), at: milliseconds)

@@ -33,7 +33,7 @@ struct WebhookURL {
       host = authority[..<colon]
       guard WebhookURL.isPort(authority[colon...]) else { return nil }
     }
-    guard InternetAddress(host) != nil || HostRules.isName(host) else { return nil }
+    guard InternetAddress(host) != nil || EgressPolicy.isHostname(host) else { return nil }
     isEncrypted = scheme == "https://"
     self.host = String(host)
   }

@@ -161,7 +161,7 @@ package final class AccessControl {
   }
 }
 
-extension AccessControl: Measured {
+extension AccessControl: MetricSource {
   package static let metrics: Metrics<AccessControl> = [
     "swarmoracle_session_checks_total": Metric(
       "Signature verifications of session tokens (cache misses).", \.sessionChecks)

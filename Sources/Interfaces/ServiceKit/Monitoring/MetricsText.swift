@@ -108,7 +108,7 @@ package struct MetricsText: Sendable {
   }
 
   /// Adds the metrics of something that counts.
-  package mutating func write<Subject: Measured>(_ subject: Subject) {
+  package mutating func write<Subject: MetricSource>(_ subject: Subject) {
     for (name, metric) in Subject.metrics {
       family(name, name.hasSuffix("_total") ? .counter : .gauge, metric.help)
       for (label, read) in metric.samples {

@@ -87,7 +87,7 @@ package struct WriteMetrics {
   var replays: UInt64 = 0
 }
 
-extension WriteMetrics: Measured {
+extension WriteMetrics: MetricSource {
   package static let metrics: Metrics<WriteMetrics> = [
     "swarmoracle_writes_total": Metric(
       "Groups of operations submitted by agents, by outcome.", by: "outcome",

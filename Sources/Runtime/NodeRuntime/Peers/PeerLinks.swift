@@ -257,7 +257,7 @@ struct LinkCounters {
   var crashHints: UInt64 = 0
 }
 
-extension LinkCounters: Measured {
+extension LinkCounters: MetricSource {
   static let metrics: Metrics<LinkCounters> = [
     "swarmoracle_messages_refused_total": Metric(
       "Control frames rejected as malformed.", \.messagesRefused),

@@ -50,12 +50,12 @@ final class WebhookSender: WebhookBackend {
   }
 
   /// What the operator allows, and the addresses by which others reach this node.
-  private static func rules(_ settings: NodeSettings) -> HostRules {
+  private static func rules(_ settings: NodeSettings) -> EgressPolicy {
     let own =
       [settings.apiListen, settings.apiAdvertise, settings.transportAdvertise]
       + settings.transportListen
     let addresses = own.compactMap { InternetAddress($0.host) }
-    guard let rules = HostRules(allowing: settings.webhookHosts, ownAddresses: addresses) else {
+    guard let rules = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {
       preconditionFailure("hosts that the settings have taken: \(settings.webhookHosts)")
     }
     return rules

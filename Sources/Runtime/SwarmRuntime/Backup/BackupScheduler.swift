@@ -287,7 +287,7 @@ final class StopFlag: Sendable {
   func wait(nanoseconds: UInt64) { _ = flag.wait(nanoseconds: nanoseconds) { $0 ? true : nil } }
 }
 
-extension BackupScheduler: Measured {
+extension BackupScheduler: MetricSource {
   /// For how long things have been written of which no archive has everything, in seconds.
   fileprivate var ageSeconds: UInt64 {
     (book?.ageMilliseconds(at: SystemClock.wallMilliseconds) ?? 0) / 1_000

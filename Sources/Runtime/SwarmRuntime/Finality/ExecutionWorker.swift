@@ -67,7 +67,7 @@ final class ExecutionWorker: Sendable {
 
   private let onDamage: @Sendable (StorageDamage) -> Void
 
-  /// Takes what it works on; `onDamage` hears of damage to the lanes, whose owner repairs them.
+  /// Takes what it works on; `onCorruption` hears of damage to the lanes, whose owner repairs them.
   init(
     _ state: sending ExecutionState, onDamage: @escaping @Sendable (StorageDamage) -> Void
   ) {
@@ -180,7 +180,7 @@ final class ExecutionWorker: Sendable {
   }
 }
 
-extension ExecutionWorker: Measured {
+extension ExecutionWorker: MetricSource {
   static let metrics: Metrics<ExecutionWorker> = [
     "swarmoracle_finality_row_commits_total": Metric("Commits of the ledger's rows.", \.flushCount)
   ]

@@ -6,7 +6,7 @@ package import Primitives
 package import ServiceKit
 internal import VoteStorage
 
-extension SwarmHost: Measured {
+extension SwarmHost: MetricSource {
   package static let metrics: Metrics<SwarmHost> = [
     "swarmoracle_operations_written_total": Metric(
       "Operations written to this node's lane.", \.machine.operationsWritten),
@@ -76,7 +76,7 @@ extension SwarmHost: Measured {
   }
 }
 
-extension SwarmCounters: Measured {
+extension SwarmCounters: MetricSource {
   static let metrics: Metrics<SwarmCounters> = [
     "swarmoracle_bundles_refused_total": Metric(
       "Bundles rejected as forged or malformed.", \.bundlesRefused),

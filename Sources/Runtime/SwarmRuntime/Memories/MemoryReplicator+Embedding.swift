@@ -224,7 +224,7 @@ struct EmbeddingCounters {
   var fallbacks: UInt64 = 0
 }
 
-extension EmbeddingCounters: Measured {
+extension EmbeddingCounters: MetricSource {
   static let metrics: Metrics<EmbeddingCounters> = [
     "swarmoracle_embedding_pending": Metric(
       "Memories on this node waiting to be embedded.", \.pending),

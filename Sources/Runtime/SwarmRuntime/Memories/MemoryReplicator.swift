@@ -232,7 +232,7 @@ extension SwarmHost {
   }
 }
 
-extension MemoryCounters: Measured {
+extension MemoryCounters: MetricSource {
   static let metrics: Metrics<MemoryCounters> = [
     "swarmoracle_memory_texts_taken_total": Metric(
       "Memory contents received from other replicas.", \.replication.textsFetched),

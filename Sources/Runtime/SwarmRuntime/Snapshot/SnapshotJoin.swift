@@ -11,7 +11,7 @@ struct SnapshotJoin: Sendable {
   var counters = SnapshotCounters()
 }
 
-extension SnapshotJoin: Measured {
+extension SnapshotJoin: MetricSource {
   static let metrics: Metrics<SnapshotJoin> = [
     "swarmoracle_snapshot_joined_height": Metric(
       "Height of the snapshot that the node started from; 0 if it started from local data."

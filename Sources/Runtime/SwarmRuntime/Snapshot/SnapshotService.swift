@@ -13,7 +13,7 @@ internal import Telemetry
 /// Validators vouch for some heights only. From every multiple of the interval on, the ledger is
 /// committed block by block and each of the moments is held, until a final header vouches for one
 /// of them: the same one at every node, so that a snapshot can be fetched from all of them at once.
-/// It is written on a thread of its own. `SnapshotRhythm` leaves out multiples when the state is
+/// It is written on a thread of its own. `SnapshotCadence` leaves out multiples when the state is
 /// large and little has happened.
 ///
 /// Nobody can join by replay where a chain began with a state, or from a node whose lanes lack
@@ -254,7 +254,7 @@ final class SnapshotService: Sendable {
   }
 }
 
-extension SnapshotService: Measured {
+extension SnapshotService: MetricSource {
   static let metrics: Metrics<SnapshotService> = [
     "swarmoracle_snapshot_height": Metric(
       "Height of the latest snapshot that this node serves; 0 if there is none."
