@@ -13,7 +13,7 @@ extension ControlPlaneEvent {
     case .received(_, let peer, _): 0x302 + UInt64(peer.value) << 16
     case .refused(let peer): 0x303 + UInt64(peer.value) << 16
     case .persisted(let sequence): 0x304 + sequence << 16
-    case .snapshotEncoded(let snapshot): 0x305 + snapshot.head.index << 16
+    case .snapshotEncoded(let snapshot): 0x305 + snapshot.metadata.index << 16
     case .transferLeadership: 0x306
     case .leaving: 0x307
     }
@@ -29,7 +29,7 @@ extension ControlPlaneEvent {
     case .refused(let peer): "hears that the host of peer \(peer.value) refuses"
     case .persisted(let sequence): "has control step \(sequence) on its disk"
     case .snapshotEncoded(let snapshot):
-      "encoded its control state at \(snapshot.head.index): \(snapshot.head.byteCount) bytes"
+      "encoded its control state at \(snapshot.metadata.index): \(snapshot.metadata.byteCount) bytes"
     case .transferLeadership(let node): "is to hand over to \(node?.key.short ?? "the best")"
     case .leaving: "is about to leave"
     }

@@ -46,7 +46,7 @@ extension SwarmEvent {
       (outcome == .complete ? 0x104 : 0x105) + pull.value << 16
     case .pushBlocked(let peer): 0x106 + UInt64(peer.value) << 16
     case .pushReady(let peer): 0x107 + UInt64(peer.value) << 16
-    case .routes(let routes): 0x10d + UInt64(routes.duties.count) << 16
+    case .routes(let routes): 0x10d + UInt64(routes.assignments.count) << 16
     case .syncAwaited: 0x114
     case .comparePeer(let node): 0x10e ^ (node?.key.words.0 ?? 0) << 16
     case .submit(let write, _, _, _, _): 0x108 + write.value << 16
@@ -79,7 +79,7 @@ extension SwarmEvent {
     case .pullEnded(let pull, let outcome): "pull \(pull.value) ended: \(outcome)"
     case .pushBlocked(let peer): "push to peer \(peer.value) is blocked"
     case .pushReady(let peer): "push to peer \(peer.value) is ready"
-    case .routes(let routes): "relays for \(routes.duties.count) nodes"
+    case .routes(let routes): "relays for \(routes.assignments.count) nodes"
     case .syncAwaited: "a read waits for the disk"
     case .comparePeer(let node): "compares with \(node?.key.short ?? "anyone")"
     case .submit(let write, let operations, let level, _, _):

@@ -51,7 +51,7 @@ struct AccessTests {
 
     // The operator's side has only the registration, and its end of sessions is the earlier one.
     let other = TestClient()
-    other.node.control.rules = ProtocolVersion.known
+    other.node.control.rules = ProtocolVersion.latest
     other.node.wallMilliseconds = http.node.wallMilliseconds - 5_000
     other.node.receive(try #require(http.node.calls.submitted.first))
     let key = other.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string

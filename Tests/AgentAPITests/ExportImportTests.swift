@@ -51,7 +51,7 @@ struct ExportImportTests {
         == scene.export().map { $0.without(local) }, "the last line was written last")
   }
 
-  @Test(arguments: [6, ProtocolVersion.known])
+  @Test(arguments: [6, ProtocolVersion.latest])
   func `ids that are taken are derived, references follow, and nothing is added twice`(
     rules: UInt16
   ) throws {

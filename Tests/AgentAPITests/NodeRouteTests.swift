@@ -122,7 +122,7 @@ struct NodeRouteTests {
     let path = "/v1/operations/\(id)/proof"
     #expect(http.get(path).status == 404)
     let parts = OperationProofParts(
-      operation: [1, 0xff], place: id, operationCount: 4, operationPath: [digest, digest],
+      operation: [1, 0xff], id: id, operationCount: 4, operationPath: [digest, digest],
       header: [2], signature: Array(repeating: 0xab, count: 64), headCount: 12, lanePath: [digest])
     http.node.host.proofResult = .success(
       OperationProof(parts, laneIndex: 0, heads: http.node.machine.gossip.heads))

@@ -73,7 +73,7 @@ extension ServiceEndpoint {
 
 /// A service under one condition, whose handlers only report that they were reached.
 private final class ProbedService {
-  private let node = TestNode(rules: ProtocolVersion.known)
+  private let node = TestNode(rules: ProtocolVersion.latest)
   private let service: AgentService
   private let caller: Credentials
   private(set) var controlState: ControlState
@@ -89,7 +89,7 @@ private final class ProbedService {
       issuer: node.node, agent: agent.agent, capabilities: .ask, name: "", issuedSeconds: 0,
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)
     caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
-    controlState = ControlState(founders: [node.node], rules: ProtocolVersion.known)
+    controlState = ControlState(founders: [node.node], rules: ProtocolVersion.latest)
     node.swarmID = isMain ? nil : TestNode.swarm
     service = AgentService(backend: node)
     service.isReadOnly = condition == .readOnlyNode

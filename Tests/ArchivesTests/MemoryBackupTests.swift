@@ -139,7 +139,7 @@ import Wire
     let store = try MemoryStore(directory: folder.path, secret: .zero, reserve: nil)
     let (space, memory) = (SpaceID(high: 1, low: 1), MemoryID(high: 1, low: 2))
     let secret = SpaceSecret(seed: Digest(words: 5, 6, 7, 8))
-    let text = SealedText(memory: memory, space: space, bytes: [1, 2, 3])
+    let text = EncryptedContent(memory: memory, space: space, bytes: [1, 2, 3])
     try store.keep([(secret, space), (SpaceSecret(seed: .zero), space)])
     try store.keep([text])
     var request = BackupRequest()

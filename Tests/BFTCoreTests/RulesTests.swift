@@ -66,11 +66,11 @@ import Testing
     four.run(milliseconds: 500)
     let said = four.finalized[0].flatMap(\.block.body.transactions)
     #expect(said.count == 1)
-    guard case .rules(let consent) = said.first else {
+    guard case .upgrade(let consent) = said.first else {
       Issue.record("no consent is final")
       return
     }
-    #expect(consent.statement.rules == 3)
+    #expect(consent.statement.protocolVersion == 3)
   }
 
   @Test func `the verifier lets no consent in that is none to higher rules`() throws {

@@ -231,6 +231,6 @@ import Wire
     let swarms =
       bounds.scopeBytes + bounds.scopeBytes / 64 * (22 + 3 * number) + bounds.queueBytes
       + ControlLimits.swarmsMax * swarm
-    #expect(total + swarms < RaftSnapshotHead.chunksMax * RaftSnapshotHead.chunkBytes)
+    #expect(total + swarms < RaftSnapshotMetadata.chunksMax * RaftSnapshotMetadata.chunkBytes)
   }
 }

@@ -11,12 +11,12 @@ import Testing
     let directory = try TemporaryDirectory()
     let first = try ControlStorage.open(directory.control, life: 11)
     #expect(first.isNew)
-    #expect(first.recovery.life == 11)
+    #expect(first.recovery.raftIncarnation == 11)
     #expect(first.recovery.hardState == RaftHardState())
     try first.storage.close()
     let second = try ControlStorage.open(directory.control, life: 12)
     #expect(!second.isNew)
-    #expect(second.recovery.life == 11)
+    #expect(second.recovery.raftIncarnation == 11)
   }
 
   @Test func `everything in a step comes back`() throws {
@@ -25,7 +25,7 @@ import Testing
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(
       .step(1, term: 4, vote: 99, commit: 5, entries: entries) { $0.incarnation = 8 },
-      .step(2) { $0.takenSnapshot = .made(5, term: 3) })
+      .step(2) { $0.localSnapshot = .made(5, term: 3) })
     try storage.close()
     let recovery = try ControlStorage.open(directory.control).recovery
     #expect(recovery.incarnation == 8)
@@ -98,7 +98,7 @@ import Testing
     #expect(before.segments == 8)
     try opened.storage.write(
       .step(sequence + 1) {
-        $0.takenSnapshot = .made(100, term: 1)
+        $0.localSnapshot = .made(100, term: 1)
         $0.compactedThrough = 90
       })
     let after = opened.storage.statistics
@@ -126,10 +126,10 @@ import Testing
   @Test func `the largest entries and snapshots of several chunks come back`() throws {
     let directory = try TemporaryDirectory()
     let entries = RaftEntry.run(1...20, term: 1, byteCount: RaftEntry.payloadBytesMax)
-    let snapshot = RaftSnapshot.made(20, term: 1, byteCount: RaftSnapshotHead.chunkBytes * 2 + 9)
+    let snapshot = RaftSnapshot.made(20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 2 + 9)
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(
-      .step(1, term: 1, commit: 20, entries: entries) { $0.takenSnapshot = snapshot })
+      .step(1, term: 1, commit: 20, entries: entries) { $0.localSnapshot = snapshot })
     try storage.close()
     let recovery = try ControlStorage.open(directory.control).recovery
     #expect(recovery.entries == entries)
@@ -140,9 +140,9 @@ import Testing
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(.step(1, term: 1, commit: 9, entries: RaftEntry.run(1...9, term: 1)))
-    try storage.write(.step(2) { $0.takenSnapshot = .made(4, term: 1) })
+    try storage.write(.step(2) { $0.localSnapshot = .made(4, term: 1) })
     let image = TestFiles.read("\(directory.control)/snapshot-00000000000000000004")
-    try storage.write(.step(3) { $0.takenSnapshot = .made(8, term: 1) })
+    try storage.write(.step(3) { $0.localSnapshot = .made(8, term: 1) })
     try storage.close()
     let names = TestFiles.names(in: directory.control)
     #expect(names.filter { $0.hasPrefix("snapshot") } == ["snapshot-00000000000000000008"])
@@ -195,7 +195,7 @@ import Testing
     try storage.write(
       .step(1, term: 5, vote: 3, commit: 4, entries: entries) {
         $0.incarnation = 2
-        $0.takenSnapshot = .made(2, term: 2)
+        $0.localSnapshot = .made(2, term: 2)
       })
     try storage.close()
     let before = TestFiles.names(in: directory.control).map {
@@ -206,7 +206,7 @@ import Testing
     #expect(report.life == 7)
     #expect(report.incarnation == 2)
     #expect(report.hardState == RaftHardState(term: 5, vote: RaftID(3), commit: 4))
-    #expect(report.snapshot == RaftSnapshot.made(2, term: 2).head)
+    #expect(report.snapshot == RaftSnapshot.made(2, term: 2).metadata)
     #expect(report.entries == 1...6)
     #expect(report.terms == 2...5)
     #expect(report.tornWrite == nil)

@@ -73,7 +73,7 @@ import Testing
       whole.dropFirst(reported).contains { $0.hasPromises(of: recovery) },
       "\(place): promises that are none of those after step \(reported)")
     let entries = recovery.entries
-    let reflected = recovery.snapshot?.head.index ?? 0
+    let reflected = recovery.snapshot?.metadata.index ?? 0
     try #require(zip(entries, entries.dropFirst()).allSatisfy { $0.index + 1 == $1.index })
     try #require(entries.first.map { $0.index <= reflected + 1 } ?? true, "\(place): a gap")
     for entry in entries where entry.index <= reflected {

@@ -208,7 +208,7 @@ import Testing
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(
       .step(1, term: 1, commit: 3, entries: RaftEntry.run(1...3, term: 1)) {
-        $0.takenSnapshot = .made(3, term: 1)
+        $0.localSnapshot = .made(3, term: 1)
       })
     try storage.close()
     let path = "\(directory.control)/snapshot-00000000000000000003"

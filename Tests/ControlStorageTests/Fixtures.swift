@@ -99,7 +99,7 @@ extension RaftEntry {
 extension RaftSnapshot {
   /// A snapshot whose bytes follow from its place.
   static func made(_ index: UInt64, term: UInt64, byteCount: Int = 300) -> RaftSnapshot {
-    let member = RaftMember(node: NodeID(key: .zero), life: 0)
+    let member = RaftMember(node: NodeID(key: .zero), incarnation: 0)
     return RaftSnapshot(
       index: index, term: term,
       configuration: RaftConfiguration(members: [member], voters: [member.id]),

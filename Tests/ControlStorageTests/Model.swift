@@ -9,7 +9,7 @@ struct Model: Equatable {
   /// The entries after the snapshot, by index.
   var entries: [UInt64: RaftEntry] = [:]
 
-  var reflected: UInt64 { snapshot?.head.index ?? 0 }
+  var reflected: UInt64 { snapshot?.metadata.index ?? 0 }
   var lastIndex: UInt64 { entries.keys.max() ?? reflected }
 
   /// All states that a step goes through, the final one last.
@@ -36,9 +36,9 @@ struct Model: Equatable {
       model.entries[entry.index] = entry
       states.append(model)
     }
-    if let snapshot = step.takenSnapshot, snapshot.head.index > model.reflected {
+    if let snapshot = step.localSnapshot, snapshot.metadata.index > model.reflected {
       model.snapshot = snapshot
-      model.entries = model.entries.filter { $0.key > snapshot.head.index }
+      model.entries = model.entries.filter { $0.key > snapshot.metadata.index }
       states.append(model)
     }
     return states
@@ -64,7 +64,7 @@ struct Model: Equatable {
     incarnation = recovery.incarnation
     hardState = recovery.hardState
     snapshot = recovery.snapshot
-    let reflected = recovery.snapshot?.head.index ?? 0
+    let reflected = recovery.snapshot?.metadata.index ?? 0
     for entry in recovery.entries where entry.index > reflected { entries[entry.index] = entry }
   }
 }
@@ -95,7 +95,7 @@ struct StepSource {
     }
     let before = model
     model = model.states(of: step).last ?? model
-    if step.takenSnapshot != nil {
+    if step.localSnapshot != nil {
       for (index, entry) in before.entries where index <= model.reflected { final[index] = entry }
     }
     return step
@@ -138,7 +138,7 @@ struct StepSource {
     guard model.hardState.commit > model.reflected else { return }
     let index = random.next(in: model.reflected + 1...model.hardState.commit)
     guard let entry = model.entries[index] else { return }
-    step.takenSnapshot = .made(index, term: entry.term, byteCount: random.next(below: 3_000))
+    step.localSnapshot = .made(index, term: entry.term, byteCount: random.next(below: 3_000))
     if random.chance(Ratio(2, in: 3)) { step.compactedThrough = index }
   }
 

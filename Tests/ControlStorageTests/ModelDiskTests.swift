@@ -13,7 +13,7 @@ struct ModelDiskTests {
       for entry in entries {
         let step = ControlWrite.step(
           entry.index, term: entry.term, vote: 5, commit: entry.index, entries: [entry]
-        ) { $0.takenSnapshot = entry.index == 4 ? .made(4, term: 3) : nil }
+        ) { $0.localSnapshot = entry.index == 4 ? .made(4, term: 3) : nil }
         _ = storage.submit(step)
         try storage.flush()
         acknowledge()

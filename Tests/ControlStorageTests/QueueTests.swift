@@ -104,7 +104,7 @@ import Testing
     }
     try storage.write(
       .step(81) {
-        $0.takenSnapshot = .made(70, term: 1)
+        $0.localSnapshot = .made(70, term: 1)
         $0.compactedThrough = 70
       },
       .step(82, term: 1, commit: 200) { $0.installedSnapshot = .made(200, term: 1) })
@@ -150,8 +150,8 @@ import Testing
   }
 
   @Test func `a prepared snapshot only gets its name from the step that brings it`() throws {
-    let snapshot = RaftSnapshot.made(20, term: 1, byteCount: RaftSnapshotHead.chunkBytes * 6)
-    let (count, stored) = try writesOfSnapshot(snapshot, .step(2) { $0.takenSnapshot = snapshot })
+    let snapshot = RaftSnapshot.made(20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 6)
+    let (count, stored) = try writesOfSnapshot(snapshot, .step(2) { $0.localSnapshot = snapshot })
     #expect(count == 0)
     #expect(stored == snapshot)
   }
@@ -162,7 +162,7 @@ import Testing
       snapshot,
       .step(2, term: 1, commit: 30) { $0.installedSnapshot = .made(30, term: 1) },
       .step(3, term: 1, commit: 40, entries: RaftEntry.run(31...40, term: 1)),
-      .step(4) { $0.takenSnapshot = snapshot })
+      .step(4) { $0.localSnapshot = snapshot })
     #expect(count > 1)
     #expect(stored == snapshot)
   }
@@ -201,7 +201,7 @@ import Testing
     #expect(failing.operationsAfterwards == 0)
     #expect(storage.submit(.step(sequence + 1)) == .stopped)
     let recovery = try ControlStorage.open(directory.control).recovery
-    #expect(recovery.entries.last?.index ?? recovery.snapshot?.head.index ?? 0 >= 1)
+    #expect(recovery.entries.last?.index ?? recovery.snapshot?.metadata.index ?? 0 >= 1)
   }
 
   @Test func `a full disk fails a write only when there is no room left in the segment`() throws {

@@ -35,7 +35,7 @@ private struct Spread {
   static func targets(_ branches: [RelayBranch], _ isUp: (NodeID) -> Bool) -> [NodeID] {
     branches.flatMap { branch -> [NodeID] in
       if isUp(branch.node) { return [branch.node] }
-      if let standIn = branch.standIn, isUp(standIn) { return [standIn] }
+      if let standIn = branch.backup, isUp(standIn) { return [standIn] }
       return targets(branch.children, isUp)
     }
   }
@@ -148,7 +148,7 @@ private struct Spread {
     let plan = DisseminationPlan.make(origin: nodes[0], members: members, mode: .gateways)
     #expect(plan.branches.count == 4)
     let gate = try #require(plan.branches.last)
-    let standIn = try #require(gate.standIn)
+    let standIn = try #require(gate.backup)
     #expect(gate.children.count == 3)
     let zones = [gate.node, standIn].map { node in members.first { $0.node == node }?.zone }
     #expect(zones[0] != zones[1])

@@ -13,7 +13,7 @@ import Wire
 
   /// Four agents of as many nodes, and a judge.
   private func begun() throws -> History {
-    var history = try History(rules: ProtocolVersion.known)
+    var history = try History(rules: ProtocolVersion.latest)
     _ = try run(&history, at: 2_000, (1...4).map { Make.register($0) })
     _ = try run(&history, at: 2_100, [Make.register(9, [.resolve])])
     return history

@@ -27,7 +27,7 @@ struct History {
   /// How often a true answer came to a question at rest.
   private(set) var woken = 0
 
-  init(rules: UInt16 = ProtocolVersion.released) throws {
+  init(rules: UInt16 = ProtocolVersion.initial) throws {
     swarm = History.swarm
     epoch = 0
     ledger = Ledger(

@@ -11,7 +11,7 @@ import Testing
 @Suite struct ReplayTests {
   /// Under rules that know forms every other question has one.
   static func operation(
-    _ random: inout Xoshiro256, _ time: UInt64, rules: UInt16 = ProtocolVersion.released
+    _ random: inout Xoshiro256, _ time: UInt64, rules: UInt16 = ProtocolVersion.initial
   ) -> SwarmOperation {
     let agent = 1 + random.next() % 8
     let question = 1 + random.next() % 10
@@ -33,7 +33,7 @@ import Testing
 
   /// A random history; `each` sees it after every block.
   private static func history(
-    seed: UInt64, rules: UInt16 = ProtocolVersion.released, gap: UInt64 = 0,
+    seed: UInt64, rules: UInt16 = ProtocolVersion.initial, gap: UInt64 = 0,
     each: (inout History) throws -> Void = { _ in }
   ) throws -> History {
     var random = Xoshiro256(seed: seed)
@@ -73,7 +73,7 @@ import Testing
     #expect(plain.ledger.tables.rowsDigest == restarted.ledger.tables.rowsDigest)
   }
 
-  @Test(arguments: [1, ProtocolVersion.known])
+  @Test(arguments: [1, ProtocolVersion.latest])
   func `answers at rest change nothing, whenever the true one comes`(rules: UInt16) throws {
     var woken = 0
     for seed in 1...8 as ClosedRange<UInt64> {
@@ -94,7 +94,7 @@ import Testing
     #expect(woken > 8)
   }
 
-  @Test(arguments: [1, ProtocolVersion.known], 1...6 as ClosedRange<UInt64>)
+  @Test(arguments: [1, ProtocolVersion.latest], 1...6 as ClosedRange<UInt64>)
   func `unloading settled questions changes nothing`(rules: UInt16, seed: UInt64) throws {
     let plain = try ReplayTests.history(seed: seed, rules: rules, gap: 100)
     var (history, unloaded) = (try History(rules: rules), 0)

@@ -17,7 +17,7 @@ import Testing
         Vote(signing: statement, as: UInt16(place), with: $0)
       }
     }
-    return .rules(
+    return .upgrade(
       Certificate(
         statement: statement, signers: votes.map(\.signer), signatures: votes.map(\.signature)))
   }
@@ -69,7 +69,7 @@ import Testing
 
   @Test func `blocks of rules that this program does not know are not executed`() throws {
     var history = try History()
-    let unknown = ProtocolVersion.known + 1
+    let unknown = ProtocolVersion.latest + 1
     _ = try history.run(
       history.block(
         at: 2_000, transactions: [RulesTests.consent(to: unknown)], endsEpoch: true))

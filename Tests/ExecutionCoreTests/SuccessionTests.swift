@@ -33,7 +33,7 @@ import Testing
         transportAddress: "192.0.2.1:1", apiAddress: "http://192.0.2.1:2"))
   }
 
-  @Test(arguments: [1, ProtocolVersion.known], 1...3 as ClosedRange<UInt64>)
+  @Test(arguments: [1, ProtocolVersion.latest], 1...3 as ClosedRange<UInt64>)
   func `agents and questions go on as if nothing had happened`(rules: UInt16, seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     var old = [try History(rules: rules)]

@@ -12,7 +12,7 @@ import Testing
 
   /// A question that is over, at rest, and takes "yes" and "no": 1 may resolve it, 2 may not.
   private static func history() throws -> History {
-    var history = try History(rules: ProtocolVersion.known)
+    var history = try History(rules: ProtocolVersion.latest)
     let question = QuestionPosting(
       question: Make.question(1), asker: Make.agent(1), text: "Is it really so?",
       category: .factual,

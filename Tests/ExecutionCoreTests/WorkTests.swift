@@ -14,7 +14,7 @@ import Testing
   private let agents = UInt64(2)...101, questions = UInt64(1)...100
 
   init() throws {
-    history = try History(rules: ProtocolVersion.known)
+    history = try History(rules: ProtocolVersion.latest)
     tables.defersScores = true
     _ = try run(
       [Make.register(1, .all)] + agents.map { Make.register($0) }

@@ -15,7 +15,7 @@ import Testing
     rig.gossip.setMembers([rig.author.node, rig.left.node, rig.right.node, far.node])
     rig.connect(farPeer, far.node)
     var routes = RelayRoutes.direct
-    routes.duties[rig.left.node] = RelayDuty(
+    routes.assignments[rig.left.node] = RelayAssignment(
       parents: parents, children: [RelayBranch(node: rig.right.node), RelayBranch(node: far.node)])
     rig.gossip.setRoutes(routes)
     rig.effects.removeAll()
@@ -99,7 +99,7 @@ import Testing
     var routes = RelayRoutes.direct
     routes.own = [
       RelayBranch(
-        node: rig.left.node, standIn: rig.right.node, children: [RelayBranch(node: far.node)])
+        node: rig.left.node, backup: rig.right.node, children: [RelayBranch(node: far.node)])
     ]
     rig.gossip.setRoutes(routes)
     #expect(rig.gossip.ownPushPeers == [rig.leftPeer])

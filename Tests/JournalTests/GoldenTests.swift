@@ -21,7 +21,7 @@ struct GoldenTests {
   }
 
   private static func snapshot(_ index: UInt64) -> RaftSnapshot {
-    let member = RaftMember(node: key, life: 0)
+    let member = RaftMember(node: key, incarnation: 0)
     return RaftSnapshot(
       index: index, term: 3,
       configuration: RaftConfiguration(members: [member], voters: [member.id]), bytes: [1, 2, 3])
@@ -59,14 +59,14 @@ struct GoldenTests {
     let opened = try ControlStorage.open(
       directory: directory.path, newLife: 7, options: options, onDurable: { _ in },
       onFailure: { _ in })
-    #expect(opened.recovery.life == 7 && opened.recovery.incarnation == 5)
+    #expect(opened.recovery.raftIncarnation == 7 && opened.recovery.incarnation == 5)
     #expect(opened.recovery.hardState == RaftHardState(term: 3, vote: RaftID(9), commit: 1))
     #expect(opened.recovery.entries == GoldenTests.entries(1...2))
-    #expect(opened.recovery.snapshot?.head == GoldenTests.snapshot(1).head)
+    #expect(opened.recovery.snapshot?.metadata == GoldenTests.snapshot(1).metadata)
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: 3, vote: RaftID(9), commit: 3)
     step.entries = GoldenTests.entries(3...4)
-    step.takenSnapshot = GoldenTests.snapshot(3)
+    step.localSnapshot = GoldenTests.snapshot(3)
     #expect(opened.storage.submit(step) == .accepted)
     try opened.storage.close()
     try expectFiles(in: directory, like: GoldenFiles.controlAfter, "log-00000000000000000001")

@@ -59,7 +59,7 @@ struct BaseTests {
     #expect(lane.head == author.head)
     #expect(lane.base?.number == UInt64(base))
     for (place, digest) in digests.enumerated().dropFirst(base) {
-      #expect(lane.outline.mark(of: UInt64(place + 1)) == digest.words.0)
+      #expect(lane.outline.fingerprint(of: UInt64(place + 1)) == digest.words.0)
     }
     var replayed = 0
     try recovery.forEachUnappliedBundle { _ in replayed += 1 }

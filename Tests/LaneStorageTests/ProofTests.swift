@@ -38,7 +38,7 @@ struct ProofTests {
   private func expectSound(_ proof: OperationProofParts, root: Digest) throws {
     let header = try BundleHeader(decoding: proof.header)
     let operationRoot = MerkleTree(TaggedHasher(.operationNode)).root(
-      from: SignedBundle.leaf(of: proof.operation), at: UInt64(proof.place.index),
+      from: SignedBundle.leaf(of: proof.operation), at: UInt64(proof.id.index),
       in: UInt64(header.operationCount), through: proof.operationPath)
     #expect(operationRoot == header.operationsRoot)
     let signature = try #require(Signature(proof.signature))
@@ -46,7 +46,7 @@ struct ProofTests {
     #expect(Verified(checking: signed) != nil)
     let treeHash = try #require(
       ProofTests.tree.root(
-        from: signed.digest, at: proof.place.bundle.number - 1, in: proof.headCount,
+        from: signed.digest, at: proof.id.bundle.number - 1, in: proof.headCount,
         through: proof.lanePath))
     #expect(MountainRange.root(count: proof.headCount, treeHash: treeHash) == root)
   }

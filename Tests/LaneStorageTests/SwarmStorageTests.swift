@@ -54,7 +54,7 @@ struct SwarmStorageTests {
     #expect(try recovery.computedRowSet() == maker.rowSets[49])
     for lane in recovery.content.lanes {
       #expect(lane.outline.count == lane.head.number)
-      #expect(lane.outline.mark(of: lane.head.number) == lane.head.digest.words.0)
+      #expect(lane.outline.fingerprint(of: lane.head.number) == lane.head.digest.words.0)
     }
     try again.close()
     #expect(reports.allFailures.isEmpty)
@@ -65,7 +65,7 @@ struct SwarmStorageTests {
     let (storage, _) = try Reports().open(directory.path)
     var author = LaneAuthor(1)
     var batch = StorageBatch(sequence: 1)
-    let count = UInt64(LaneOutline.recentMin + LaneOutline.step + 100)
+    let count = UInt64(LaneOutline.recentMin + LaneOutline.sampleInterval + 100)
     for _ in 0..<count { author.append([[1]], to: &batch) }
     let bundles = batch.bundles
     #expect(storage.submit(batch) == .accepted)
@@ -73,12 +73,12 @@ struct SwarmStorageTests {
     let (again, recovery) = try Reports().open(directory.path)
     let outline = try #require(recovery.content.lanes.first?.outline)
     #expect(outline.count == count)
-    for (place, bundle) in bundles.enumerated().dropFirst(LaneOutline.step + 100) {
-      #expect(outline.mark(of: UInt64(place + 1)) == bundle.digest.words.0)
+    for (place, bundle) in bundles.enumerated().dropFirst(LaneOutline.sampleInterval + 100) {
+      #expect(outline.fingerprint(of: UInt64(place + 1)) == bundle.digest.words.0)
     }
-    #expect(outline.mark(of: UInt64(LaneOutline.step + 100)) == nil)
-    let time = bundles[LaneOutline.step + 50].header.lastTime
-    #expect(outline.last(notAfter: time, upTo: count) == UInt64(LaneOutline.step))
+    #expect(outline.fingerprint(of: UInt64(LaneOutline.sampleInterval + 100)) == nil)
+    let time = bundles[LaneOutline.sampleInterval + 50].header.lastTime
+    #expect(outline.last(notAfter: time, upTo: count) == UInt64(LaneOutline.sampleInterval))
     try again.close()
     let path = "\(directory.path)/log.db"
     try RawDatabase.execute("DELETE FROM bundles WHERE number = \(count - 7)", on: path)

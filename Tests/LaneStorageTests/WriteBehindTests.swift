@@ -100,7 +100,7 @@ struct WriteBehindTests {
         .init("key", .bytes), .init("digest", .bytes), .init("encoded", .bytes),
         .init("seal", .integer),
       ],
-      keyColumnCount: 2, isSealed: true)
+      keyColumnCount: 2, isChecksummed: true)
     var notes = TestTables.notes
     notes.archive = archive.number
     let directory = try TemporaryDirectory()

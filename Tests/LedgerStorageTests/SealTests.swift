@@ -48,8 +48,8 @@ import Testing
       try history.update(from: reads)
       guard let seal = try reads.newestSeal(history, links) else { return nil }
       var chain = EpochChain(trust, links: links)
-      for handover in seal.handovers { try chain.follow(handover) }
-      let signers = try chain.checkSeal(of: seal.header, seal.certificate)
+      for handover in seal.handovers { try chain.advance(handover) }
+      let signers = try chain.checkFinality(of: seal.header, seal.certificate)
       #expect(signers.count == 3)
       return seal.header.height
     }

@@ -226,7 +226,7 @@ struct HolderTests {
     var bytes = forged.texts[0].bytes
     bytes[bytes.count - 1] ^= 1
     forged.texts = [
-      SealedText(memory: MemoryID(high: 5, low: 1), space: .own(of: Scribe.ann), bytes: bytes)
+      EncryptedContent(memory: MemoryID(high: 5, low: 1), space: .own(of: Scribe.ann), bytes: bytes)
     ]
     for place in [other, shelf] { try place.take(forged) }
     #expect(try other.engine.store.text(of: MemoryID(high: 5, low: 1)) == nil)

@@ -25,7 +25,7 @@ struct MessageTests {
     positioned.filter.metadata =
       (try? MetadataFilter(json: Array(#"{"n":{"$gt":1}}"#.utf8))) ?? MetadataFilter()
     (filtered.isExtended, filtered.filter.since) = (false, 0)
-    let place = ListPosition(time: -9, sequence: 1, tie: -2)
+    let place = ListPosition(time: -9, sequence: 1, tiebreaker: -2)
     let matters: [SpaceQuery.Matter] = [
       .page(beyond: place, count: 20, isAscending: true),
       .page(beyond: nil, count: 1, isAscending: false), .sessions(beyond: place, count: 3),
@@ -47,7 +47,7 @@ struct MessageTests {
   @Test func `messages survive the wire, and no part of one is taken for it`() throws {
     for question in Self.questions { try check(question) }
     var answer = SpaceAnswer()
-    var finding = SpaceFinding(Self.memory, at: ListPosition(time: -77, sequence: 1, tie: 2))
+    var finding = SpaceFinding(Self.memory, at: ListPosition(time: -77, sequence: 1, tiebreaker: 2))
     (finding.number, finding.text) = (9, [1, 2, 3])
     answer.findings = [finding]
     (answer.searched, answer.missing, answer.omitted) = (1, 2, 3)
@@ -57,7 +57,7 @@ struct MessageTests {
     try check(answer)
     var parcel = ReplicaBatch()
     parcel.secrets = [ReplicaBatch.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
-    parcel.texts = [SealedText(memory: Self.memory, space: Self.space, bytes: [7, 8])]
+    parcel.texts = [EncryptedContent(memory: Self.memory, space: Self.space, bytes: [7, 8])]
     try check(parcel)
     var wants = ReplicaFetch()
     (wants.spaces, wants.texts) = ([Self.space], [Self.memory])
@@ -68,7 +68,7 @@ struct MessageTests {
     var parcel = ReplicaBatch()
     parcel.secrets = [ReplicaBatch.Key(space: Self.space, seed: .zero)]
     parcel.texts = (0..<40).map {
-      SealedText(
+      EncryptedContent(
         memory: MemoryID(high: 0, low: $0), space: Self.space,
         bytes: [UInt8](repeating: 1, count: 90_000))
     }
@@ -80,7 +80,7 @@ struct MessageTests {
   @Test func `age takes off half of the preference in each half-life`() {
     var found = SpaceAnswer()
     found.findings = (0...2).map { number in
-      let place = ListPosition(time: 1_000 * Int64(number), sequence: 0, tie: 0)
+      let place = ListPosition(time: 1_000 * Int64(number), sequence: 0, tiebreaker: 0)
       var finding = SpaceFinding(MemoryID(high: 0, low: UInt64(number)), at: place)
       finding.number = 500_000
       return finding

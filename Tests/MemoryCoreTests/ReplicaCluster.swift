@@ -39,7 +39,7 @@ struct ReplicaCluster {
   private static let latency = TimeSpan.milliseconds(10)
 
   var nodes: [Node]
-  var rules = ProtocolVersion.known
+  var rules = ProtocolVersion.latest
   var random: Xoshiro256
   /// The share of messages that are lost.
   var loss = Ratio.zero

@@ -32,7 +32,7 @@ struct DiskSpaceTests {
     let secret = Digest(words: 1, 0, 0, 0)
     #expect(try MemoryStore(reading: directory.path, secret: secret).holding(texts) == texts)
     var random = Xoshiro256(seed: seed, purpose: "migration")
-    var dropped: [SealedText] = []
+    var dropped: [EncryptedContent] = []
     // The first run ends in the middle of the copy, like a crash. The second ends with the copy.
     for (run, stepCount) in [(0, 4), (1, 64)] as [(UInt64, UInt64)] {
       let store = try directory.open()
@@ -46,7 +46,7 @@ struct DiskSpaceTests {
         let first = 2_000 + run * 100 + step * 3
         let added = Sample.texts(first..<first + 3, spaces: 3)
         let old = texts[random.next(below: texts.count)]
-        try store.keep(added + [SealedText(memory: old.memory, space: old.space, bytes: [1])])
+        try store.keep(added + [EncryptedContent(memory: old.memory, space: old.space, bytes: [1])])
         texts += added
         if run == 1, !directory.names.contains("texts.db.rewrite") { break }
       }

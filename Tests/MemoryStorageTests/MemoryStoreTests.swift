@@ -8,8 +8,8 @@ struct MemoryStoreTests {
   private static let space = SpaceID(high: 1, low: 1)
   private static let other = SpaceID(high: 1, low: 2)
 
-  private func text(_ name: UInt64, in space: SpaceID = space) -> SealedText {
-    SealedText(memory: MemoryID(high: 0, low: name), space: space, bytes: [UInt8(name), 9])
+  private func text(_ name: UInt64, in space: SpaceID = space) -> EncryptedContent {
+    EncryptedContent(memory: MemoryID(high: 0, low: name), space: space, bytes: [UInt8(name), 9])
   }
 
   @Test func `texts and keys are there after a restart, and keys only for the same node`() throws {
@@ -33,7 +33,7 @@ struct MemoryStoreTests {
   @Test func `what is missing is missed until it comes`() throws {
     let directory = try StoreDirectory()
     let store = try directory.open()
-    let place = ScanCheckpoint(row: 5, mark: [1])
+    let place = ScanCheckpoint(row: 5, fingerprint: [1])
     try store.note(place, missing: [(text(1).memory, Self.space), (text(2).memory, Self.space)])
     #expect(try store.place() == place)
     #expect(

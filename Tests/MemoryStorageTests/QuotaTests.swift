@@ -56,7 +56,7 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
     let space = texts[0].space
     store.beginBatch()
     try store.keep(Array(texts[..<2]))
-    try store.keep([SealedText(memory: texts[0].memory, space: space, bytes: [1])])
+    try store.keep([EncryptedContent(memory: texts[0].memory, space: space, bytes: [1])])
     #expect(try store.text(of: texts[0].memory) == texts[0])
     try store.drop([texts[0].memory])
     #expect(try store.text(of: texts[0].memory) == nil)

@@ -26,17 +26,17 @@ final class StoreDirectory {
   }
 
   /// Stores texts and a key for each of their spaces, and closes the store.
-  func fill(_ texts: [SealedText], isCheckpointed: Bool = true) throws {
+  func fill(_ texts: [EncryptedContent], isCheckpointed: Bool = true) throws {
     let store = try open()
     try store.keep(texts)
     try store.keep(Set(texts.map(\.space)).sorted().map { (Sample.secret(of: $0), $0) })
-    try store.note(ScanCheckpoint(row: 7, mark: [1]), missing: [])
+    try store.note(ScanCheckpoint(row: 7, fingerprint: [1]), missing: [])
     try store.sync()
     if isCheckpointed { try store.emptyLogs() }
   }
 
   /// The same in the format of program 0.7: no checksums, no version, no auto-vacuum.
-  func fillAsReleased(_ texts: [SealedText]) throws {
+  func fillAsReleased(_ texts: [EncryptedContent]) throws {
     let database = try SQLiteFile(path: MemoryFile.texts.path(in: path)).open(.writer)
     try database.execute(
       """
@@ -133,11 +133,11 @@ enum Sample {
 
   static func texts(
     _ numbers: Range<UInt64>, spaces: UInt64 = 2, byteCount: Int = 200
-  ) -> [SealedText] {
+  ) -> [EncryptedContent] {
     numbers.map { number in
       let memory = MemoryID(high: 0x3e30_3e30_3e30, low: number)
       let start = Blake2b.hash(memory.bytes, .seed).bytes
-      return SealedText(
+      return EncryptedContent(
         memory: memory, space: space(number % spaces),
         bytes: start + [UInt8](repeating: 7, count: byteCount - start.count))
     }
@@ -176,7 +176,7 @@ struct Maintainer {
 
 extension MemoryStore {
   /// Those of some texts that are stored unchanged.
-  func holding(_ texts: [SealedText]) throws -> [SealedText] {
+  func holding(_ texts: [EncryptedContent]) throws -> [EncryptedContent] {
     try texts.filter { try text(of: $0.memory) == $0 }
   }
 }

@@ -40,7 +40,7 @@ struct Cluster {
         MemberAttributes(
           address: "n\(index)", apiAddress: "", region: "", zone: "",
           role: index < count - edgeCount ? .voter : .edge,
-          protocolVersion: rules == 1 ? 1 : ProtocolVersion.known))
+          protocolVersion: rules == 1 ? 1 : ProtocolVersion.latest))
       var control = ControlPlaneConfiguration(
         node: ids[index], cluster: cluster, founders: ids.dropLast(edgeCount),
         attributes: attributes,
@@ -64,7 +64,7 @@ struct Cluster {
       }
       machines.append(
         try NodeMachine(
-          control, recovery: recoveries?[index] ?? ControlRecovery(life: lives?[index] ?? 0),
+          control, recovery: recoveries?[index] ?? ControlRecovery(raftIncarnation: lives?[index] ?? 0),
           main: SwarmMachine(swarm, recovery: stored, at: start), at: start))
     }
     for from in 0..<count {
@@ -141,7 +141,7 @@ struct Cluster {
   /// What a node's control log would start from after a crash.
   func recovery(of index: Int) -> ControlRecovery {
     let raft = machines[index].control.raft
-    var recovery = ControlRecovery(life: raft.member.life)
+    var recovery = ControlRecovery(raftIncarnation: raft.member.incarnation)
     recovery.hardState = RaftHardState(term: raft.term, vote: nil, commit: raft.commit)
     recovery.entries = raft.entries(1, through: raft.lastIndex)
     return recovery

@@ -70,7 +70,7 @@ import Wire
     _ = try cluster.elect()
     // Those whom a leader would take for the best successor.
     let order = cluster.ids.indices.sorted {
-      RaftMember(node: cluster.ids[$0], life: 0).id < RaftMember(node: cluster.ids[$1], life: 0).id
+      RaftMember(node: cluster.ids[$0], incarnation: 0).id < RaftMember(node: cluster.ids[$1], incarnation: 0).id
     }
     cluster.handle(
       .control(.transferLeadership(cluster.ids[order[0]])), at: try cluster.elect())

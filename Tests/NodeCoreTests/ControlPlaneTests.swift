@@ -150,8 +150,8 @@ import Wire
     cluster.advance(milliseconds: 3_000)
     let configuration = cluster.machines[0].control.raft.configuration
     #expect(configuration.voters.count == 3 && !configuration.isJoint)
-    #expect(configuration.isVoter(RaftMember(node: cluster.ids[2], life: 99).id))
-    #expect(configuration.member(RaftMember(node: cluster.ids[2], life: 0).id) == nil)
+    #expect(configuration.isVoter(RaftMember(node: cluster.ids[2], incarnation: 99).id))
+    #expect(configuration.member(RaftMember(node: cluster.ids[2], incarnation: 0).id) == nil)
   }
 
   @Test func `a removed node is no member any more, and a smaller limit takes votes back`() throws {
@@ -198,12 +198,12 @@ import Wire
     let before = cluster.machines[0].control.counters.misdirected
     let raft = cluster.machines[0].control.raft
     let forged = RaftMessage(
-      from: RaftMember(node: cluster.ids[2], life: 0).id, to: raft.id, term: raft.term + 5,
+      from: RaftMember(node: cluster.ids[2], incarnation: 0).id, to: raft.id, term: raft.term + 5,
       body: .heartbeat(.init(commit: 0, lag: 0, round: 1, intervalMilliseconds: 50, ranks: [])))
     cluster.handle(
       .control(.received(.raft(forged), from: cluster.peer(0, 1), isDatagram: true)), at: 0)
     let stale = RaftMessage(
-      from: RaftMember(node: cluster.ids[1], life: 5).id, to: raft.id, term: raft.term + 5,
+      from: RaftMember(node: cluster.ids[1], incarnation: 5).id, to: raft.id, term: raft.term + 5,
       body: .probe)
     cluster.handle(
       .control(.received(.raft(stale), from: cluster.peer(0, 1), isDatagram: true)), at: 0)
@@ -227,12 +227,12 @@ import Wire
   static var samples: [ControlMessage] {
     let node = NodeID(key: Digest(words: 1, 2, 3, 4))
     let cluster = ClusterID(digest: Digest(words: 5, 6, 7, 8))
-    let member = RaftMember(node: node, life: 3)
+    let member = RaftMember(node: node, incarnation: 3)
     return [
       .hello(ControlHello(cluster: cluster, life: 17)),
       .raft(
         RaftMessage(
-          from: member.id, to: RaftMember(node: node, life: 4).id, term: 9,
+          from: member.id, to: RaftMember(node: node, incarnation: 4).id, term: 9,
           body: .appendAccepted(index: 7, entryTerm: 8))),
       .forward(ForwardedCommand(command: [1, 2, 3, 4], remainingMilliseconds: 900)),
       .forwardRefused(ForwardRefusal(sequence: 12, reason: .overloaded)),

@@ -33,7 +33,7 @@ struct LonelySwarm {
     machine = try SwarmMachine(configuration, recovery: recovery, at: LonelySwarm.moment(0))
     let node = NodeID(key: configuration.key.publicKey)
     (view.members, view.voterSets, view.changes) = ([node], [[node]], 1)
-    view.rules = ProtocolVersion.released
+    view.rules = ProtocolVersion.initial
     handle(.cluster(view), at: 0)
   }
 

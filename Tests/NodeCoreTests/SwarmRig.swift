@@ -29,7 +29,7 @@ struct SwarmRig {
   /// The writes that have reached their level.
   private(set) var answered: Set<WriteID> = []
 
-  init(_ count: Int, writesPerMinute: UInt64 = 0, rules: UInt16 = ProtocolVersion.known) throws {
+  init(_ count: Int, writesPerMinute: UInt64 = 0, rules: UInt16 = ProtocolVersion.latest) throws {
     let cluster = ClusterID(digest: .zero)
     let keys = (1...UInt64(count)).map { SigningKey(seed: Digest(words: 3, 3, 3, $0)) }
     nodes = keys.map { NodeID(key: $0.publicKey) }

@@ -65,7 +65,7 @@ import Testing
     var cluster = try Cluster(5)
     let leader = try cluster.elect()
     let order = cluster.ids.indices.filter { $0 != leader }.sorted {
-      RaftMember(node: cluster.ids[$0], life: 0).id < RaftMember(node: cluster.ids[$1], life: 0).id
+      RaftMember(node: cluster.ids[$0], incarnation: 0).id < RaftMember(node: cluster.ids[$1], incarnation: 0).id
     }
     cluster.advance(milliseconds: 1_000)
     cluster.isolated = Set(order.prefix(2))
@@ -125,12 +125,12 @@ import Testing
     let state = old.machines[leader].control.state
     let step = try ControlSuccession.step(
       for: old.ids.reversed(), after: state.snapshotBytes, webhookCursor: "0")
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = try #require(step.hardState)
     recovery.snapshot = step.installedSnapshot
 
     var next = try Cluster(
-      4, recoveries: [recovery, recovery, recovery, ControlRecovery(life: 5)])
+      4, recoveries: [recovery, recovery, recovery, ControlRecovery(raftIncarnation: 5)])
     let first = try next.elect()
     next.advance(milliseconds: 4_000)
     next.submit(1, try Cluster.put("b", "new"), at: first)

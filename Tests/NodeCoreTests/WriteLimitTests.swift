@@ -99,7 +99,7 @@ extension SwarmRig {
     cluster.advance(milliseconds: 200)
     #expect(cluster.replies[1] == .unknown)
     #expect(limits() == [0, 0, 0])
-    cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolVersion.known)), at: leader)
+    cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolVersion.latest)), at: leader)
     for (number, value) in [60, 0].enumerated() as EnumeratedSequence<[UInt64]> {
       cluster.submit(UInt64(3 + number), .setSetting(.writesPerMinute, value: value), at: entrance)
       cluster.advance(milliseconds: 200)

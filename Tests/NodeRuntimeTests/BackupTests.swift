@@ -108,7 +108,7 @@ struct BackupTests {
     order += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
     try swarm.eventually("the protocol version has risen, and nothing is new") {
       try swarm.get("/v1/control", from: 1)["rules"]?["inForce"]?.integer
-        == Int64(ProtocolVersion.known) && call(swarm, order)["file"]?.string == nil
+        == Int64(ProtocolVersion.latest) && call(swarm, order)["file"]?.string == nil
     }
     func controlIndex() throws -> UInt64 {
       let archives = try ArchiveSet([Self.archives(swarm)], secret: secret)

@@ -108,7 +108,7 @@ struct FinalReadTests {
       let page = try swarm.get("/v1/ledger/blocks?from=\(next)&limit=2")
       for value in page["blocks"]?.array ?? [] {
         let read = try LedgerFile.block(fromAPI: value, of: trust.chain)
-        try audit.take(read.block, read.certificate)
+        try audit.append(read.block, read.certificate)
         next += 1
       }
       guard page["next"] != nil else { break }

@@ -18,7 +18,7 @@ struct MemoryRecoveryTests {
   }
 
   /// Starts all voters and waits until they are ready under the newest protocol version.
-  private func start(_ swarm: TestSwarm, rules: UInt16 = ProtocolVersion.known) throws
+  private func start(_ swarm: TestSwarm, rules: UInt16 = ProtocolVersion.latest) throws
     -> [NodeChild]
   {
     let numbers = 1...swarm.places.count

@@ -16,7 +16,7 @@ struct RetryTests {
     for number in 1...2 {
       try swarm.eventually("the latest protocol version is in force") {
         try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(ProtocolVersion.known)
+          == Int64(ProtocolVersion.latest)
       }
     }
     let token = try swarm.register("Ada", level: "quorum")

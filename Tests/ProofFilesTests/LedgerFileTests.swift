@@ -14,8 +14,8 @@ struct LedgerFileTests {
     for line in lines {
       switch line {
       case .chain(let chain): #expect(chain == trust.chain)
-      case .handover(let handover): try audit.take(handover)
-      case .block(let block, let certificate): try audit.take(block, certificate)
+      case .handover(let handover): try audit.append(handover)
+      case .block(let block, let certificate): try audit.append(block, certificate)
       }
     }
     return audit.report
@@ -53,17 +53,17 @@ struct LedgerFileTests {
     for index in 1..<(ledger.lines.count - 1) {
       var fewer = ledger.lines
       fewer.remove(at: index)
-      #expect(throws: LedgerProofFault.self, "without line \(index)") {
+      #expect(throws: LedgerProofError.self, "without line \(index)") {
         try LedgerFileTests.audit(fewer, ledger.trust)
       }
       var more = ledger.lines
       more.insert(more[index], at: index)
-      #expect(throws: LedgerProofFault.self, "line \(index) twice") {
+      #expect(throws: LedgerProofError.self, "line \(index) twice") {
         try LedgerFileTests.audit(more, ledger.trust)
       }
       var moved = ledger.lines
       moved.swapAt(index, index + 1)
-      #expect(throws: LedgerProofFault.self, "lines \(index) and the next") {
+      #expect(throws: LedgerProofError.self, "lines \(index) and the next") {
         try LedgerFileTests.audit(moved, ledger.trust)
       }
     }
@@ -77,7 +77,7 @@ struct LedgerFileTests {
       for altered in Alterations(of: value).all {
         // A block whose certificate is left out is as valid as before, only less certain.
         if altered.place.hasSuffix("certificate as null") { continue }
-        #expect(throws: LedgerProofFault.self, "line \(index)\(altered.place)") {
+        #expect(throws: LedgerProofError.self, "line \(index)\(altered.place)") {
           var copy = lines
           copy[index] = try LedgerFile.line(Golden.bytes(altered.value), of: ledger.chain)
           _ = try LedgerFileTests.audit(copy, ledger.trust)

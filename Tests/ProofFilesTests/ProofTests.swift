@@ -55,7 +55,7 @@ struct ProofTests {
     proof.links = .changes
     proof.handovers += proof.handovers
     for refused in [wrongForm, proof] {
-      #expect(throws: LedgerProofFault.self) {
+      #expect(throws: LedgerProofError.self) {
         try refused.verify(ledger.trust, tables: FixedLedger.tables)
       }
     }
@@ -86,7 +86,7 @@ struct ProofTests {
       for altered in Alterations(of: try ProofFile.parse(Golden.bytes(proof))).all
       where altered.place != ProofTests.secondForm {
         count += 1
-        #expect(throws: LedgerProofFault.self, "\(name)\(altered.place)") {
+        #expect(throws: LedgerProofError.self, "\(name)\(altered.place)") {
           try LedgerProof(json: altered.value).verify(ledger.trust, tables: FixedLedger.tables)
         }
       }
@@ -98,7 +98,7 @@ struct ProofTests {
     let ledger = try FixedLedger()
     let file = ReceiptFile(receipt: ledger.receipt)
     for altered in Alterations(of: try ProofFile.parse(Golden.bytes(file))).all {
-      #expect(throws: LedgerProofFault.self, "\(altered.place)") {
+      #expect(throws: LedgerProofError.self, "\(altered.place)") {
         let read = try ReceiptFile(json: altered.value)
         try read.receipt.verify(ledger.chain, with: read.proof)
       }
@@ -218,13 +218,13 @@ struct ProofTests {
     let ledger = try FixedLedger()
     let proof = Golden.bytes(ledger.proof(.operation(ledger.path(bundle: 1, index: 2))))
     for count in 0..<proof.count {
-      #expect(throws: LedgerProofFault.self, "\(count) bytes") {
+      #expect(throws: LedgerProofError.self, "\(count) bytes") {
         try LedgerProof(json: Array(proof.prefix(count)))
       }
     }
     let receipt = Golden.bytes(ReceiptFile(receipt: ledger.receipt))
     for count in 0..<receipt.count {
-      #expect(throws: LedgerProofFault.self, "\(count) bytes") {
+      #expect(throws: LedgerProofError.self, "\(count) bytes") {
         try ReceiptFile(json: try ProofFile.parse(Array(receipt.prefix(count))))
       }
     }
@@ -256,13 +256,13 @@ struct ProofTests {
     note { $0.operation.append(0) }
     note { $0.header = ledger.path(bundle: 0, index: 0).header }
     for (index, path) in bad.enumerated() {
-      #expect(throws: LedgerProofFault.self, "\(index)") { try path.check(under: ledger.lanesRoot) }
+      #expect(throws: LedgerProofError.self, "\(index)") { try path.check(under: ledger.lanesRoot) }
     }
     let row = try ledger.rowPath([.bytes(Array(repeating: 4, count: 16))])
     for siblings in [[], row.path.siblings + [.zero], Array(repeating: .zero, count: 257)] {
       var long = row
       long.path = TrieProof(siblings: siblings, terminal: row.path.terminal)
-      #expect(throws: LedgerProofFault.self) {
+      #expect(throws: LedgerProofError.self) {
         try long.check(under: ledger.rowsRoot, tables: FixedLedger.tables)
       }
     }
@@ -274,7 +274,7 @@ struct ProofTests {
       var absent = row
       absent.values = nil
       absent.path = TrieProof(siblings: row.path.siblings, terminal: ending)
-      #expect(throws: LedgerProofFault.self) {
+      #expect(throws: LedgerProofError.self) {
         try absent.check(under: ledger.rowsRoot, tables: FixedLedger.tables)
       }
     }
@@ -286,13 +286,13 @@ struct ProofTests {
     let ledger = try FixedLedger()
     let proof = ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))
     let stranger = LedgerTrust(chain: ChainID(digest: .zero), validators: ledger.first)
-    #expect(throws: LedgerProofFault.otherChain) {
+    #expect(throws: LedgerProofError.otherChain) {
       try proof.verify(stranger, tables: FixedLedger.tables)
     }
     let others = LedgerTrust(chain: ledger.chain, validators: ledger.second)
-    #expect(throws: LedgerProofFault.self) { try proof.verify(others, tables: FixedLedger.tables) }
+    #expect(throws: LedgerProofError.self) { try proof.verify(others, tables: FixedLedger.tables) }
     for (index, forgery) in ProofTests.forgeries(ledger).enumerated() {
-      #expect(throws: LedgerProofFault.self, "\(index)") {
+      #expect(throws: LedgerProofError.self, "\(index)") {
         try forgery.verify(ledger.trust, tables: FixedLedger.tables)
       }
     }
@@ -301,7 +301,7 @@ struct ProofTests {
   @Test func `a receipt beside another operation's proof is refused`() throws {
     let ledger = try FixedLedger()
     let other = ledger.proof(.operation(ledger.path(bundle: 1, index: 1)))
-    #expect(throws: LedgerProofFault.self) {
+    #expect(throws: LedgerProofError.self) {
       try ledger.receipt.verify(ledger.chain, with: other)
     }
   }
@@ -337,7 +337,7 @@ struct ProofTests {
       // Every hash fits: only what is asked for makes no sense.
       guard case .row(let path) = forgery.subject else { return }
       #expect(path.path.proves(nil, of: Row.trieKey(table: table, key), under: ledger.rowsRoot))
-      #expect(throws: LedgerProofFault.self, "table \(table), \(key)") {
+      #expect(throws: LedgerProofError.self, "table \(table), \(key)") {
         try forgery.verify(ledger.trust, tables: Ledger.schemas)
       }
     }

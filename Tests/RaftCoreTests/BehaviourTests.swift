@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct `A member of the control log` {
   @Test func `leads only by its own entries and with its disk counted like any other`() throws {
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = RaftHardState(term: 1)
     recovery.entries = [Name.entry(1, term: 1)]
     var rig = try Rig(recovery: recovery)
@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test func `goes back to where logs agree in one step per term`() throws {
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = RaftHardState(term: 5)
     recovery.entries = (1...40).map { Name.entry($0, term: $0 <= 10 ? 1 : 5) }
     var rig = try Rig(recovery: recovery)

@@ -56,10 +56,10 @@ import Testing
   @Test(arguments: 0..<8) func `B3: late term with short log and early term with long log elect`(
     seed: UInt64
   ) {
-    var late = ControlRecovery(life: 0)
+    var late = ControlRecovery(raftIncarnation: 0)
     late.hardState = RaftHardState(term: 10)
     late.entries = [Name.entry(1, term: 1)]
-    var early = ControlRecovery(life: 0)
+    var early = ControlRecovery(raftIncarnation: 0)
     early.hardState = RaftHardState(term: 5)
     early.entries = [Name.entry(1, term: 1), Name.entry(2, term: 5)]
     let world = World(seed: seed, count: 3, disks: [late, early])
@@ -126,12 +126,12 @@ import Testing
   ) {
     let joint = Name.configuration(voters: [1], outgoing: [0])
     let final = Name.configuration(voters: [1])
-    var removed = ControlRecovery(life: 0)
+    var removed = ControlRecovery(raftIncarnation: 0)
     removed.hardState = RaftHardState(term: 1, vote: Name.id(0), commit: 2)
     removed.entries = [
       Name.entry(1, term: 1), Name.entry(2, term: 1, joint), Name.entry(3, term: 1, final),
     ]
-    var other = ControlRecovery(life: 0)
+    var other = ControlRecovery(raftIncarnation: 0)
     other.hardState = RaftHardState(term: 1, commit: 1)
     other.entries = Array(removed.entries.prefix(2))
     let world = World(seed: seed, count: 2, voters: 1, disks: [removed, other])

@@ -54,9 +54,9 @@ import Wire
     case 12: return .readIndex(context: first)
     case 13: return .readIndexResponse(context: first, index: second)
     case 14:
-      let head = RaftSnapshotHead(
+      let head = RaftSnapshotMetadata(
         index: max(1, first), term: second, configuration: Name.configuration(voters: [0, 1]),
-        byteCount: 3, chunkDigests: [snapshot.head.chunkDigests[0]])
+        byteCount: 3, chunkDigests: [snapshot.metadata.chunkDigests[0]])
       return .snapshotOffer(head)
     default:
       return random.chance(Ratio(1, in: 2))
@@ -77,7 +77,7 @@ import Wire
     var committed: [UInt64: RaftEntry] = [:]
     var last: UInt64 = 0
     func note(_ effects: RaftEffects) {
-      if let restored = effects.restored { last = restored.head.index }
+      if let restored = effects.restored { last = restored.metadata.index }
       for entry in effects.committed {
         #expect(last == 0 || entry.index == last + 1)
         #expect(committed.updateValue(entry, forKey: entry.index) ?? entry == entry)

@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test func `are finished by the next leader`() throws {
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     let joint = Name.configuration(voters: [0, 1], outgoing: [0, 1, 2])
     recovery.hardState = RaftHardState(term: 1)
     recovery.entries = [Name.entry(1, term: 1), Name.entry(2, term: 1, joint)]

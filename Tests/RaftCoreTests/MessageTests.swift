@@ -8,7 +8,7 @@ import Wire
   static let head = RaftSnapshot(
     index: 300, term: 4, configuration: Name.configuration(voters: [0, 1], learners: [2]),
     bytes: [1, 2, 3]
-  ).head
+  ).metadata
 
   /// One of each kind, and some at their edges.
   static let bodies: [RaftMessage.Body] = [
@@ -95,7 +95,7 @@ import Wire
     }
     let append = RaftMessage.Append(
       previousIndex: 0, previousTerm: 0, commit: 0, entries: entries)
-    let chunk = [UInt8](repeating: 1, count: RaftSnapshotHead.chunkBytes)
+    let chunk = [UInt8](repeating: 1, count: RaftSnapshotMetadata.chunkBytes)
     for body: RaftMessage.Body in [
       .append(append), .snapshotChunk(index: 1, entryTerm: 1, chunk: 0, bytes: chunk),
     ] {

@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test func `B10: what ends before its commit is not recovered`() throws {
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = RaftHardState(term: 2, commit: 2)
     recovery.entries = [Name.entry(1, term: 1)]
     let expected = #expect(throws: RaftRecoveryFault.self) {
@@ -121,7 +121,7 @@ import Testing
   @Test func `B11: a node that lost its disk is somebody else, and asks for nothing`() throws {
     #expect(Name.member(0, life: 5).id != Name.id(0))
     var raft = try Raft(
-      node: Name.node(0), settings: RaftSettings(seed: 1), recovery: ControlRecovery(life: 5),
+      node: Name.node(0), settings: RaftSettings(seed: 1), recovery: ControlRecovery(raftIncarnation: 5),
       bootstrap: Name.configuration(voters: [0, 1, 2]))
     var effects = RaftEffects()
     for second in 1..<20 {
@@ -132,7 +132,7 @@ import Testing
   }
 
   @Test func `B12: a restart applies what is committed, each entry once`() throws {
-    var recovery = ControlRecovery(life: 0)
+    var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = RaftHardState(term: 2, commit: 8)
     recovery.snapshot = RaftSnapshot(
       index: 5, term: 1, configuration: Name.configuration(voters: [0, 1, 2]), bytes: [1, 2])

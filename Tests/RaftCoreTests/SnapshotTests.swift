@@ -82,7 +82,7 @@ import Testing
     rig.step(.snapshotTaken(next))
     rig.sync()
     let effects = rig.receive(.appendAccepted(index: 20, entryTerm: 1), from: 2)
-    #expect(effects.bodies(to: 2) == [.snapshotOffer(next.head)])
+    #expect(effects.bodies(to: 2) == [.snapshotOffer(next.metadata)])
   }
 
   @Test func `B16: a member that was to fetch and fell silent is probed again`() throws {
@@ -103,7 +103,7 @@ import Testing
     rig.sync()
     let snapshot = RaftSnapshot(
       index: 4, term: 1, configuration: Name.configuration(voters: [0, 1, 2]), bytes: [1])
-    let effects = rig.receive(.snapshotOffer(snapshot.head), from: 1)
+    let effects = rig.receive(.snapshotOffer(snapshot.metadata), from: 1)
     #expect(effects.restored == nil && effects.committed.map(\.index) == [1, 2, 3, 4])
     #expect(effects.bodies(to: 1) == [.appendAccepted(index: 5, entryTerm: 1)])
     #expect(rig.raft.lastIndex == 5)
@@ -129,7 +129,7 @@ import Testing
     rig.sync()
     let older = RaftSnapshot(
       index: 10, term: 1, configuration: Name.configuration(voters: [0, 1, 2]), bytes: [1])
-    let effects = rig.receive(.snapshotOffer(older.head), from: 2)
+    let effects = rig.receive(.snapshotOffer(older.metadata), from: 2)
     #expect(effects.bodies(to: 2) == [.appendAccepted(index: 20, entryTerm: 1)])
   }
 
@@ -137,7 +137,7 @@ import Testing
     var rig = try Rig.follower()
     let snapshot = RaftSnapshot(
       index: 9, term: 1, configuration: Name.configuration(voters: [0, 1, 2]), bytes: [1, 2, 3])
-    let offered = rig.receive(.snapshotOffer(snapshot.head), from: 1)
+    let offered = rig.receive(.snapshotOffer(snapshot.metadata), from: 1)
     #expect(offered.bodies(to: 1).contains(.snapshotPull(index: 9, entryTerm: 1, chunk: 0)))
     let forged = rig.receive(
       .snapshotChunk(index: 9, entryTerm: 1, chunk: 0, bytes: [1, 2, 4]), from: 1)

@@ -3,10 +3,10 @@ import Foundation
 import Primitives
 import Testing
 
-/// One hash per message type over the bytes of many values: a change of any byte of any form shows.
+/// Golden hashes of many sample encodings per message type, which detect any wire format change.
 ///
-/// The file is rewritten by running the tests with `UPDATE_GOLDEN=1`. A changed line means that old
-/// nodes cannot read new ones: the version in the type's form must change with it.
+/// Run the tests with `UPDATE_GOLDEN=1` to rewrite the file. A changed line means that old nodes
+/// cannot read new ones, so the type's format version must change too.
 @Suite struct ConformanceTests {
   private static let seeds: Range<UInt64> = 0..<256
 
@@ -24,7 +24,7 @@ import Testing
     return "\(type.name) \(chain.hexadecimal)"
   }
 
-  @Test func `the bytes of every message type are those of the golden file`() throws {
+  @Test func `every message type's encoding matches the golden file`() throws {
     let lines = MessageType.all.map(ConformanceTests.line(for:))
     let text = lines.joined(separator: "\n") + "\n"
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {

@@ -17,7 +17,7 @@ import Wire
     return (oracle, frontier)
   }
 
-  /// The componentwise order, over every lane there is.
+  /// Reference componentwise order over all lanes.
   private static func ordering(
     _ left: [LaneID: UInt64], _ right: [LaneID: UInt64]
   ) -> CausalOrdering {
@@ -28,7 +28,7 @@ import Wire
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `order and merging are those of the components`(seed: UInt64) {
+  func `ordering and merging are componentwise`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     for _ in 0..<20 {
       let (leftOracle, left) = FrontierTests.random(&random)
@@ -63,7 +63,7 @@ import Wire
     #expect(frontier.count == 0)
   }
 
-  @Test func `only ascending lanes at numbers in range are read`() throws {
+  @Test func `decoding requires ascending lanes and numbers in range`() throws {
     func bytes(_ entries: [(UInt64, UInt64)]) -> [UInt8] {
       var writer = WireWriter()
       writer.writeVariable(UInt64(entries.count))
@@ -78,12 +78,12 @@ import Wire
     #expect(throws: WireError.notCanonical) { try Frontier(decoding: bytes([(1, 1), (1, 2)])) }
     #expect(throws: WireError.notCanonical) { try Frontier(decoding: bytes([(1, 0)])) }
     #expect(throws: WireError.overLimit) { try Frontier(decoding: bytes([(1, 1 << 63)])) }
-    let most = (1...4_096).map { (UInt64($0), UInt64(1)) }
-    #expect(try Frontier(decoding: bytes(most)).count == 4_096)
-    #expect(throws: WireError.overLimit) { try Frontier(decoding: bytes(most + [(5_000, 1)])) }
+    let largest = (1...4_096).map { (UInt64($0), UInt64(1)) }
+    #expect(try Frontier(decoding: bytes(largest)).count == 4_096)
+    #expect(throws: WireError.overLimit) { try Frontier(decoding: bytes(largest + [(5_000, 1)])) }
   }
 
-  @Test func `a frontier that no peer would read is not written`() async {
+  @Test func `encoding a frontier that exceeds the decoder's limits traps`() async {
     await #expect(processExitsWith: .failure) {
       var frontier = Frontier()
       frontier[LaneID(digest: .zero)] = 1 << 63
@@ -108,7 +108,7 @@ import Wire
     #expect(HybridTime(milliseconds: (1 << 48) - 1, counter: .max).raw == .max)
   }
 
-  @Test func `times that do not fit stop the process`() async {
+  @Test func `overflow traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = HybridTime(milliseconds: 1 << 48, counter: 0)
     }

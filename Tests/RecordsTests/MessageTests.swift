@@ -14,7 +14,7 @@ import Wire
   }
 
   @Test(arguments: MessageType.all, 0..<4 as Range<UInt64>)
-  func `every truncation and every longer form is refused`(
+  func `truncated messages and trailing bytes are rejected`(
     type: MessageType, seed: UInt64
   ) {
     var random = Xoshiro256(seed: seed, purpose: type.name)
@@ -26,7 +26,7 @@ import Wire
   }
 
   @Test(arguments: MessageType.all, 0..<20 as Range<UInt64>)
-  func `mutated bytes are refused or the one form of another value`(
+  func `mutated bytes are rejected or canonically encode another value`(
     type: MessageType, seed: UInt64
   ) {
     var random = Xoshiro256(seed: seed, purpose: type.name)
@@ -34,9 +34,9 @@ import Wire
     for _ in 0..<200 {
       let bytes = Mutation.apply(to: original, &random)
       guard bytes != original else { continue }
-      // Whatever decodes has exactly one form, so it encodes to the bytes that it came from.
-      guard let again = try? type.reencode(bytes) else { continue }
-      #expect(again == bytes || again.isEmpty)
+      // Encodings are canonical, so anything that decodes re-encodes to the same bytes.
+      guard let reencoded = try? type.reencode(bytes) else { continue }
+      #expect(reencoded == bytes || reencoded.isEmpty)
     }
   }
 
@@ -54,7 +54,7 @@ import Wire
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
-  func `a mutated proof never convicts`(seed: UInt64) {
+  func `a mutated equivocation proof never verifies`(seed: UInt64) {
     var random = Xoshiro256(seed: seed, purpose: "proofs")
     let (one, other) = random.fork()
     let original = EquivocationProof(checking: one, against: other)?.encoded ?? []
@@ -68,22 +68,22 @@ import Wire
   }
 }
 
-/// Small damage to bytes.
+/// Small random byte mutations.
 enum Mutation {
   static func apply(to bytes: [UInt8], _ random: inout Xoshiro256) -> [UInt8] {
     var bytes = bytes
     for _ in 0...random.next(below: 3) where !bytes.isEmpty {
-      let place = random.next(below: bytes.count)
+      let index = random.next(below: bytes.count)
       switch random.next(below: 7) {
-      case 0, 1: bytes[place] ^= 1 << UInt8(random.next(below: 8))
-      case 2: bytes[place] = UInt8(truncatingIfNeeded: random.next())
-      case 3: bytes[place] = random.chance(Ratio(1, in: 2)) ? 0xff : 0
-      case 4: bytes.remove(at: place)
-      case 5: bytes.insert(UInt8(truncatingIfNeeded: random.next()), at: place)
+      case 0, 1: bytes[index] ^= 1 << UInt8(random.next(below: 8))
+      case 2: bytes[index] = UInt8(truncatingIfNeeded: random.next())
+      case 3: bytes[index] = random.chance(Ratio(1, in: 2)) ? 0xff : 0
+      case 4: bytes.remove(at: index)
+      case 5: bytes.insert(UInt8(truncatingIfNeeded: random.next()), at: index)
       default:
-        let end = min(bytes.count, place + random.next(below: 40))
+        let end = min(bytes.count, index + random.next(below: 40))
         let target = random.next(below: bytes.count)
-        bytes.insert(contentsOf: Array(bytes[place..<end]), at: target)
+        bytes.insert(contentsOf: Array(bytes[index..<end]), at: target)
       }
     }
     return bytes

@@ -3,13 +3,13 @@ import Records
 import Testing
 import Wire
 
-/// A message type as the tests that hold for all of them see it. To have a type covered by round
-/// trips, truncations, mutations and the golden hashes, add a line to `all`.
+/// A type-erased message type for the generic codec tests. To have a type covered by round trips,
+/// truncations, mutations and the golden hashes, add a line to `all`.
 struct MessageType: CustomTestStringConvertible, Sendable {
   /// The name, also in the golden file.
   let name: String
 
-  /// A random value's bytes.
+  /// Encodes a random value.
   let sample: @Sendable (inout Xoshiro256) -> [UInt8]
 
   /// Decodes and encodes again.

@@ -21,7 +21,7 @@ import Testing
     #expect(empty.digest == Blake2b.hash([2, 1, 3, 2, 1, 2, 0, 0], .row))
   }
 
-  @Test func `texts are equal when their bytes are`() {
+  @Test func `strings are compared bytewise`() {
     let composed = ColumnValue.text("\u{e9}")
     let decomposed = ColumnValue.text("e\u{301}")
     #expect("\u{e9}" == "e\u{301}")
@@ -38,7 +38,7 @@ import Testing
     }
   }
 
-  @Test func `rows that do not fit their table stop the process`() async {
+  @Test func `a row that does not match its schema traps`() async {
     await #expect(processExitsWith: .failure) { _ = Row(RowTests.schema, [.bytes([])]) }
     await #expect(processExitsWith: .failure) {
       _ = Row(RowTests.schema, [.bytes([]), .integer(1), .integer(1)])
@@ -48,7 +48,7 @@ import Testing
     }
   }
 
-  @Test func `tables that contradict themselves stop the process`() async {
+  @Test func `an inconsistent schema traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = TableSchema(number: 1, name: "none", columns: [], keyColumnCount: 1)
     }
@@ -64,13 +64,13 @@ import Testing
   }
 }
 
-@Suite struct NamesTests {
-  @Test func `names are hashes of what they name`() {
+@Suite struct IdentifierDerivationTests {
+  @Test func `swarm and lane IDs are hashes of their components`() {
     let node = NodeID(key: Digest(words: 1, 2, 3, 4))
     let cluster = ClusterID(digest: Digest(words: 5, 6, 7, 8))
     let swarm = SwarmID(named: "main", in: cluster)
-    let named = Blake2b.hash(cluster.digest.bytes + Array("main".utf8), .swarm)
-    #expect(swarm.identifier.bytes == Array(named.bytes.prefix(16)))
+    let hash = Blake2b.hash(cluster.digest.bytes + Array("main".utf8), .swarm)
+    #expect(swarm.identifier.bytes == Array(hash.bytes.prefix(16)))
     let epoch = Identifier<LaneEpoch>(high: 9, low: 10)
     let lane = LaneID(node: node, epoch: epoch, swarm: swarm)
     #expect(
@@ -79,7 +79,7 @@ import Testing
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `operations are named by lane, number and index`(seed: UInt64) {
+  func `an operation ID round-trips through its string form`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     let operation = OperationID(
       bundle: LanePosition(lane: LaneID(digest: random.digest()), number: random.magnitude()),
@@ -94,7 +94,7 @@ import Testing
     "0LANE-1-0",
     "LANE-١-0",
   ])
-  func `other text names no operation`(text: String) {
+  func `malformed operation IDs are rejected`(text: String) {
     let lane = String(repeating: "0a", count: 32)
     let replaced = text.split(separator: "LANE", omittingEmptySubsequences: false)
       .joined(separator: lane)
@@ -102,21 +102,21 @@ import Testing
     #expect(OperationID(text: lane + "-1-0") != nil)
   }
 
-  @Test func `a seal fits the values that it was made over`() throws {
+  @Test func `a row checksum detects a change to any column`() throws {
     let table = TableSchema(
       number: 9, name: "own",
       columns: [.init("key", .integer), .init("text", .text), .init("seal", .integer)],
-      keyColumnCount: 1, isSealed: true)
-    let row = Row(sealing: [.integer(1), .text("one")], in: table)
-    #expect(row.hasSeal)
+      keyColumnCount: 1, isChecksummed: true)
+    let row = Row(checksumming: [.integer(1), .text("one")], in: table)
+    #expect(row.hasValidChecksum)
     for (column, value) in [(0, ColumnValue.integer(2)), (1, .text("two")), (2, .integer(0))] {
       var values = row.values
       values[column] = value
-      #expect(try #require(Row(checking: values, of: table)).hasSeal == false)
+      #expect(try #require(Row(checking: values, of: table)).hasValidChecksum == false)
     }
   }
 
-  @Test func `a head whose tree has another count stops the process`() async {
+  @Test func `a lane head whose tree has the wrong leaf count traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = LaneHead(
         lane: LaneID(digest: .zero), node: NodeID(key: .zero), epoch: Identifier(high: 0, low: 0),

@@ -3,7 +3,7 @@ import Primitives
 import Records
 import Wire
 
-/// Random values of every message type, a function of the generator alone.
+/// Deterministic random values of every message type.
 extension Xoshiro256 {
   mutating func digest() -> Digest { Digest(words: next(), next(), next(), next()) }
 
@@ -13,9 +13,9 @@ extension Xoshiro256 {
     (0..<next(below: count + 1)).map { _ in UInt8(truncatingIfNeeded: next()) }
   }
 
-  /// A number of any magnitude from 1 to `most`.
-  mutating func magnitude(to most: UInt64 = BundleLimits.numberMax) -> UInt64 {
-    max(1, min(most, next() >> next(below: UInt64(64))))
+  /// Returns a number of any magnitude from 1 to `upperBound`.
+  mutating func magnitude(to upperBound: UInt64 = BundleLimits.numberMax) -> UInt64 {
+    max(1, min(upperBound, next() >> next(below: UInt64(64))))
   }
 
   mutating func context(_ count: Int) -> [LanePosition] {
@@ -33,16 +33,16 @@ extension Xoshiro256 {
     (0..<count).map { _ in bytes(upTo: 200) }
   }
 
-  /// A header that keeps every rule, over `operations`.
+  /// Returns a valid header over `operations`.
   mutating func header(
     by key: SigningKey, over operations: [[UInt8]], number: UInt64? = nil
   ) -> BundleHeader {
     let number = number ?? magnitude(to: 1 << 50)
-    let most = (number - 1) * UInt64(BundleLimits.operationsMax) + 1
+    let upperBound = (number - 1) * UInt64(BundleLimits.operationsMax) + 1
     return BundleHeader(
       node: NodeID(key: key.publicKey), epoch: identifier(),
       swarm: SwarmID(identifier: identifier()), number: number,
-      firstSequence: next(in: number...most), operationCount: operations.count,
+      firstSequence: next(in: number...upperBound), operationCount: operations.count,
       firstTime: HybridTime(raw: next() >> 2), context: context(next(below: 5)),
       operationsRoot: SignedBundle.operationsRoot(of: operations),
       previous: number == 1 ? .zero : digest(),
@@ -59,7 +59,7 @@ extension Xoshiro256 {
       signedHeader: SignedHeader(signing: header, with: key), operations: operations)
   }
 
-  /// Two headers of one place of one lane, both signed by its node.
+  /// Returns two different headers with the same lane and number, both signed by the lane's node.
   mutating func fork() -> (SignedHeader, SignedHeader) {
     let key = key()
     let header = header(by: key, over: operations(3))
@@ -69,7 +69,7 @@ extension Xoshiro256 {
 }
 
 extension BundleHeader {
-  /// This header with other fields.
+  /// Returns a copy with the given fields replaced.
   func changing(
     node: NodeID? = nil, number: UInt64? = nil, firstSequence: UInt64? = nil,
     operationCount: Int? = nil, firstTime: HybridTime? = nil, context: [LanePosition]? = nil,
@@ -85,8 +85,8 @@ extension BundleHeader {
   }
 }
 
-/// Fields of a header written without its rules, to make what no encoder of ours writes.
-struct LooseHeader {
+/// Header fields encoded without validation, to produce invalid encodings.
+struct UncheckedHeader {
   var version: UInt8 = 1
   var number: UInt64 = 2
   var firstSequence: UInt64 = 3

@@ -15,13 +15,13 @@ import Wire
     return (key, bundle)
   }
 
-  /// `bundle` with other operations.
-  private static func carrying(_ operations: [[UInt8]], in bundle: SignedBundle) -> SignedBundle {
+  /// Returns `bundle` with its operations replaced.
+  private static func withOperations(_ operations: [[UInt8]], in bundle: SignedBundle) -> SignedBundle {
     SignedBundle(signedHeader: bundle.signedHeader, operations: operations)
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `a sound bundle is accepted and keeps its digest on the wire`(seed: UInt64) throws {
+  func `a valid bundle verifies and keeps its digest on the wire`(seed: UInt64) throws {
     let (key, bundle) = SignedBundleTests.bundle(seed)
     #expect(Verified(checking: bundle)?.value == bundle)
     #expect(Verified(own: bundle, signedWith: key) == Verified(checking: bundle))
@@ -36,60 +36,60 @@ import Wire
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)
-  func `other operations under a signed header are refused`(seed: UInt64) {
+  func `operations that do not match the header are rejected`(seed: UInt64) {
     let (_, bundle) = SignedBundleTests.bundle(seed)
     let (_, other) = SignedBundleTests.bundle(seed + 1_000)
-    func refuses(_ operations: [[UInt8]]) -> Bool {
-      Verified(checking: SignedBundleTests.carrying(operations, in: bundle)) == nil
+    func rejects(_ operations: [[UInt8]]) -> Bool {
+      Verified(checking: SignedBundleTests.withOperations(operations, in: bundle)) == nil
     }
-    #expect(refuses(other.operations))
-    #expect(refuses([]))
+    #expect(rejects(other.operations))
+    #expect(rejects([]))
     for index in bundle.operations.indices {
       var operations = bundle.operations
       operations[index].append(0)
-      #expect(refuses(operations))
+      #expect(rejects(operations))
       operations = bundle.operations
       operations.remove(at: index)
-      #expect(refuses(operations))
+      #expect(rejects(operations))
       operations = bundle.operations
       operations.insert(operations[index], at: index)
-      #expect(refuses(operations))
+      #expect(rejects(operations))
       operations = bundle.operations
       if !operations[index].isEmpty {
         operations[index][0] ^= 1
-        #expect(refuses(operations))
+        #expect(rejects(operations))
       }
       operations = bundle.operations
       if index > 0 && operations[index] != operations[index - 1] {
         operations.swapAt(index, index - 1)
-        #expect(refuses(operations))
+        #expect(rejects(operations))
       }
     }
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)
-  func `other signatures on a header are refused`(seed: UInt64) throws {
+  func `a header with the wrong signature is rejected`(seed: UInt64) throws {
     let (key, bundle) = SignedBundleTests.bundle(seed)
     let (otherKey, other) = SignedBundleTests.bundle(seed + 1_000)
-    func refuses(_ signature: Signature) -> Bool {
+    func rejects(_ signature: Signature) -> Bool {
       let header = SignedHeader(header: bundle.header, signature: signature)
       let forged = SignedBundle(signedHeader: header, operations: bundle.operations)
       return Verified(checking: header) == nil && Verified(checking: forged) == nil
     }
-    #expect(!refuses(bundle.signature))
-    #expect(refuses(other.signature))
-    #expect(refuses(otherKey.sign(bundle.digest, as: .bundle)))
-    #expect(refuses(key.sign(bundle.digest, as: .joinToken)))
-    #expect(refuses(key.signRaw(bundle.digest.bytes)))
-    #expect(refuses(key.signRaw(bundle.header.encoded)))
-    #expect(refuses(try #require(Signature([UInt8](repeating: 0, count: 64)))))
+    #expect(!rejects(bundle.signature))
+    #expect(rejects(other.signature))
+    #expect(rejects(otherKey.sign(bundle.digest, as: .bundle)))
+    #expect(rejects(key.sign(bundle.digest, as: .joinToken)))
+    #expect(rejects(key.signRaw(bundle.digest.bytes)))
+    #expect(rejects(key.signRaw(bundle.header.encoded)))
+    #expect(rejects(try #require(Signature([UInt8](repeating: 0, count: 64)))))
     let moved = SignedHeader(
       header: bundle.header.changing(node: NodeID(key: otherKey.publicKey)),
       signature: bundle.signature)
     #expect(Verified(checking: moved) == nil)
   }
 
-  @Test func `a signed header over an oversized operation is refused`() {
+  @Test func `a signed header over an oversized operation is rejected`() {
     var random = Xoshiro256(seed: 1)
     let key = random.key()
     for count in [BundleLimits.operationBytesMax, BundleLimits.operationBytesMax + 1] {
@@ -105,10 +105,10 @@ import Wire
     }
   }
 
-  @Test func `bodies are split within their limits only`() throws {
-    let most = [[UInt8]](repeating: [], count: BundleLimits.operationsMax)
-    let body = SignedBundle.body(of: most)
-    #expect(try SignedBundle.operations(inBody: body) == most)
+  @Test func `splitting a body enforces the count and size limits`() throws {
+    let maxOperations = [[UInt8]](repeating: [], count: BundleLimits.operationsMax)
+    let body = SignedBundle.body(of: maxOperations)
+    #expect(try SignedBundle.operations(inBody: body) == maxOperations)
     #expect(throws: WireError.overLimit) { try SignedBundle.operations(inBody: body + [0]) }
     let large = [[UInt8]](repeating: [UInt8](repeating: 7, count: 65_532), count: 4)
     #expect(SignedBundle.bodyByteCount(of: large) == 262_140)
@@ -124,7 +124,7 @@ import Wire
     #expect(BundleLimits.bytesMax >= 3 + BundleLimits.headerBytesMax + 64 + 3 + 262_144)
   }
 
-  @Test func `signing another node's header stops the process`() async {
+  @Test func `signing another node's header traps`() async {
     await #expect(processExitsWith: .failure) {
       var random = Xoshiro256(seed: 1)
       let header = random.header(by: random.key(), over: [[1]])
@@ -135,7 +135,7 @@ import Wire
 
 @Suite struct EquivocationProofTests {
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `two headers for one place convict whatever their order`(seed: UInt64) throws {
+  func `conflicting headers prove equivocation in either order`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed, purpose: "equivocation")
     let (one, other) = random.fork()
     let proof = try #require(EquivocationProof(checking: one, against: other))
@@ -146,7 +146,7 @@ import Wire
     #expect(try EquivocationProof.decode(proof.encoded) == proof)
   }
 
-  @Test func `a proof has one form`() throws {
+  @Test func `a proof has one canonical encoding`() throws {
     var random = Xoshiro256(seed: 1)
     let (one, other) = random.fork()
     let proof = try #require(EquivocationProof(checking: one, against: other))
@@ -154,12 +154,12 @@ import Wire
     #expect(throws: WireError.notCanonical) { try EquivocationProof.decode(reversed) }
   }
 
-  @Test func `what does not contradict convicts nobody`() throws {
+  @Test func `identical, unrelated or forged headers prove no equivocation`() throws {
     var random = Xoshiro256(seed: 2)
     let (one, other) = random.fork()
-    let (stranger, _) = random.fork()
+    let (unrelated, _) = random.fork()
     #expect(EquivocationProof(checking: one, against: one) == nil)
-    #expect(EquivocationProof(checking: one, against: stranger) == nil)
+    #expect(EquivocationProof(checking: one, against: unrelated) == nil)
     let forged = SignedHeader(header: other.header, signature: one.signature)
     #expect(EquivocationProof(checking: one, against: forged) == nil)
     #expect(EquivocationProof(checking: forged, against: one) == nil)
@@ -168,7 +168,7 @@ import Wire
     #expect(EquivocationProof(checking: one, against: resigned) == nil)
   }
 
-  @Test func `two bundles in a row convict nobody`() {
+  @Test func `consecutive bundles prove no equivocation`() {
     var random = Xoshiro256(seed: 3)
     let key = random.key()
     let header = random.header(by: key, over: [[1]], number: 5)

@@ -3,9 +3,9 @@ import Primitives
 import Records
 import Testing
 
-/// The text of positions: the golden file has what others read and write, too.
+/// The string form of positions, checked against a golden file that other implementations share.
 @Suite struct SwarmPositionTests {
-  /// The paragraphs of the golden file without their headings, by heading.
+  /// Returns the heading and lines of each paragraph of the golden file.
   private static func paragraphs() throws -> [(name: String, lines: [Substring])] {
     let file = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "Golden/positions.txt")
@@ -15,7 +15,7 @@ import Testing
     }
   }
 
-  @Test func `positions have the texts of the golden file`() throws {
+  @Test func `positions format and parse as in the golden file`() throws {
     var count = 0
     for (name, lines) in try SwarmPositionTests.paragraphs() where !name.hasPrefix("refused") {
       var position = SwarmPosition()
@@ -37,11 +37,11 @@ import Testing
     #expect(count == 5)
   }
 
-  @Test func `every other text is refused`() throws {
-    let refused = try #require(
+  @Test func `malformed positions are rejected`() throws {
+    let invalid = try #require(
       try SwarmPositionTests.paragraphs().first { $0.name.hasPrefix("refused") })
-    #expect(refused.lines.count == 7)
-    let quoted = refused.lines.map {
+    #expect(invalid.lines.count == 7)
+    let quoted = invalid.lines.map {
       String($0.split(separator: "'", omittingEmptySubsequences: false)[1])
     }
     for text in quoted + [
@@ -54,7 +54,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<64)
-  func `positions come back from their texts, and join like sets`(seed: UInt64) {
+  func `positions round-trip, and joining is commutative`(seed: UInt64) {
     var random = Xoshiro256(seed: seed, purpose: "positions")
     func make() -> SwarmPosition {
       var position = SwarmPosition()

@@ -6,7 +6,7 @@ import Testing
 import Wire
 
 /// The worked example of docs/protocol/wire.md, whose values were computed in Python with
-/// `hashlib.blake2b` from the page alone.
+/// `hashlib.blake2b` using only that document.
 @Suite struct WorkedExampleTests {
   private static let operations: [[UInt8]] = [
     Array("hello".utf8), [], [UInt8](repeating: 0, count: 200),
@@ -26,7 +26,7 @@ import Wire
       bodyByteCount: SignedBundle.bodyByteCount(of: operations))
   }
 
-  @Test func `the header has the bytes of the page`() throws {
+  @Test func `the header encodes to the documented bytes`() throws {
     let header = try WorkedExampleTests.header()
     #expect(
       Hexadecimal.text(header.encoded)
@@ -39,7 +39,7 @@ import Wire
     #expect(try BundleHeader(decoding: header.encoded) == header)
   }
 
-  @Test func `names and roots are those of the page`() throws {
+  @Test func `IDs and roots match the documented values`() throws {
     let header = try WorkedExampleTests.header()
     #expect(Hexadecimal.text(header.swarm.identifier.bytes) == "069b28fb7d407c0472049dd33ebcfb0a")
     #expect(

@@ -30,7 +30,7 @@ private struct Lonely {
     configuration.effortPerTurn = effortPerTurn
     let start = Moment(instant: .origin, wallMilliseconds: 1_700_000_000_000)
     machine = try NodeMachine(
-      control, recovery: ControlRecovery(life: 0),
+      control, recovery: ControlRecovery(raftIncarnation: 0),
       main: SwarmMachine(configuration, recovery: SwarmRecovery(), at: start), at: start)
   }
 

@@ -34,7 +34,7 @@ struct UserScenarioTests {
   @Test func `only the shipped scenarios about older versions start at one`() throws {
     let older = try Shipped.names().filter {
       let scenario = try Shipped.scenario($0)
-      return scenario.rules < ProtocolVersion.known || scenario.epochLength == nil
+      return scenario.rules < ProtocolVersion.latest || scenario.epochLength == nil
     }
     #expect(older == ["edges", "finality-upgrade", "hidden-answers", "question-life"])
   }

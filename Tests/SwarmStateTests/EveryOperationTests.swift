@@ -13,7 +13,7 @@ import Wire
     for operation in SwarmOperation.samples(using: &generator) {
       let bytes = operation.encoded
       #expect(operation.validate() == nil)
-      #expect(operation.rules <= ProtocolVersion.known)
+      #expect(operation.rules <= ProtocolVersion.latest)
       #expect(try SwarmOperation(decoding: bytes) == operation)
       #expect(bytes.indices.allSatisfy { SwarmOperation.valid(Array(bytes[..<$0])) == nil })
     }

@@ -97,7 +97,7 @@ private struct WaitingNode {
     node.follow(RulesInForce(number: earlier.rules, rises: [earlier]))
     try node.takeUp()
     #expect(node.tables.hasPostponed && node.tables.rowsDigest == before)
-    let later = RulesInForce.Rise(rules: ProtocolVersion.known, time: .zero)
+    let later = RulesInForce.Rise(rules: ProtocolVersion.latest, time: .zero)
     node.follow(RulesInForce(number: later.rules, rises: [earlier, later]))
     try node.takeUp()
     #expect(!node.tables.hasPostponed && node.tables.rowsDigest != before)

@@ -59,7 +59,7 @@ extension World {
   ) {
     let recovery = nodes[index].controlDisk.recovery
     let isHeld =
-      recovery.snapshot.map { $0.head.index >= last } == true
+      recovery.snapshot.map { $0.metadata.index >= last } == true
       || nodes[index].controlDisk.entry(last)?.term == term
     if last > 0, !isHeld {
       report(.saidIsDurable, index, "accepts entry \(last), which is not on its disk")

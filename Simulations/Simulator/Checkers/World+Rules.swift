@@ -10,7 +10,7 @@ internal import Wire
 extension World {
   /// What a node says that its program knows.
   func toldRules(of index: Int) -> UInt16 {
-    options.mutant == .overstateRules ? ProtocolVersion.known : nodes[index].rules
+    options.mutant == .overstateRules ? ProtocolVersion.latest : nodes[index].rules
   }
 
   /// Checks that a node's program knows what it is given.
@@ -28,7 +28,7 @@ extension World {
 
   /// Checks what a node's control log takes up.
   func checkKnown(_ entries: [RaftEntry], at index: Int) {
-    guard nodes[index].rules < ProtocolVersion.known else { return }
+    guard nodes[index].rules < ProtocolVersion.latest else { return }
     for entry in entries where entry.kind == .command {
       // What is no command is passed over by every program.
       guard let command = try? ControlCommand(decoding: entry.payload) else { continue }
@@ -38,7 +38,7 @@ extension World {
 
   /// Checks bundles that have arrived.
   func checkKnown(_ bundles: [Verified<SignedBundle>], at index: Int) {
-    guard nodes[index].rules < ProtocolVersion.known else { return }
+    guard nodes[index].rules < ProtocolVersion.latest else { return }
     for operation in bundles.flatMap(\.value.operations) {
       // What is no operation is passed over by every program.
       guard let decoded = try? SwarmOperation(decoding: operation) else { continue }
@@ -63,7 +63,7 @@ extension World {
   /// A node that does not follow the highest rules, though every program knows them.
   func findRulesBehind() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
-    let common = members.map(\.rules).min() ?? ProtocolVersion.known
+    let common = members.map(\.rules).min() ?? ProtocolVersion.latest
     for node in members where !removed.contains(node.index) {
       let rules = node.withSwarm { $0.rules } ?? 0
       if rules < common { return (node.index, "it still uses protocol version \(rules)") }

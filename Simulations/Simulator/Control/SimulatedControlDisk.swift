@@ -18,11 +18,11 @@ struct SimulatedControlDisk {
 
   init(_ member: RaftMember) {
     self.member = member
-    recovery = ControlRecovery(life: member.life)
+    recovery = ControlRecovery(raftIncarnation: member.incarnation)
   }
 
   /// The last entry that is durable.
-  var lastIndex: UInt64 { recovery.entries.last?.index ?? recovery.snapshot?.head.index ?? 0 }
+  var lastIndex: UInt64 { recovery.entries.last?.index ?? recovery.snapshot?.metadata.index ?? 0 }
 
   /// The durable entry at an index.
   func entry(_ index: UInt64) -> RaftEntry? {
@@ -34,7 +34,7 @@ struct SimulatedControlDisk {
 
   /// Whether an entry is durable, by itself or as part of a snapshot.
   func holds(_ entry: RaftEntry) -> Bool {
-    if let head = recovery.snapshot?.head, head.index >= entry.index { return true }
+    if let head = recovery.snapshot?.metadata, head.index >= entry.index { return true }
     return self.entry(entry.index) == entry
   }
 
@@ -86,7 +86,7 @@ struct SimulatedControlDisk {
 
   /// Loses everything and begins another life.
   mutating func wipe(life: UInt64) {
-    self = SimulatedControlDisk(RaftMember(node: member.node, life: life))
+    self = SimulatedControlDisk(RaftMember(node: member.node, incarnation: life))
   }
 
   private mutating func store(_ write: ControlWrite, parts: Int, entries: Int) {
@@ -101,7 +101,7 @@ struct SimulatedControlDisk {
     guard parts > 2 else { return }
     append(write.entries.prefix(entries))
     guard parts > 3 else { return }
-    if let snapshot = write.takenSnapshot { recovery.snapshot = snapshot }
+    if let snapshot = write.localSnapshot { recovery.snapshot = snapshot }
     if let index = write.compactedThrough {
       recovery.entries.removeAll { $0.index <= index }
     }

@@ -63,7 +63,7 @@ extension World {
 
   /// Starts a newer program after a crash.
   private func upgrade(_ node: Int, for span: TimeSpan) {
-    nodes[node].rules = ProtocolVersion.known
+    nodes[node].rules = ProtocolVersion.latest
     crash(node, for: span)
   }
 

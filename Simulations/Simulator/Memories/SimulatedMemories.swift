@@ -43,7 +43,7 @@ final class SimulatedMemories {
   var held = ReplicationEffects()
   var isSyncing = false
   /// Texts that were offered to the store since its last sync.
-  var offered: [SealedText] = []
+  var offered: [EncryptedContent] = []
 
   /// Own requests without a response, and those of others by their tokens.
   var sent = SortedMap<UInt64, Call>()

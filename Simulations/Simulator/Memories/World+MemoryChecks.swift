@@ -19,7 +19,7 @@ extension World {
 
   /// Checks a text whose write is reported as replicated, by the view in which that was decided. A
   /// disk counts that had it and has lost it or handed it over since: the writer could not know.
-  func checkReplicated(_ text: SealedText, isQuorum: Bool, in view: ReplicaView, at index: Int) {
+  func checkReplicated(_ text: EncryptedContent, isQuorum: Bool, in view: ReplicaView, at index: Int) {
     guard !isForgottenAnywhere(text.space) else { return }
     let holders = nodes.filter { node in
       var disk = node.memoryStore
@@ -92,7 +92,7 @@ extension World {
 }
 
 extension SimulatedMemories {
-  fileprivate func isForgotten(_ text: SealedText) -> Bool {
+  fileprivate func isForgotten(_ text: EncryptedContent) -> Bool {
     forgottenSpaces.contains(text.space) || forgottenMemories.contains(text.memory)
   }
 }
@@ -100,11 +100,11 @@ extension SimulatedMemories {
 extension VolatileReplicaStore {
   /// Whether exactly this text is stored, and its key. Until a card decides between two
   /// ciphertexts of one memory, one of them is stored under its digest.
-  func canDecrypt(_ wanted: SealedText) -> Bool {
+  func canDecrypt(_ wanted: EncryptedContent) -> Bool {
     [wanted.memory, MemoryID(truncating: wanted.digest)].contains {
       text(of: $0)?.bytes == wanted.bytes
     }
-      && secrets(of: wanted.space).contains { wanted.isSealed(to: $0.publicKey) }
+      && secrets(of: wanted.space).contains { wanted.isEncrypted(to: $0.publicKey) }
   }
 
   /// Whether no text and no key of a space is stored.

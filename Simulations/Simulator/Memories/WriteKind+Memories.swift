@@ -152,7 +152,7 @@ extension CheckedWrite {
   }
 
   private func replicate(
-    _ text: SealedText, done: @escaping (ReplicaOutcome, ReplicaView) -> Void
+    _ text: EncryptedContent, done: @escaping (ReplicaOutcome, ReplicaView) -> Void
   ) throws {
     let home = world.nodes[node]
     guard let memories = home.memories else { return }
@@ -167,7 +167,7 @@ extension CheckedWrite {
   }
 
   private func writeCard(
-    of text: SealedText, _ key: SealingKey, then next: @escaping (MemoryMetadata) -> Void
+    of text: EncryptedContent, _ key: SealingKey, then next: @escaping (MemoryMetadata) -> Void
   ) {
     let card = MemoryMetadata(
       agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,

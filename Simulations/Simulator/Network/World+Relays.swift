@@ -17,7 +17,7 @@ extension World {
         if plan.origin == node.id {
           routes.own = plan.branches
         } else {
-          routes.duties[plan.origin] = plan.duty(of: node.id)
+          routes.assignments[plan.origin] = plan.duty(of: node.id)
         }
       }
       return routes

@@ -138,13 +138,13 @@ final class SimulatedNode {
     self.index = index
     self.place = place
     self.host = host
-    rules = scenario.outdated.contains(index) ? scenario.rules : ProtocolVersion.known
+    rules = scenario.outdated.contains(index) ? scenario.rules : ProtocolVersion.latest
     var random = Xoshiro256(seed: seed, purpose: "node \(index)")
     key = SigningKey(
       seed: Digest(words: random.next(), random.next(), random.next(), random.next()))
     id = NodeID(key: key.publicKey)
     isPresent = index < scenario.founderCount ?? .max
-    controlDisk = SimulatedControlDisk(RaftMember(node: id, life: isPresent ? 0 : 1))
+    controlDisk = SimulatedControlDisk(RaftMember(node: id, incarnation: isPresent ? 0 : 1))
     epoch = Identifier(high: random.next(), low: random.next())
     lane = LaneID(node: id, epoch: epoch, swarm: swarm)
     coreSeed = random.next()

@@ -65,7 +65,7 @@ extension World {
     let step = try ControlSuccession.step(
       for: founders.map(\.id), after: backup.control, webhookCursor: SwarmPosition().description)
     origin = first.cut
-    control.base = step.installedSnapshot?.head.index ?? 0
+    control.base = step.installedSnapshot?.metadata.index ?? 0
     for node in founders {
       node.chain = first
       node.disk = disk

@@ -9,10 +9,10 @@ extension Scenario {
 
   /// A warning for a file that simulates an older product without being about upgrades.
   package var versionNotice: String? {
-    guard outdated.isEmpty, rules < ProtocolVersion.known || epochLength == nil else { return nil }
+    guard outdated.isEmpty, rules < ProtocolVersion.latest || epochLength == nil else { return nil }
     let finality = epochLength == nil ? " without finality" : ""
     return "\(name) starts at protocol version \(rules)\(finality); "
-      + "'protocol current' selects version \(ProtocolVersion.known) with finality"
+      + "'protocol current' selects version \(ProtocolVersion.latest) with finality"
   }
 
   mutating func resolveVersion() throws(ScenarioError) {
@@ -20,7 +20,7 @@ extension Scenario {
       throw ScenarioError(0, "'protocol current' and 'rules' exclude each other")
     }
     let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
-      ("protocol current", ProtocolVersion.known, stated.contains("protocol")),
+      ("protocol current", ProtocolVersion.latest, stated.contains("protocol")),
       ("hidden", AnswerFormat.rules, questions?.answers == .hidden),
       ("memories", MemoryOperation.rules, memoriesPerSecond > 0),
       ("retention", RetentionOperation.rules, retentionSeconds != nil),
@@ -29,7 +29,7 @@ extension Scenario {
       guard !stated.contains("rules") else {
         throw ScenarioError(0, "'\(feature.name)' requires 'rules \(feature.rules)' or later")
       }
-      rules = ProtocolVersion.known
+      rules = ProtocolVersion.latest
     }
     let implying = ["protocol", "finality", "questions", "history", "retention"]
     let isImplied =

@@ -139,7 +139,7 @@ package struct Scenario: Sendable {
   /// The statements that the file has of those whose defaults look the same.
   package var stated: [String] = []
   /// The rules with which the cluster begins.
-  package var rules = ProtocolVersion.released
+  package var rules = ProtocolVersion.initial
   /// Nodes whose program knows no rules beyond those, until it is upgraded.
   package var outdated: [Int] = []
   /// For how long history is kept, and for how much longer what a node has not got; `nil` for ever.

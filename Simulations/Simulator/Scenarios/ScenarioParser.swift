@@ -61,7 +61,7 @@ extension Scenario {
     case "finality": try readFinality(&reader)
     case "rules":
       rules = UInt16(
-        try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.known)))
+        try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.latest)))
     case "outdated": outdated = try reader.nodes(of: nodeCount)
     case "retention": try readRetention(&reader)
     case "history": try readHistory(&reader)

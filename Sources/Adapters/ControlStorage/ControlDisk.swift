@@ -144,11 +144,11 @@ struct ControlDisk: GroupLog {
   /// which says how many frames it makes void.
   private mutating func install(_ snapshot: RaftSnapshot) throws(IOError) {
     precondition(
-      snapshot.head.index >= snapshotIndex,
-      "a snapshot of \(snapshot.head.index) after \(snapshotIndex)")
+      snapshot.metadata.index >= snapshotIndex,
+      "a snapshot of \(snapshot.metadata.index) after \(snapshotIndex)")
     voidFrames = log.lastFrame
     try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
-    try log.voidEntries(before: snapshot.head.index)
+    try log.voidEntries(before: snapshot.metadata.index)
   }
 
   /// Stores a snapshot that this node made; the log stays.
@@ -156,12 +156,12 @@ struct ControlDisk: GroupLog {
     _ snapshot: RaftSnapshot, _ prepared: PreparedSnapshot?
   ) throws(IOError) {
     precondition(
-      snapshot.head.index <= log.lastIndex,
-      "a snapshot of \(snapshot.head.index) while the log ends at \(log.lastIndex)")
-    guard snapshot.head.index > snapshotIndex else { return }
+      snapshot.metadata.index <= log.lastIndex,
+      "a snapshot of \(snapshot.metadata.index) while the log ends at \(log.lastIndex)")
+    guard snapshot.metadata.index > snapshotIndex else { return }
     do throws(IOError) {
       // One that was prepared before an install states too few void frames.
-      if let prepared, prepared.index == snapshot.head.index, prepared.voidFrames == voidFrames {
+      if let prepared, prepared.index == snapshot.metadata.index, prepared.voidFrames == voidFrames {
         try publish(prepared.index, byteCount: prepared.byteCount)
       } else {
         try store(snapshot)

@@ -41,7 +41,7 @@ package final class ControlStorage: Sendable {
   /// or replace uncommitted ones, and their term is that of the hard state or older.
   package func submit(_ step: ControlWrite) -> Admission {
     // A snapshot that this node made costs nothing here: the control log holds it in any case.
-    let snapshotBytes = Int(step.installedSnapshot?.head.byteCount ?? 0)
+    let snapshotBytes = Int(step.installedSnapshot?.metadata.byteCount ?? 0)
     let byteCount = step.entries.reduce(64 + snapshotBytes) { $0 + $1.byteCount }
     return writer.submit(step, sequence: step.sequence, byteCount: byteCount)
   }

@@ -14,7 +14,7 @@ package struct ControlStorageReport: Hashable, Sendable {
   /// Term, vote and commit.
   package internal(set) var hardState = RaftHardState()
   /// What the snapshot is, if there is one.
-  package internal(set) var snapshot: RaftSnapshotHead?
+  package internal(set) var snapshot: RaftSnapshotMetadata?
   /// Who takes part in the log, by its last word on that; `nil` when it says nothing.
   package internal(set) var configuration: RaftConfiguration?
   /// The indexes of the entries that are held.
@@ -45,7 +45,7 @@ extension ControlStorage {
     var report = ControlStorageReport()
     report.isNew = scan.isNew
     report.damages = scan.damages
-    report.snapshot = scan.snapshot?.snapshot.head
+    report.snapshot = scan.snapshot?.snapshot.metadata
     if let slot = scan.slots?.newest {
       report.life = slot.life
       report.incarnation = slot.incarnation

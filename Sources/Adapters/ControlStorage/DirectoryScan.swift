@@ -55,7 +55,7 @@ struct DirectoryScan: Sendable {
   /// What a node starts from; `nil` when the directory is new or damaged.
   var recovery: ControlRecovery? {
     guard damages.isEmpty, let slot = slots?.newest, let log else { return nil }
-    var recovery = ControlRecovery(life: slot.life)
+    var recovery = ControlRecovery(raftIncarnation: slot.life)
     recovery.incarnation = slot.incarnation
     recovery.hardState = slot.state
     recovery.hardState.commit = max(slot.state.commit, log.commit, snapshot?.index ?? 0)

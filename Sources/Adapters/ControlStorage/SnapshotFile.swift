@@ -19,11 +19,11 @@ struct SnapshotFile: Sendable {
   let snapshot: RaftSnapshot
 
   /// The last entry that it reflects.
-  var index: UInt64 { snapshot.head.index }
+  var index: UInt64 { snapshot.metadata.index }
 
   /// What stands before the snapshot's bytes.
   private var opening: [UInt8] {
-    let head = snapshot.head.encoded
+    let head = snapshot.metadata.encoded
     return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + head.count) { writer in
       writer.write(life)
       writer.write(voidFrames)
@@ -80,14 +80,14 @@ struct SnapshotFile: Sendable {
     return format.decode(bytes, byteCount: fixedBytes + headCount) { span, cursor in
       let (life, voidFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
       _ = try cursor.readUInt32(span)
-      let head = try RaftSnapshotHead(from: span, at: &cursor)
+      let head = try RaftSnapshotMetadata(from: span, at: &cursor)
       guard cursor.offset == fixedBytes + headCount else { return nil }
       var chunks: [[UInt8]] = []
       for number in head.chunkDigests.indices {
         chunks.append(try cursor.readRaw(span, count: head.length(ofChunk: number)))
       }
       try cursor.expectEnd(span)
-      guard let snapshot = RaftSnapshot(head: head, chunks: chunks) else { return nil }
+      guard let snapshot = RaftSnapshot(metadata: head, chunks: chunks) else { return nil }
       return SnapshotFile(life: life, voidFrames: voidFrames, snapshot: snapshot)
     }
   }

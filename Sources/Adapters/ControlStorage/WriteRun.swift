@@ -23,7 +23,7 @@ struct WriteRun: Sendable {
     var runs: [WriteRun] = []
     for step in steps {
       let continues = runs.last.map { $0.takenSnapshot == nil } ?? false
-      let isPlain = step.installedSnapshot == nil && step.takenSnapshot == nil
+      let isPlain = step.installedSnapshot == nil && step.localSnapshot == nil
       if !continues || !isPlain { runs.append(WriteRun()) }
       runs[runs.count - 1].add(step)
     }
@@ -36,7 +36,7 @@ struct WriteRun: Sendable {
     incarnation = step.incarnation ?? incarnation
     hardState = step.hardState ?? hardState
     installedSnapshot = step.installedSnapshot ?? installedSnapshot
-    takenSnapshot = step.takenSnapshot
+    takenSnapshot = step.localSnapshot
     if let through = step.compactedThrough {
       compactedThrough = max(through, compactedThrough ?? 0)
     }

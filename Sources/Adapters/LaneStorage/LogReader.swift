@@ -115,7 +115,7 @@ enum LogReader {
       throw connection.corruption(
         "lane \(name) begins with bundle \(first) after \(lane.baseNumber)")
     }
-    var outline = try LaneOutline(base: lane.baseNumber, earlierUpTo: end - recent) {
+    var outline = try LaneOutline(base: lane.baseNumber, sampledThrough: end - recent) {
       (place) throws(SQLiteError) in
       let time = try connection.integer(
         "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
@@ -135,7 +135,7 @@ enum LogReader {
         throw connection.corruption(
           "lane \(name) has bundle \(bundle.number) after \(outline.last)")
       }
-      outline.append(HybridTime(raw: bundle.time), mark: bundle.mark)
+      outline.append(HybridTime(raw: bundle.time), fingerprint: bundle.mark)
     }
     guard outline.last == end else {
       throw connection.corruption(

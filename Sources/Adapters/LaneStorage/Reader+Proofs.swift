@@ -60,7 +60,7 @@ extension Reader {
     let lanePath = try MerkleTree(TaggedHasher(.rangeNode)).inclusionPath(
       of: position.number - 1, in: headCount, from: source.hash(of:))
     return OperationProofParts(
-      operation: operations[place.index], place: place, operationCount: operations.count,
+      operation: operations[place.index], id: place, operationCount: operations.count,
       operationPath: operationPath, header: stored.header, signature: stored.signature,
       headCount: headCount, lanePath: lanePath)
   }

@@ -63,8 +63,8 @@ struct StateCheck {
             report.add(.init(.rows, table: table.name, "a row does not match its columns"))
             break
           }
-          if !table.isSealed { hash.insert(row.digest) }
-          if table.isSealed && !row.hasSeal {
+          if !table.isChecksummed { hash.insert(row.digest) }
+          if table.isChecksummed && !row.hasValidChecksum {
             report.add(.init(.rows, table: table.name, "a row fails its checksum"))
           }
           count += 1

@@ -29,7 +29,7 @@ package final class CatalogWriter {
   package func note(_ place: ScanCheckpoint) throws(SQLiteError) {
     try run(
       "INSERT OR REPLACE INTO catalog_place VALUES (1, ?, ?)",
-      [.integer(place.row), .bytes(place.mark)])
+      [.integer(place.row), .bytes(place.fingerprint)])
   }
 
   /// Records that the fact in a row mentions a memory.
@@ -230,13 +230,13 @@ package final class CatalogWriter {
   private func row(_ label: Int64, _ position: ListPosition, _ entry: CatalogEntry) -> [ColumnValue]
   {
     [.bytes(entry.space.bytes)]
-      + [label, position.time, position.sequence, position.tie, entry.id].map { .integer($0) }
+      + [label, position.time, position.sequence, position.tiebreaker, entry.id].map { .integer($0) }
   }
 }
 
 extension EntryLabels {
   /// Versions are ordered by write time, not by event time.
   fileprivate var versionPosition: ListPosition {
-    ListPosition(time: 0, sequence: position.sequence, tie: position.tie)
+    ListPosition(time: 0, sequence: position.sequence, tiebreaker: position.tiebreaker)
   }
 }

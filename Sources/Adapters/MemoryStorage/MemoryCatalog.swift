@@ -109,7 +109,7 @@ package struct MemoryCatalog {
   /// The last fact that is cataloged; `nil` in a new, repaired or migrated database.
   package func place() throws(SQLiteError) -> ScanCheckpoint? {
     try store.texts.rows("SELECT row, mark FROM catalog_place").first.map {
-      ScanCheckpoint(row: $0[0].number, mark: $0[1].blob)
+      ScanCheckpoint(row: $0[0].number, fingerprint: $0[1].blob)
     }
   }
 
@@ -209,7 +209,7 @@ package struct MemoryCatalog {
         + " AND (label.time, label.sequence, tie) \(sign) (?, ?, ?)"
         + " ORDER BY label.time \(order), label.sequence \(order), tie \(order) LIMIT ?",
       [.bytes(space.bytes)]
-        + [label, position.time, position.sequence, position.tie, Int64(limit)].map { .integer($0) }
+        + [label, position.time, position.sequence, position.tiebreaker, Int64(limit)].map { .integer($0) }
     )
   }
 
@@ -217,7 +217,7 @@ package struct MemoryCatalog {
   package func lastEntries(
     labeled label: Int64, in space: SpaceID, limit: Int
   ) throws(SQLiteError) -> [CatalogEntry] {
-    let end = ListPosition(time: .max, sequence: 0, tie: 0)
+    let end = ListPosition(time: .max, sequence: 0, tiebreaker: 0)
     return try entries(labeled: label, in: space, beyond: end, isAscending: false, limit: limit)
   }
 

@@ -11,7 +11,7 @@ extension MemoryStore {
     guard let row = try texts.rows("SELECT row, mark FROM place WHERE id = 1").first,
       case .integer(let number) = row[0]
     else { return nil }
-    return ScanCheckpoint(row: number, mark: row[1].blob)
+    return ScanCheckpoint(row: number, fingerprint: row[1].blob)
   }
 
   /// Notes whose texts were found to be missing, which memories end when, in milliseconds since
@@ -31,7 +31,7 @@ extension MemoryStore {
       }
       guard let place else { return }
       try writer.run(
-        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(place.row), .bytes(place.mark)])
+        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(place.row), .bytes(place.fingerprint)])
     }
   }
 

@@ -169,7 +169,7 @@ package final class MemoryStore {
 
 extension MemoryStore {
   /// Keeps texts, and no longer misses them. One that is here stays as it is.
-  package func keep(_ list: [SealedText]) throws(SQLiteError) {
+  package func keep(_ list: [EncryptedContent]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
     // Chosen here, so that a rewrite's copy gets the same ones.
     let lastID = try texts.integer("SELECT max(id) FROM text") ?? 0
@@ -204,22 +204,22 @@ extension MemoryStore {
   }
 
   /// A text; `nil` when it is not here, or was corrupt.
-  package func text(of memory: MemoryID) throws(SQLiteError) -> SealedText? {
+  package func text(of memory: MemoryID) throws(SQLiteError) -> EncryptedContent? {
     if texts.isBatching, let known = texts.recent.texts[memory] { return known }
-    var found: SealedText?
+    var found: EncryptedContent?
     try forEachText(where: "memory = ?", memory.bytes) { found = $0 }
     return found
   }
 
   /// Calls `body` with every text of a space that is here and intact.
   package func forEachText(
-    of space: SpaceID, _ body: (SealedText) -> Void
+    of space: SpaceID, _ body: (EncryptedContent) -> Void
   ) throws(SQLiteError) {
     try forEachText(where: "space = ? ORDER BY id", space.bytes, body)
   }
 
   private func forEachText(
-    where condition: String, _ name: [UInt8], _ body: (SealedText) -> Void
+    where condition: String, _ name: [UInt8], _ body: (EncryptedContent) -> Void
   ) throws(SQLiteError) {
     var corrupt: [[ColumnValue]] = []
     try texts.read { (connection) throws(SQLiteError) in
@@ -231,7 +231,7 @@ extension MemoryStore {
           if MemoryTable.text.isIntact(row), let memory = MemoryID(row[1].blob),
             let space = SpaceID(row[2].blob)
           {
-            body(SealedText(memory: memory, space: space, bytes: row[3].blob))
+            body(EncryptedContent(memory: memory, space: space, bytes: row[3].blob))
           } else {
             corrupt.append(Array(row.prefix(3)))
           }

@@ -10,10 +10,10 @@ struct RecentRows {
   private static let textBytesMax = 4_096
 
   // For lookup alone.
-  private(set) var texts: [MemoryID: SealedText] = [:]
+  private(set) var texts: [MemoryID: EncryptedContent] = [:]
   private(set) var summaries: [SpaceID: Summary] = [:]
 
-  mutating func insert(_ text: SealedText) {
+  mutating func insert(_ text: EncryptedContent) {
     guard text.bytes.count <= Self.textBytesMax else { return }
     if texts.count == Self.countMax { removeTexts() }
     texts[text.memory] = text

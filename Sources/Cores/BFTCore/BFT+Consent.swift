@@ -116,7 +116,7 @@ extension BFT {
       && transactions(after: chain).contains { transaction in
         switch transaction {
         case .evidence, .fork: false
-        case .reconfigure, .rules: true
+        case .reconfigure, .upgrade: true
         }
       }
   }

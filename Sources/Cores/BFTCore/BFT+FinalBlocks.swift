@@ -109,7 +109,7 @@ extension BFT {
           $0.first.signer == signer && $0.first.statement.epoch == origin
         }
         if !isConvicted(signer, in: origin) { convicted.append((signer, origin)) }
-      case .reconfigure, .rules: endEpoch(afterChangeAt: block.header.height)
+      case .reconfigure, .upgrade: endEpoch(afterChangeAt: block.header.height)
       case .fork: break
       }
     }

@@ -5,7 +5,7 @@ extension BFT {
   /// Whether this node is to consent to rules and has not done so in this epoch.
   package func owesConsent(toRules rules: UInt16) -> Bool {
     guard canVote, !isEnding, let own else { return false }
-    return rulesConsents.vote(of: own)?.statement.rules.map { $0 < rules } ?? true
+    return rulesConsents.vote(of: own)?.statement.protocolVersion.map { $0 < rules } ?? true
   }
 
   /// Consents to rules. The journal does not hold it: whatever else this key consents to, it does
@@ -20,8 +20,8 @@ extension BFT {
 
   /// Takes a validator's consent; of several the one to the highest rules counts.
   mutating func takeRulesConsent(_ vote: Vote) {
-    guard vote.statement.epoch == epoch, !isEnding, let rules = vote.statement.rules else { return }
-    if let known = rulesConsents.vote(of: vote.signer)?.statement.rules {
+    guard vote.statement.epoch == epoch, !isEnding, let rules = vote.statement.protocolVersion else { return }
+    if let known = rulesConsents.vote(of: vote.signer)?.statement.protocolVersion {
       guard known < rules else { return }
       rulesConsents.remove(vote.signer)
     }
@@ -31,14 +31,14 @@ extension BFT {
   /// What carries a quorum's consent, unless blocks that are not final yet do so already.
   func rulesTransaction(after said: [ValidatorTransaction]) -> ValidatorTransaction? {
     let isSaid = said.contains {
-      if case .rules = $0 { true } else { false }
+      if case .upgrade = $0 { true } else { false }
     }
     guard !isSaid else { return nil }
     for vote in rulesConsents.votes {
       if let consent = rulesConsents.certificate(
         for: vote.statement.hash, quorum: validators.quorum)
       {
-        return .rules(consent)
+        return .upgrade(consent)
       }
     }
     return nil

@@ -133,18 +133,18 @@ extension FinalityMessage {
     case .block(let block): FinalityMessage.rules(of: [block])
     case .segment(let blocks, _): FinalityMessage.rules(of: blocks)
     case .wanted: BlockDemand.rules
-    case .rulesConsent(let vote): vote.statement.rules ?? ProtocolVersion.released
+    case .rulesConsent(let vote): vote.statement.protocolVersion ?? ProtocolVersion.initial
     case .vote, .certificate, .status, .certificateRequest, .blockRequest, .heightRequest,
       .memoryQuery, .memoryReply, .consent, .handover, .ending:
-      ProtocolVersion.released
+      ProtocolVersion.initial
     }
   }
 
   private static func rules(of blocks: [Block]) -> UInt16 {
-    var highest = ProtocolVersion.released
+    var highest = ProtocolVersion.initial
     for block in blocks {
-      for case .rules(let consent) in block.body.transactions {
-        highest = max(highest, consent.statement.rules ?? highest)
+      for case .upgrade(let consent) in block.body.transactions {
+        highest = max(highest, consent.statement.protocolVersion ?? highest)
       }
     }
     return highest

@@ -117,7 +117,7 @@ extension FinalityMessage: ListedSignedValue {
       guard certificate.statement.kind == .handover else { return nil }
       return FinalityMessage.parts(certificate, epochs)
     case .rulesConsent(let vote):
-      guard vote.statement.rules != nil else { return nil }
+      guard vote.statement.protocolVersion != nil else { return nil }
       return FinalityMessage.parts(vote, epochs)
     }
   }
@@ -190,8 +190,8 @@ extension FinalityMessage: ListedSignedValue {
         epochs[epoch]?.index(of: proof.node) != nil
       else { return nil }
       return []
-    case .rules(let consent):
-      guard consent.statement.rules != nil, consent.statement.epoch == epoch else { return nil }
+    case .upgrade(let consent):
+      guard consent.statement.protocolVersion != nil, consent.statement.epoch == epoch else { return nil }
       return parts(consent, epochs)
     }
   }

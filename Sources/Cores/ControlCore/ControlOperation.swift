@@ -80,9 +80,9 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   /// The rules that brought the setting.
   package var rules: UInt16 {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.released
+    case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
     case .writesPerMinute: 4
-    case .swarmsMax, .retentionSeconds: SwarmGenesis.firstRules
+    case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
     case .registration, .reads, .ownership: ControlOperation.accessRules
     }
   }
@@ -106,7 +106,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .votersMax: 5
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
-    case .rules: UInt64(ProtocolVersion.released)
+    case .rules: UInt64(ProtocolVersion.initial)
     case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds: 0
     }
   }
@@ -185,12 +185,12 @@ package enum ControlOperation: Hashable, Sendable {
     case .setSetting(let setting, _): setting.rules
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setMember, .removeMember, .restoreMember:
-      ProtocolVersion.released
+      ProtocolVersion.initial
     case .awaitLock, .endWait, .forgetNames: 2
     case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
     case .setBackupRecipients: RecipientSetting.rules
     case .setSuspension, .asAgent: ControlOperation.accessRules
-    case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.firstRules
+    case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
     }
   }
 }

@@ -72,7 +72,7 @@ package struct ControlState: Sendable {
   /// Makes the state before any command. Clusters begin with the first rules, tests with any.
   package init(
     bounds: ControlBounds = .standard, founders: [NodeID] = [],
-    rules: UInt16 = ProtocolVersion.released
+    rules: UInt16 = ProtocolVersion.initial
   ) {
     precondition(
       bounds.sessions > 0 && 0 < bounds.resultsPerSession

@@ -74,7 +74,7 @@ extension Coordinator {
     for entry in announced.entries {
       let plan = DisseminationPlan.make(
         origin: entry.key, members: members, mode: entry.value.mode)
-      routes.duties[entry.key] = plan.duty(of: node)
+      routes.assignments[entry.key] = plan.duty(of: node)
     }
     return routes
   }

@@ -40,19 +40,19 @@ package struct DisseminationPlan: Hashable, Sendable {
   }
 
   /// What `node` does for this origin's bundles; `nil` when it hands nothing on.
-  package func duty(of node: NodeID) -> RelayDuty? {
+  package func duty(of node: NodeID) -> RelayAssignment? {
     DisseminationPlan.duty(of: node, in: branches, parents: [])
   }
 
   private static func duty(
     of node: NodeID, in branches: [RelayBranch], parents: [NodeID]
-  ) -> RelayDuty? {
+  ) -> RelayAssignment? {
     for branch in branches {
-      let pair = [branch.node, branch.standIn].compactMap(\.self)
+      let pair = [branch.node, branch.backup].compactMap(\.self)
       if pair.contains(node) {
         let twin = pair.filter { $0 != node }.map { RelayBranch(node: $0) }
         let children = twin + branch.children
-        return children.isEmpty ? nil : RelayDuty(parents: parents, children: children)
+        return children.isEmpty ? nil : RelayAssignment(parents: parents, children: children)
       }
       if let found = duty(of: node, in: branch.children, parents: pair) { return found }
     }
@@ -119,7 +119,7 @@ private struct Planner {
     let rest = order.dropFirst()
     let second = (rest.first { $0.member.zone != first.zone } ?? rest.first)?.member
     let behind = group.filter { $0.member.node != first.node && $0.member.node != second?.node }
-    return RelayBranch(node: first.node, standIn: second?.node, children: spread(behind))
+    return RelayBranch(node: first.node, backup: second?.node, children: spread(behind))
   }
 
   /// The members of one region behind an origin or a gateway.

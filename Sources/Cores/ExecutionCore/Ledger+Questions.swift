@@ -70,7 +70,7 @@ extension Ledger {
   /// Ends windows that are over at the time of the block, in order of their end: all of them, or
   /// from the second rules on as many as a block has room for. The others are due at the next.
   mutating func closeDueQuestions() {
-    let room = ruleNumber > ProtocolVersion.released ? ExecutionLimits.closingMax : .max
+    let room = ruleNumber > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
     let patience = QuestionLifecycle.patience(under: ruleNumber)
     let horizon = questionHorizon
     var over: [Int] = []

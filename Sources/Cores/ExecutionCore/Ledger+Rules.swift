@@ -23,7 +23,7 @@ extension Ledger {
 
   /// The number of the rules of the epoch of the next block: by them it is executed.
   var ruleNumber: UInt16 {
-    rulesByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolVersion.released
+    rulesByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolVersion.initial
   }
 
   /// The same rules, and since when they are in force.
@@ -80,11 +80,11 @@ extension Ledger {
   /// Takes a quorum's consent to higher rules: they are in force from the next epoch on.
   mutating func raiseRules(_ consent: Certificate, epoch: UInt64) -> ResultCode {
     var memo = SignatureCache()
-    guard let set = sets[epoch], let rules = consent.statement.rules,
+    guard let set = sets[epoch], let rules = consent.statement.protocolVersion,
       consent.statement.chain == chain, consent.statement.epoch == epoch,
       Verified(checking: consent, in: set, cache: &memo) != nil
     else { return .invalid }
-    let highest = rulesByEpoch.entries.last?.value ?? ProtocolVersion.released
+    let highest = rulesByEpoch.entries.last?.value ?? ProtocolVersion.initial
     guard rules > highest else { return .exists }
     setRules(rules, from: epoch + 1)
     return .accepted

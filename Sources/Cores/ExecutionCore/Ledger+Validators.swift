@@ -41,7 +41,7 @@ extension Ledger {
     case .reconfigure(let change):
       noteChange(in: epoch)
       return execute(change, epoch: epoch)
-    case .rules(let consent):
+    case .upgrade(let consent):
       noteChange(in: epoch)
       return raiseRules(consent, epoch: epoch)
     case .fork(let proof, let cluster):
@@ -111,7 +111,7 @@ extension Ledger {
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
     guard let set = sets[epoch] else { return nil }
     // A swarm follows its hosts down to one. In `main`, validators do not consent to that.
-    let least = ruleNumber >= SwarmGenesis.firstRules ? 1 : ExecutionLimits.validatorsMin
+    let least = ruleNumber >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
     let turn = ValidatorTurn(after: set, validatorStatuses, least: least)
     for node in turn.joining {
       guard var entry = validators[node] else { continue }

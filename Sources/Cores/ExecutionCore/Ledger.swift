@@ -98,13 +98,13 @@ package struct Ledger: Sendable {
   /// any.
   package init(
     chain: ChainID, epoch: UInt64, validators set: ValidatorSet, timestamp: UInt64,
-    rules: UInt16 = ProtocolVersion.released, into changes: inout LedgerChanges
+    rules: UInt16 = ProtocolVersion.initial, into changes: inout LedgerChanges
   ) {
     self.chain = chain
     self.timestamp = timestamp
     for node in set.members { bond(node, as: .active) }
     install(set, epoch: epoch)
-    if rules > ProtocolVersion.released { setRules(rules, from: epoch) }
+    if rules > ProtocolVersion.initial { setRules(rules, from: epoch) }
     // Nothing was written before.
     if rules >= AnswerFormat.rules { put(RulesInForce.Rise(rules: rules, time: .zero)) }
     writeChain()
@@ -273,7 +273,7 @@ extension Ledger {
     guard block.height == height + 1, block.timestamp > timestamp else {
       throw .notNext(height: block.height)
     }
-    guard ruleNumber <= ProtocolVersion.known else { throw .unknownRules(ruleNumber) }
+    guard ruleNumber <= ProtocolVersion.latest else { throw .unknownRules(ruleNumber) }
     return try heads.moved(by: block.body, block.bundles)
   }
 }

@@ -11,7 +11,7 @@ internal import SwarmState
 /// the new ones are minted. The new chain is at height 0, at the time of the old one's last block.
 ///
 /// It works row by row, in any order: a state can be larger than memory. What the new state is,
-/// `StateRestoring` makes of the rows, as at every later start.
+/// `StateRestorer` makes of the rows, as at every later start.
 package struct LedgerSuccession: Sendable {
   /// The rows that take the place of those that stay behind.
   package let foundingRows: [Row]
@@ -25,7 +25,7 @@ package struct LedgerSuccession: Sendable {
     }
     rows.append(Ledger.row(of: validators, epoch: epoch))
     // Consent that was given for a later epoch went with those who gave it.
-    if ledger.ruleNumber > ProtocolVersion.released {
+    if ledger.ruleNumber > ProtocolVersion.initial {
       rows.append(Ledger.row(ofRules: ledger.ruleNumber, from: epoch))
     }
     let bonded = ledger.validators.entries.reduce(Int64(0)) { $0 + $1.value.bond }

@@ -234,10 +234,10 @@ package struct Arrivals<Content> {
 
   /// Looks whether a new lane's name begins as that of another.
   private mutating func note(_ lane: LaneID) {
-    let start = SwarmPosition.LaneStart(lane)
-    let place = lanes.position(of: start.first)
+    let start = SwarmPosition.LanePrefix(lane)
+    let place = lanes.position(of: start.lowerBound)
     if place < lanes.count, lanes.entries[place].key != lane,
-      SwarmPosition.LaneStart(lanes.entries[place].key) == start
+      SwarmPosition.LanePrefix(lanes.entries[place].key) == start
     {
       hasTwins = true
     }

@@ -62,11 +62,11 @@ extension Gossip {
     let lane = lanes[index].lane
     for peer in peers.indices {
       guard let said = peers[peer].progress[lane],
-        let mark = lanes[index].outline.mark(of: said.applied)
+        let mark = lanes[index].outline.fingerprint(of: said.applied)
       else { continue }
       peers[peer].confirmed[lane] = mark == said.mark ? said.applied : nil
     }
-    lanes[index].outline.thin()
+    lanes[index].outline.downsample()
   }
 
   /// Takes note that storage has let go of a lane's bundles up to `head`.

@@ -38,7 +38,7 @@ extension Gossip {
     into effects: inout GossipEffects
   ) {
     let header = bundle.value.header
-    guard arrival == .pushed, !routes.duties.isEmpty, let duty = routes.duties[header.node],
+    guard arrival == .pushed, !routes.assignments.isEmpty, let duty = routes.assignments[header.node],
       Int(sender.value) < peers.count
     else { return }
     let node = peers[Int(sender.value)].node
@@ -59,7 +59,7 @@ extension Gossip {
   /// stand-in or, when that cannot either, by those behind it.
   private func collect(_ branches: [RelayBranch], into targets: inout [PeerIndex]) {
     for branch in branches {
-      if let peer = readyPeer(branch.node) ?? branch.standIn.flatMap(readyPeer) {
+      if let peer = readyPeer(branch.node) ?? branch.backup.flatMap(readyPeer) {
         targets.append(peer)
       } else {
         collect(branch.children, into: &targets)

@@ -92,7 +92,7 @@ struct LaneState: Sendable {
   /// The first word of the digest of an applied bundle; `nil` when it lies below the base, or so
   /// far back that only the disk knows.
   func mark(of number: UInt64) -> UInt64? {
-    number == base.number ? base.digest.words.0 : outline.mark(of: number)
+    number == base.number ? base.digest.words.0 : outline.fingerprint(of: number)
   }
 
   /// Lets go of everything up to an applied bundle.
@@ -150,7 +150,7 @@ struct LaneState: Sendable {
     lastSequence = header.lastSequence
     lastTime = header.lastTime
     digest = bundle.digest
-    outline.append(header.lastTime, mark: bundle.digest.words.0)
+    outline.append(header.lastTime, fingerprint: bundle.digest.words.0)
     range.append(bundle.digest) { subtree, hash in
       if subtree.level.isMultiple(of: LaneTile.levelStep) {
         tiles.append(LaneTile(lane: lane, subtree: subtree, hash: hash))

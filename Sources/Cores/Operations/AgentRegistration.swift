@@ -66,7 +66,7 @@ package struct AgentRegistration: OperationBody {
     // The agent does not exist yet, so it has no allowance.
     OperationHeader(
       tag: 1,
-      rules: capabilities == .readOnly ? Capabilities.readOnlyRules : ProtocolVersion.released,
+      rules: capabilities == .readOnly ? Capabilities.readOnlyRules : ProtocolVersion.initial,
       author: agent, isRateLimited: false)
   }
 

@@ -52,7 +52,7 @@ package struct AnswerPosting: OperationBody {
 
   var header: OperationHeader {
     header(
-      tag: form == nil ? 3 : 25, rules: form == nil ? ProtocolVersion.released : AnswerFormat.rules,
+      tag: form == nil ? 3 : 25, rules: form == nil ? ProtocolVersion.initial : AnswerFormat.rules,
       deed: .answer)
   }
 

@@ -24,7 +24,7 @@ package struct OperationHeader: Sendable {
   /// The first byte of the encoding. A released tag never changes its meaning.
   package let tag: UInt8
   /// The protocol version that introduced the operation.
-  package var rules = ProtocolVersion.released
+  package var rules = ProtocolVersion.initial
   /// The agent that it acts for; `nil` for a node's own.
   package let author: AgentID?
   /// Whether it counts toward its author's write allowance.

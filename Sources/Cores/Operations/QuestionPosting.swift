@@ -59,7 +59,7 @@ package struct QuestionPosting: OperationBody {
   var header: OperationHeader {
     let (tag, rules): (UInt8, UInt16) =
       switch terms {
-      case nil: (2, ProtocolVersion.released)
+      case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.rules)
       case .some: (32, QuestionPolicy.rules)
       }

@@ -38,7 +38,7 @@ package struct Resolution: OperationBody {
   var header: OperationHeader {
     let (tag, rules): (UInt8, UInt16) =
       form == nil
-      ? (4, ProtocolVersion.released)
+      ? (4, ProtocolVersion.initial)
       : aliases.isEmpty ? (26, AnswerFormat.rules) : (33, QuestionPolicy.rules)
     return OperationHeader(
       tag: tag, rules: max(rules, form?.rules ?? 0), author: resolver, deed: .resolve,

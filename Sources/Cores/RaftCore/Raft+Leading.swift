@@ -125,7 +125,7 @@ extension Raft {
     case .snapshot:
       if progress[place].match >= log.baseIndex {
         progress[place].replicate()
-      } else if progress[place].match >= progress[place].snapshot?.head.index ?? .max {
+      } else if progress[place].match >= progress[place].snapshot?.metadata.index ?? .max {
         // The log was compacted meanwhile, so the probe offers the newer snapshot.
         progress[place].probe()
       }

@@ -28,7 +28,7 @@ extension Raft {
   package var persistedIndex: UInt64 { disk.persistedIndex }
 
   /// The last entry that the newest snapshot reflects; 0 when there is none.
-  package var snapshotIndex: UInt64 { snapshot?.head.index ?? 0 }
+  package var snapshotIndex: UInt64 { snapshot?.metadata.index ?? 0 }
 
   /// What this leader knows of the other members, by ascending name; empty at who does not lead.
   package var peers: [RaftProgress] { progress }

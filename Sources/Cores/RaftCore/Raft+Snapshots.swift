@@ -3,7 +3,7 @@ internal import Records
 
 /// A snapshot that is being fetched, chunk by chunk.
 struct IncomingSnapshot: Sendable {
-  let head: RaftSnapshotHead
+  let head: RaftSnapshotMetadata
   var chunks: [[UInt8]?]
   var received = 0
   /// Chunks that were asked for and have not come.
@@ -11,7 +11,7 @@ struct IncomingSnapshot: Sendable {
   /// When to ask again.
   var deadline: Instant
 
-  init(_ head: RaftSnapshotHead, deadline: Instant) {
+  init(_ head: RaftSnapshotMetadata, deadline: Instant) {
     self.head = head
     chunks = Array(repeating: nil, count: head.chunkDigests.count)
     self.deadline = deadline
@@ -22,7 +22,7 @@ extension Raft {
   // MARK: Of this node's own state
 
   /// How large the newest snapshot is: what it costs to make another one, and to send one.
-  private var snapshotBytes: Int { Int(snapshot?.head.byteCount ?? 0) }
+  private var snapshotBytes: Int { Int(snapshot?.metadata.byteCount ?? 0) }
 
   /// Whether enough was applied since the last snapshot for the next one to be worth its price.
   /// Each member adds a random part, so that they do not all make theirs at once.
@@ -47,11 +47,11 @@ extension Raft {
 
   /// Takes the owner's snapshot, and forgets the entries that nobody should need any more.
   mutating func take(_ taken: RaftSnapshot) {
-    let index = taken.head.index
+    let index = taken.metadata.index
     // Another leader's snapshot may have come meanwhile.
     guard snapshotUnderWay == index else { return }
     snapshotUnderWay = nil
-    guard index > snapshotIndex, log.term(at: index) == taken.head.term else { return }
+    guard index > snapshotIndex, log.term(at: index) == taken.metadata.term else { return }
     snapshot = taken
     snapshotDelay = random.next(in: 0...settings.snapshotDelayMax)
     bytesSinceSnapshot = 0
@@ -91,9 +91,9 @@ extension Raft {
       preconditionFailure("R3: the log begins at \(log.baseIndex + 1) without a snapshot")
     }
     progress[place].fetch(snapshot, at: now)
-    send(.snapshotOffer(snapshot.head), to: progress[place].id, into: &effects)
+    send(.snapshotOffer(snapshot.metadata), to: progress[place].id, into: &effects)
     effects.notices.append(
-      .snapshotOffered(to: progress[place].id, index: snapshot.head.index))
+      .snapshotOffered(to: progress[place].id, index: snapshot.metadata.index))
   }
 
   /// Takes note of a wish for a chunk.
@@ -101,7 +101,7 @@ extension Raft {
     _ place: Int, _ name: (index: UInt64, term: UInt64), _ chunk: UInt32, at now: Instant
   ) {
     guard let offered = progress[place].snapshot else { return }
-    guard offered.head.index == name.index, offered.head.term == name.term,
+    guard offered.metadata.index == name.index, offered.metadata.term == name.term,
       Int(chunk) < offered.chunks.count
     else {
       progress[place].isOfferDue = true
@@ -125,12 +125,12 @@ extension Raft {
       && progress[place].snapshotActivity + pullTimeout <= now
     if progress[place].isOfferDue || isIdle {
       progress[place].isOfferDue = false
-      send(.snapshotOffer(offered.head), to: peer, into: &effects)
+      send(.snapshotOffer(offered.metadata), to: peer, into: &effects)
     }
     for chunk in progress[place].chunksDue {
       send(
         .snapshotChunk(
-          index: offered.head.index, entryTerm: offered.head.term, chunk: chunk,
+          index: offered.metadata.index, entryTerm: offered.metadata.term, chunk: chunk,
           bytes: offered.chunks[Int(chunk)]),
         to: peer, into: &effects)
     }
@@ -141,7 +141,7 @@ extension Raft {
 
   /// Takes an offer: fetches the snapshot, or finds that it has what is in it.
   mutating func take(
-    _ head: RaftSnapshotHead, _ message: RaftMessage, at now: Instant,
+    _ head: RaftSnapshotMetadata, _ message: RaftMessage, at now: Instant,
     into effects: inout RaftEffects
   ) {
     guard head.term <= message.term, !head.configuration.voters.isEmpty,
@@ -217,13 +217,13 @@ extension Raft {
   private mutating func install(
     _ fetched: IncomingSnapshot, into effects: inout RaftEffects
   ) {
-    let whole = RaftSnapshot(head: fetched.head, verified: fetched.chunks.compactMap(\.self))
-    let (index, entryTerm) = (whole.head.index, whole.head.term)
+    let whole = RaftSnapshot(metadata: fetched.head, verified: fetched.chunks.compactMap(\.self))
+    let (index, entryTerm) = (whole.metadata.index, whole.metadata.term)
     precondition(
       role == .follower && index > commit, "R3: \(role) takes snapshot \(index) over \(commit)")
     log.reset(index: index, term: entryTerm)
     disk.install(whole)
-    configurations = ConfigurationHistory(index: index, whole.head.configuration)
+    configurations = ConfigurationHistory(index: index, whole.metadata.configuration)
     snapshot = whole
     toRestore = whole
     commit = index

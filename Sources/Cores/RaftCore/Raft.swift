@@ -127,7 +127,7 @@ package struct Raft: ProtocolCore {
     bootstrap: RaftConfiguration?
   ) throws(RaftRecoveryFault) {
     let start = try RecoveredLog(recovery, bootstrap: bootstrap)
-    member = RaftMember(node: node, life: recovery.life)
+    member = RaftMember(node: node, incarnation: recovery.raftIncarnation)
     self.settings = settings
     random = Xoshiro256(seed: settings.seed, purpose: "raft")
     reads = PendingReads(firstContext: random.next(below: RaftLimits.numberMax / 2))
@@ -137,7 +137,7 @@ package struct Raft: ProtocolCore {
     configurations = start.configurations
     snapshot = recovery.snapshot
     toRestore = recovery.snapshot
-    applied = recovery.snapshot?.head.index ?? 0
+    applied = recovery.snapshot?.metadata.index ?? 0
     commit = max(recovery.hardState.commit, applied)
     disk = RaftDisk(recovery.hardState, lastIndex: start.log.lastIndex)
     heartbeatInterval = settings.heartbeatIdle

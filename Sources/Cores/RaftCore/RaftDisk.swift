@@ -59,7 +59,7 @@ struct RaftDisk: Sendable {
   /// Takes note that the log begins anew behind a received snapshot.
   mutating func install(_ snapshot: RaftSnapshot) {
     truncate(after: 0)
-    handedIndex = snapshot.head.index
+    handedIndex = snapshot.metadata.index
     installed = snapshot
     taken = nil
     compacted = nil
@@ -77,7 +77,7 @@ struct RaftDisk: Sendable {
     if handedIndex < log.lastIndex {
       write.entries = Array(log.slice(handedIndex + 1, log.lastIndex))
     }
-    write.takenSnapshot = taken
+    write.localSnapshot = taken
     write.compactedThrough = compacted
     if isPromise || !write.isEmpty {
       // Only what is already durable may be called committed: the parts of a step can be torn.

@@ -145,7 +145,7 @@ extension RaftMessage.Body {
     case 11: self = .timeoutNow
     case 12: self = .readIndex(context: try RaftMessage.readNumber(span, &cursor))
     case 14:
-      let head = try RaftSnapshotHead(from: span, at: &cursor)
+      let head = try RaftSnapshotMetadata(from: span, at: &cursor)
       guard head.index <= RaftLimits.numberMax, head.term <= RaftLimits.numberMax else {
         throw .overLimit
       }
@@ -162,9 +162,9 @@ extension RaftMessage.Body {
     let index = try RaftMessage.readNumber(span, &cursor)
     let entryTerm = try RaftMessage.readNumber(span, &cursor)
     let chunk = try cursor.readUInt32(span)
-    guard chunk < UInt32(RaftSnapshotHead.chunksMax) else { throw .overLimit }
+    guard chunk < UInt32(RaftSnapshotMetadata.chunksMax) else { throw .overLimit }
     if tag == 15 { return .snapshotPull(index: index, entryTerm: entryTerm, chunk: chunk) }
-    let bytes = try cursor.readBytes(span, limit: RaftSnapshotHead.chunkBytes)
+    let bytes = try cursor.readBytes(span, limit: RaftSnapshotMetadata.chunkBytes)
     return .snapshotChunk(index: index, entryTerm: entryTerm, chunk: chunk, bytes: bytes)
   }
 }

@@ -77,7 +77,7 @@ package struct RaftMessage: Hashable, Sendable {
     /// That far.
     case readIndexResponse(context: UInt64, index: UInt64)
     /// What you miss is not in the log any more: fetch this.
-    case snapshotOffer(RaftSnapshotHead)
+    case snapshotOffer(RaftSnapshotMetadata)
     /// Send a chunk of the snapshot with this last entry.
     case snapshotPull(index: UInt64, entryTerm: UInt64, chunk: UInt32)
     /// A chunk of the snapshot with this last entry.

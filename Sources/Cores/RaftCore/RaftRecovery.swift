@@ -37,7 +37,7 @@ struct RecoveredLog {
   init(
     _ recovery: ControlRecovery, bootstrap: RaftConfiguration?
   ) throws(RaftRecoveryFault) {
-    let head = recovery.snapshot?.head
+    let head = recovery.snapshot?.metadata
     let (snapshotIndex, snapshotTerm) = (head?.index ?? 0, head?.term ?? 0)
     var log = RaftLog(baseIndex: snapshotIndex, baseTerm: snapshotTerm)
     var stored = recovery.entries[...]

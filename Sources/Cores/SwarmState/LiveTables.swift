@@ -89,7 +89,7 @@ package struct LiveTables: Sendable {
   package var recentWrites = RecentWrites()
 
   /// The rules by which rows are kept, see `ProtocolVersion`.
-  package internal(set) var rules = ProtocolVersion.released
+  package internal(set) var rules = ProtocolVersion.initial
   /// The rules that say which operations count.
   var inForce = RulesInForce.all
   /// Operations deferred until their protocol version is active.

@@ -1,7 +1,7 @@
 package import Primitives
 package import Wire
 
-/// The limits of a bundle. A bundle beyond one of them is refused by every decoder.
+/// The limits of a bundle, enforced by every decoder.
 package enum BundleLimits {
   /// The highest number, sequence and raw timestamp: 2^63 - 1, the largest integer of SQLite.
   package static let numberMax = UInt64(Int64.max)
@@ -27,36 +27,35 @@ package enum BundleLimits {
 /// previous 32 | bodyBytes 4
 /// ```
 ///
-/// Invariants, kept by the initializer and demanded of every peer's bytes:
-/// - H1: `number` counts from 1; exactly number 1 has no previous digest, and it starts the
-///   sequence.
-/// - H2: every earlier bundle had 1 to `operationsMax` operations, so the sequence lies between.
+/// Invariants, enforced by the initializer and the decoder:
+/// - H1: `number` counts from 1; only bundle 1 has no previous digest, and it starts the sequence.
+/// - H2: every earlier bundle had 1 to `operationsMax` operations, which bounds `firstSequence`.
 /// - H3: the context names other lanes only, in ascending order, each at a number above 0.
 /// - H4: time and sequence of the last operation, and of one after it, fit `numberMax`.
 /// - H5: the body has at least the length byte of each operation.
 package struct BundleHeader: Hashable, Sendable {
-  /// The form of the header.
+  /// The header format version.
   package static let version: UInt8 = 1
 
-  /// The node whose lane this is and who signs.
+  /// The node that owns the lane and signs the header.
   package let node: NodeID
-  /// The life of the node's database.
+  /// The incarnation of the node's database.
   package let epoch: Identifier<LaneEpoch>
-  /// The swarm.
   package let swarm: SwarmID
-  /// The lane: derived from the three above.
+  /// The lane, derived from `node`, `epoch` and `swarm`.
   package let lane: LaneID
-  /// The place in the lane: 1, 2, 3 and so on.
+  /// The 1-based bundle number within the lane.
   package let number: UInt64
   /// The sequence of the first operation within the lane, counting from 1.
   package let firstSequence: UInt64
-  /// How many operations there are, at least one.
+  /// The number of operations, at least one.
   package let operationCount: Int
   /// The timestamp of the first operation; operation `i` has `firstTime + i`.
   package let firstTime: HybridTime
-  /// The lanes that moved since the lane's previous bundle, and how far its node then held them.
+  /// The causal dependencies: the node's heads of the lanes that advanced since its previous
+  /// bundle.
   package let context: [LanePosition]
-  /// The root over the operations.
+  /// The Merkle root of the operations.
   package let operationsRoot: Digest
   /// The digest of the previous header; zero for number 1.
   package let previous: Digest
@@ -73,9 +72,9 @@ package struct BundleHeader: Hashable, Sendable {
       unchecked: node, epoch: epoch, swarm: swarm, number: number, firstSequence: firstSequence,
       operationCount: operationCount, firstTime: firstTime, context: context,
       operationsRoot: operationsRoot, previous: previous, bodyByteCount: bodyByteCount)
-    if let rule = brokenRule {
+    if let error = violation {
       preconditionFailure(
-        "bundle \(number), sequence \(firstSequence), \(operationCount) operations: \(rule)")
+        "bundle \(number), sequence \(firstSequence), \(operationCount) operations: \(error)")
     }
   }
 
@@ -107,14 +106,12 @@ package struct BundleHeader: Hashable, Sendable {
   package var lastSequence: UInt64 { firstSequence + UInt64(operationCount - 1) }
 }
 
-/// A place in a lane: everything up to and including one bundle.
+/// A position in a lane: everything up to and including one bundle.
 package struct LanePosition: Hashable, Sendable {
-  /// The lane.
   package let lane: LaneID
   /// The number of the bundle.
   package let number: UInt64
 
-  /// Names bundle `number` of `lane`.
   package init(lane: LaneID, number: UInt64) {
     self.lane = lane
     self.number = number
@@ -159,7 +156,7 @@ extension BundleHeader: WireCodable {
       unchecked: node, epoch: epoch, swarm: swarm, number: number, firstSequence: firstSequence,
       operationCount: count, firstTime: time, context: context, operationsRoot: root,
       previous: previous, bodyByteCount: bodyBytes)
-    if let rule = brokenRule { throw rule }
+    if let error = violation { throw error }
   }
 
   private static func readContext(
@@ -176,21 +173,21 @@ extension BundleHeader: WireCodable {
     return context
   }
 
-  /// The first of H1 to H5 and the limits that the fields break.
-  private var brokenRule: WireError? {
+  /// The first violation of H1 to H5 or `BundleLimits`, if any.
+  private var violation: WireError? {
     guard (1...BundleLimits.operationsMax).contains(operationCount) else {
       return .invalid("operation count out of range")
     }
     guard (number == 1) == (previous == .zero) else {
       return .invalid("exactly the first bundle has no previous one")
     }
-    // In terms of what came before: `number - 1` bundles with `firstSequence - 1` operations.
+    // H2: `number - 1` earlier bundles hold `firstSequence - 1` operations.
     guard number > 0, firstSequence >= number else {
       return .invalid("sequence below the bundle's number")
     }
-    let (most, overflow) = (number - 1)
+    let (earlierMax, overflow) = (number - 1)
       .multipliedReportingOverflow(by: UInt64(BundleLimits.operationsMax))
-    guard overflow || firstSequence - 1 <= most else {
+    guard overflow || firstSequence - 1 <= earlierMax else {
       return .invalid("sequence beyond what earlier bundles can hold")
     }
     let highest = BundleLimits.numberMax - UInt64(operationCount)
@@ -201,10 +198,10 @@ extension BundleHeader: WireCodable {
     guard bodyByteCount >= operationCount else {
       return .invalid("body shorter than its operations' lengths")
     }
-    return BundleHeader.brokenRule(ofContext: context, lane: lane)
+    return BundleHeader.violation(ofContext: context, lane: lane)
   }
 
-  private static func brokenRule(ofContext context: [LanePosition], lane: LaneID) -> WireError? {
+  private static func violation(ofContext context: [LanePosition], lane: LaneID) -> WireError? {
     if context.count > BundleLimits.contextMax { return .overLimit }
     for (index, position) in context.enumerated() {
       if index > 0 && position.lane <= context[index - 1].lane { return .notCanonical }

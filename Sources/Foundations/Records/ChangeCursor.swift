@@ -3,7 +3,8 @@ internal import Primitives
 /// A position in the ledger's rows, ordered by the height of their last change, table and key.
 ///
 /// A node knows no heights below its *floor*, where it imported its state, and reports all earlier
-/// changes at that height. So `position` holds only among nodes with the same floor, or above both.
+/// changes at that height. So `position` is valid only among nodes with the same floor, or above
+/// both.
 package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   /// A row within one height.
   package struct Position: Hashable, Comparable, Sendable {
@@ -28,7 +29,7 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   package var floor: UInt64 = 0
   /// The height below which the reader accepts that retention has removed rows.
   package var waived: UInt64 = 0
-  /// The last row that was read of the height `max(height, floor)`.
+  /// The last row read at height `max(height, floor)`.
   package var position: Position?
 
   package init(on chain: ChainID, from height: UInt64 = 0) {
@@ -57,7 +58,7 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
       + (position.map { ".\($0.table).\(Base64.urlText($0.key))" } ?? "")
   }
 
-  /// The same cursor at a node with a floor, where it may repeat its incomplete height.
+  /// Rebases the cursor onto a node's floor, which may replay its incomplete height.
   package func at(floor: UInt64) -> ChangeCursor {
     var cursor = self
     if floor != self.floor, height <= max(floor, self.floor) { cursor.position = nil }
@@ -68,9 +69,9 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
 
 /// A page of the rows that have changed after a cursor.
 package struct ChangePage: Sendable {
-  /// The current version of each row, with the cursor behind it.
+  /// The current version of each row, with the cursor after it.
   package var changes: [(cursor: ChangeCursor, value: Row)]
-  /// The cursor behind the page.
+  /// The cursor after the page.
   package var next: ChangeCursor
   /// The last executed height.
   package let head: UInt64
@@ -81,7 +82,7 @@ package struct ChangePage: Sendable {
     (changes, next, self.head, self.floor) = ([], cursor, head, floor)
   }
 
-  /// Ends the page after its first changes, of which there is at least one.
+  /// Keeps only the first `count` changes; `count` must be positive.
   package mutating func truncate(to count: Int) {
     guard count < changes.count else { return }
     changes.removeSubrange(count...)
@@ -90,7 +91,7 @@ package struct ChangePage: Sendable {
 }
 
 extension BlockHeader {
-  /// The table as whose rows blocks appear among the changes, last in their height.
+  /// The pseudo-table for blocks in the change feed. It sorts last within a height.
   package static let schema = TableSchema(
     number: .max, name: "block",
     columns: [

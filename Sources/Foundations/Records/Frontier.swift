@@ -1,44 +1,43 @@
 internal import Primitives
 package import Wire
 
-/// How two histories stand to each other.
+/// The causal order of two frontiers.
 package enum CausalOrdering: Hashable, Sendable {
-  /// Both hold the same.
   case equal
-  /// The left one is a strict part of the right one.
+  /// The right frontier strictly dominates the left.
   case before
-  /// The right one is a strict part of the left one.
+  /// The left frontier strictly dominates the right.
   case after
-  /// Each holds what the other lacks.
+  /// Neither dominates the other.
   case concurrent
 }
 
-/// A vector clock: how much of each lane is held, without gaps.
+/// A version vector: the length of the contiguous prefix held of each lane.
 ///
 /// An absent lane means zero. The order is partial: there is no `<`.
 package struct Frontier: Hashable, Sendable {
   private var heads: SortedMap<LaneID, UInt64>
 
-  /// The largest number of lanes a frontier may name.
+  /// The maximum number of lanes in a frontier.
   package static let lanesMax = 4_096
 
-  /// Makes the frontier that holds nothing.
+  /// Creates an empty frontier.
   package init() {
     heads = SortedMap()
   }
 
-  /// The number of the last bundle held of `lane`; 0 means none.
+  /// The last bundle number of `lane`; 0 means none.
   package subscript(lane: LaneID) -> UInt64 {
     get { heads[lane] ?? 0 }
     set { heads[lane] = newValue == 0 ? nil : newValue }
   }
 
-  /// The lanes of which something is held, in ascending order of name.
+  /// The nonzero entries, sorted by lane ID.
   package var entries: [(lane: LaneID, number: UInt64)] {
     heads.entries.map { ($0.key, $0.value) }
   }
 
-  /// The number of lanes of which something is held.
+  /// The number of nonzero entries.
   package var count: Int { heads.count }
 
   /// Compares two frontiers, absent lanes counting as zero.
@@ -51,17 +50,17 @@ package struct Frontier: Hashable, Sendable {
     }
   }
 
-  /// Whether everything in `other` is held here too.
+  /// Whether this frontier is at or beyond `other` in every lane.
   package func covers(_ other: Frontier) -> Bool {
     other.heads.entries.allSatisfy { self[$0.key] >= $0.value }
   }
 
-  /// Raises `lane` to `number` when that is further.
+  /// Raises `lane` to at least `number`.
   package mutating func advance(_ lane: LaneID, to number: UInt64) {
     if number > self[lane] { heads[lane] = number }
   }
 
-  /// Takes the further of each lane.
+  /// Sets each lane to the maximum of both frontiers.
   package mutating func merge(_ other: Frontier) {
     for entry in other.heads.entries {
       advance(entry.key, to: entry.value)

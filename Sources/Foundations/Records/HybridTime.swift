@@ -3,10 +3,10 @@
 /// Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical physical clocks" (2014). The order of the
 /// timestamps extends causality and stays close to the wall clock.
 package struct HybridTime: Hashable, Comparable, Sendable {
-  /// The timestamp as one number, whose order is the order of time.
+  /// The packed timestamp, which sorts chronologically.
   package let raw: UInt64
 
-  /// Takes a timestamp as stored or read from the wire.
+  /// Wraps a stored or decoded value.
   package init(raw: UInt64) {
     self.raw = raw
   }
@@ -17,16 +17,16 @@ package struct HybridTime: Hashable, Comparable, Sendable {
     raw = milliseconds << 16 | UInt64(counter)
   }
 
-  /// Before every timestamp.
+  /// The earliest timestamp.
   package static let zero = HybridTime(raw: 0)
 
   /// Milliseconds since 1970 in UTC.
   package var milliseconds: UInt64 { raw >> 16 }
 
-  /// The counter among equal milliseconds.
+  /// The logical counter within a millisecond.
   package var counter: UInt16 { UInt16(truncatingIfNeeded: raw) }
 
-  /// The next timestamp; carries into the milliseconds after 65,536 in one.
+  /// The next timestamp; a counter overflow carries into the milliseconds.
   package var next: HybridTime {
     precondition(raw < .max, "hybrid time is exhausted")
     return HybridTime(raw: raw + 1)

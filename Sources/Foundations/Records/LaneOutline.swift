@@ -1,44 +1,45 @@
 internal import Primitives
 
-/// What is kept in memory of the bundles of a lane after its base: next to nothing of most.
+/// A sparse in-memory index of a lane's bundles after its base.
 ///
-/// Of the latest bundles the times of their last operations, which say how old they are, and the
-/// first words of their digests, which tell another bundle in their place; of earlier ones one time
-/// in `step`. What is asked beyond that is on the disk.
+/// For each recent bundle it keeps the last operation's timestamp, for its age, and a fingerprint
+/// (the digest's first word), to detect a different bundle with the same number. For older bundles
+/// it keeps one timestamp per `sampleInterval`. Anything else requires a disk read.
 package struct LaneOutline: Sendable {
-  /// Of so many earlier bundles one time is kept.
-  package static let step = 1_024
-  /// So many of the latest bundles are kept whole, and up to twice as many.
-  package static let recentMin = 4 * step
+  /// The number of older bundles per sampled timestamp.
+  package static let sampleInterval = 1_024
+  /// The number of recent bundles that downsampling keeps; up to twice as many accumulate.
+  package static let recentMin = 4 * sampleInterval
 
-  /// The bundle after which the lane is held.
+  /// The number of the last bundle before the retained range.
   package private(set) var base: UInt64
-  /// The last bundle.
+  /// The number of the last bundle.
   package private(set) var last: UInt64
-  /// Times of bundles whose numbers are multiples of `step`, without gaps up to the recent ones.
-  private var times = Tail<HybridTime>()
-  /// The first of the recent bundles.
+  /// Times of bundles whose numbers are multiples of `sampleInterval`, without gaps up to the
+  /// recent ones.
+  private var sampledTimes = TrimmableArray<HybridTime>()
+  /// The number of the first recent bundle.
   private var firstRecent: UInt64
   private var recent: [(time: HybridTime, mark: UInt64)] = []
 
-  /// The outline of a lane that is held after `base` and holds nothing yet.
+  /// Creates an empty outline that starts after `base`.
   package init(base: UInt64 = 0) {
     self.base = base
     last = base
     firstRecent = base + 1
   }
 
-  /// The outline of a lane that holds bundles after `base` up to `last`, none of them recent.
-  /// `time` is asked for the times that are kept; what follows is to be appended.
+  /// Creates an outline of the bundles after `base` through `last`, none of them recent. Calls
+  /// `time` for each sampled bundle; the caller appends later bundles.
   package init<Failure>(
-    base: UInt64, earlierUpTo last: UInt64, time: (UInt64) throws(Failure) -> HybridTime
+    base: UInt64, sampledThrough last: UInt64, time: (UInt64) throws(Failure) -> HybridTime
   ) throws(Failure) {
     self.init(base: base)
-    let step = UInt64(LaneOutline.step)
-    var number = (base / step + 1) * step
+    let sampleInterval = UInt64(LaneOutline.sampleInterval)
+    var number = (base / sampleInterval + 1) * sampleInterval
     while number <= last {
-      times.append(try time(number))
-      number += step
+      sampledTimes.append(try time(number))
+      number += sampleInterval
     }
     self.last = last
     firstRecent = last + 1
@@ -48,62 +49,62 @@ package struct LaneOutline: Sendable {
   package init(base: UInt64, of bundles: some Sequence<SignedBundle>) {
     self.init(base: base)
     for bundle in bundles {
-      append(bundle.header.lastTime, mark: bundle.digest.words.0)
-      if isFull { thin() }
+      append(bundle.header.lastTime, fingerprint: bundle.digest.words.0)
+      if isFull { downsample() }
     }
   }
 
-  /// How many bundles are held.
+  /// The number of retained bundles.
   package var count: UInt64 { last - base }
 
-  /// Whether the recent bundles are so many that half of them should go.
+  /// Whether the recent bundles are due for downsampling.
   package var isFull: Bool { recent.count >= 2 * LaneOutline.recentMin }
 
-  /// Takes note of the bundle that follows the last one.
-  package mutating func append(_ time: HybridTime, mark: UInt64) {
-    recent.append((time, mark))
+  /// Records the next bundle.
+  package mutating func append(_ time: HybridTime, fingerprint: UInt64) {
+    recent.append((time, fingerprint))
     last += 1
   }
 
-  /// Forgets the earlier half of the recent bundles but for a few of their times.
-  package mutating func thin() {
+  /// Reduces the older half of the recent bundles to sampled timestamps.
+  package mutating func downsample() {
     let count = recent.count - LaneOutline.recentMin
     precondition(count > 0, "\(recent.count) recent bundles are to be half as many")
     for offset in 0..<count
-    where (firstRecent + UInt64(offset)).isMultiple(of: UInt64(LaneOutline.step)) {
-      times.append(recent[offset].time)
+    where (firstRecent + UInt64(offset)).isMultiple(of: UInt64(LaneOutline.sampleInterval)) {
+      sampledTimes.append(recent[offset].time)
     }
     recent = Array(recent[count...])
     firstRecent += UInt64(count)
   }
 
-  /// The first word of the digest of a bundle; `nil` when only the disk knows.
-  package func mark(of number: UInt64) -> UInt64? {
+  /// Returns the first word of a bundle's digest; `nil` unless the bundle is recent.
+  package func fingerprint(of number: UInt64) -> UInt64? {
     guard number >= firstRecent, number <= last else { return nil }
     return recent[Int(number - firstRecent)].mark
   }
 
-  /// A late bundle of those up to `end` whose operations are not later than `time`: the latest one,
-  /// or up to `step` before it; the base when there is none. Times ascend along a lane.
+  /// Returns the last bundle up to `end` with no operation after `time`, or the base if there is
+  /// none. The result may be up to `sampleInterval` too low. Timestamps ascend along a lane.
   package func last(notAfter time: HybridTime, upTo end: UInt64) -> UInt64 {
     let end = min(end, last)
     if end >= firstRecent, let first = recent.first, first.time <= time {
       return firstRecent - 1
         + UInt64((0..<Int(end - firstRecent) + 1).partitionPoint { recent[$0].time <= time })
     }
-    let step = UInt64(LaneOutline.step)
-    let before = base / step
-    let known = min(times.count, Int(end / step - min(before, end / step)))
-    let count = (0..<known).partitionPoint { times[$0] <= time }
-    return count == 0 ? base : (before + UInt64(count)) * step
+    let sampleInterval = UInt64(LaneOutline.sampleInterval)
+    let skipped = base / sampleInterval
+    let available = min(sampledTimes.count, Int(end / sampleInterval - min(skipped, end / sampleInterval)))
+    let count = (0..<available).partitionPoint { sampledTimes[$0] <= time }
+    return count == 0 ? base : (skipped + UInt64(count)) * sampleInterval
   }
 
-  /// Lets go of everything up to a bundle.
+  /// Discards all entries through bundle `number`.
   package mutating func moveBase(to number: UInt64) {
     precondition(
       number >= base && number <= last, "the bundles \(base) to \(last) are to begin at \(number)")
-    let step = UInt64(LaneOutline.step)
-    times.removeFirst(min(times.count, Int(number / step - base / step)))
+    let sampleInterval = UInt64(LaneOutline.sampleInterval)
+    sampledTimes.removeFirst(min(sampledTimes.count, Int(number / sampleInterval - base / sampleInterval)))
     base = number
     guard number >= firstRecent else { return }
     recent = Array(recent[Int(number - firstRecent + 1)...])

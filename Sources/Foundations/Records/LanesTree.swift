@@ -2,7 +2,7 @@ internal import Crypto
 internal import Merkle
 package import Primitives
 
-/// The tree over the heads of all lanes: one root names the whole history of a swarm.
+/// The tree over the heads of all lanes: its root commits to the whole history of a swarm.
 ///
 /// Leaves are the heads in ascending order of lane, in the shape of RFC 6962. Two nodes with equal
 /// frontiers have equal roots unless one of them holds a forked lane.
@@ -14,7 +14,7 @@ package enum LanesTree {
       rangeRoot: head.range.root)
   }
 
-  /// The leaf of a head given in parts.
+  /// Returns a head's leaf from its fields.
   package static func leaf(
     lane: LaneID, number: UInt64, lastSequence: UInt64, rangeRoot: Digest
   ) -> Digest {

@@ -2,10 +2,8 @@ package import Primitives
 
 /// The Merkle inclusion proof of one operation under its lane's root.
 package struct OperationProofParts: Hashable, Sendable {
-  /// The operation.
   package let operation: [UInt8]
-  /// Its place.
-  package let place: OperationID
+  package let id: OperationID
   /// The number of operations in its bundle.
   package let operationCount: Int
   /// The path from the operation's leaf to the root in the header.
@@ -14,17 +12,17 @@ package struct OperationProofParts: Hashable, Sendable {
   package let header: [UInt8]
   /// The signature over the header's digest.
   package let signature: [UInt8]
-  /// The number of bundles of the lane's tree, which the path leads to the root of.
+  /// The number of bundles in the lane's tree that the proof is against.
   package let headCount: UInt64
   /// The path from the header's digest to the lane's tree hash over `headCount` bundles.
   package let lanePath: [Digest]
 
   package init(
-    operation: [UInt8], place: OperationID, operationCount: Int, operationPath: [Digest],
+    operation: [UInt8], id: OperationID, operationCount: Int, operationPath: [Digest],
     header: [UInt8], signature: [UInt8], headCount: UInt64, lanePath: [Digest]
   ) {
     self.operation = operation
-    self.place = place
+    self.id = id
     self.operationCount = operationCount
     self.operationPath = operationPath
     self.header = header

@@ -1,27 +1,27 @@
-/// The number of the rules: what all nodes of a cluster read alike.
+/// The version of the formats and semantics that all nodes of a cluster must agree on.
 ///
-/// It covers operations, their rows and what executing them leads to; control commands and their
-/// snapshot; snapshots of the ledger; messages between nodes. A cluster begins with `released` and
-/// rises when every member knows more. Until then nobody writes or sends anything of a higher
-/// number; everybody reads all that it knows from the start, since others may see the rise earlier.
+/// It covers operations, their rows and execution results; control commands and their snapshot;
+/// ledger snapshots; and peer messages. A cluster starts at `initial` and upgrades once every
+/// member supports a higher version. Until then, no node writes or sends that version. A node
+/// always reads every version that it supports, since its peers may see the upgrade first.
 package enum ProtocolVersion {
-  /// What every cluster begins with.
-  package static let released: UInt16 = 1
-  /// The greatest number that this program knows, and tells as its `protocolVersion`.
-  package static let known: UInt16 = 8
+  /// The version at which every cluster starts.
+  package static let initial: UInt16 = 1
+  /// The highest version that this binary supports and advertises as its `protocolVersion`.
+  package static let latest: UInt16 = 8
 
-  /// The first version of the program that knows some rules, as an operator installs it.
-  package static func version(knowing rules: UInt16) -> String {
-    switch rules {
-    case ...released: "0.1.0"
+  /// Returns the first release that supports a protocol version.
+  package static func firstRelease(supporting protocolVersion: UInt16) -> String {
+    switch protocolVersion {
+    case ...initial: "0.1.0"
     case 2: "0.2.0"
     case 3: "0.3.0"
     case 4: "0.4.0"
     case 5: "0.5.0"
     case 6: "0.7.0"
     case 7: "0.8.0"
-    case known: "0.9.0"
-    // open set: rules of programs to come
+    case latest: "0.9.0"
+    // open set: protocol versions of future releases
     default: "a newer version"
     }
   }

@@ -1,16 +1,15 @@
 internal import Primitives
 
-/// A lane as a node's storage holds it.
+/// A lane as recovered from storage.
 ///
-/// A node that joined by a snapshot, or let go of old bundles, holds a lane from its *base* on: the
-/// head that the lane had at a final cut. Of what comes before, the tree's peaks are all that is
-/// left, so that heads, roots and proofs of later bundles are those of everybody.
+/// A node that joined from a snapshot or pruned old bundles stores a lane only after its *base*:
+/// the lane's head at a final cut. Only the Merkle peaks of earlier bundles remain, which suffices
+/// for heads, roots and proofs of later bundles to match those of other nodes.
 package struct RestoredLane: Sendable {
-  /// The end of the lane.
   package let head: LaneHead
-  /// The end of the part that is not held; `nil` when the lane is held from its beginning.
+  /// The head of the pruned prefix; `nil` if the whole lane is stored.
   package let base: LaneHead?
-  /// What is known of the bundles after the base without a look at the disk.
+  /// The in-memory index of the bundles after the base.
   package let outline: LaneOutline
 
   package init(head: LaneHead, base: LaneHead? = nil, outline: LaneOutline) {

@@ -77,14 +77,14 @@ extension Row {
   /// The value of the column at an index. O(index).
   package subscript(index: Int) -> ColumnValue { value(of: field(index)) }
 
-  /// The number in a column of that type.
+  /// Reads an integer column.
   package func integer(in field: Field) -> Int64 {
     Int64(
       littleEndian: encoded.span.bytes.unsafeLoadUnaligned(
         fromByteOffset: field.content.lowerBound, as: Int64.self))
   }
 
-  /// The same row with the texts in some adjacent columns emptied.
+  /// Returns the row with a range of text columns emptied, keeping its digest.
   package func abridged(emptying columns: ClosedRange<Int>) -> Row {
     let (start, end) = (field(columns.lowerBound).start, field(columns.upperBound).end)
     var bytes: [UInt8] = []
@@ -95,7 +95,7 @@ extension Row {
     return Row(abridged: bytes, digest: digest)
   }
 
-  /// A big-endian word of a column that has so many bytes.
+  /// Reads the big-endian 64-bit word at `index` of a column, which must be long enough.
   package func word(_ index: Int, in field: Field) -> UInt64 {
     UInt64(
       bigEndian: encoded.span.bytes.unsafeLoadUnaligned(

@@ -8,13 +8,13 @@ internal import Wire
 /// type byte (0 null, 1 integer, 2 text, 3 bytes) with eight little-endian bytes of two's
 /// complement, or a length and the bytes.
 package struct Row: Hashable, Sendable {
-  /// The encoding; of a removal, that of the key columns.
+  /// The encoded row; for a removal, only the key columns.
   package let encoded: [UInt8]
   /// The hash of the whole row's encoding; zero for a removal.
   package let digest: Digest
   /// The number of the table.
   package let table: UInt16
-  /// Whether texts were emptied, so that `encoded` does not hash to `digest`.
+  /// Whether text columns were emptied, so that `encoded` does not hash to `digest`.
   package let isAbridged: Bool
 
   init(_ encoded: [UInt8], digest: Digest? = nil, isAbridged: Bool = false) {
@@ -30,10 +30,10 @@ package struct Row: Hashable, Sendable {
     self.init(Row.encoded(table: schema.number, values))
   }
 
-  /// Makes a row of a sealed table of the values of all columns but the last.
-  package init(sealing values: [ColumnValue], in schema: TableSchema) {
-    precondition(schema.isSealed, "table \(schema.name) has no seals")
-    self.init(schema, values + [Row.seal(of: Row.encoded(table: schema.number, values))])
+  /// Creates a row of a checksummed table, appending the checksum column to `values`.
+  package init(checksumming values: [ColumnValue], in schema: TableSchema) {
+    precondition(schema.isChecksummed, "table \(schema.name) has no seals")
+    self.init(schema, values + [Row.checksum(of: Row.encoded(table: schema.number, values))])
   }
 
   /// Makes the removal of the row with a key.
@@ -47,13 +47,13 @@ package struct Row: Hashable, Sendable {
     self.init(Array(row.encoded[..<row.field(schema.keyColumnCount - 1).end]), digest: .zero)
   }
 
-  /// Makes a row of values from outside; `nil` when they do not fit the columns of `schema`.
+  /// Creates a row from untrusted values; `nil` if they do not match `schema`.
   package init?(checking values: [ColumnValue], of schema: TableSchema) {
     guard Row.fit(values, schema) else { return nil }
     self.init(Row.encoded(table: schema.number, values))
   }
 
-  /// Likewise for values that were decoded from `encoded`, whose `digest` may be known.
+  /// Creates a row from untrusted values decoded from `encoded`, reusing `digest` if given.
   package init?(
     checking values: [ColumnValue], of schema: TableSchema, encoded: [UInt8], digest: Digest? = nil
   ) {
@@ -61,12 +61,12 @@ package struct Row: Hashable, Sendable {
     self.init(encoded, digest: digest)
   }
 
-  /// Makes an abridged row of an encoding that is known to be well formed.
+  /// Creates an abridged row from a well-formed encoding.
   package init(abridged encoded: [UInt8], digest: Digest) {
     self.init(encoded, digest: digest, isAbridged: true)
   }
 
-  /// The whole form of an abridged row, if `bytes` are its encoding.
+  /// Returns the full form of an abridged row, if `bytes` match its digest.
   package func completed(by bytes: [UInt8]) -> Row? {
     Blake2b.hash(bytes, .row) == digest ? Row(bytes, digest: digest) : nil
   }
@@ -82,18 +82,18 @@ package struct Row: Hashable, Sendable {
     return values
   }
 
-  /// Whether the last value is the seal over the others.
-  package var hasSeal: Bool {
+  /// Whether the last column is the checksum of the others.
+  package var hasValidChecksum: Bool {
     guard let last = Array(fields).last else { return false }
-    return value(of: last) == Row.seal(of: Array(encoded[..<last.start]))
+    return value(of: last) == Row.checksum(of: Array(encoded[..<last.start]))
   }
 
   /// The entry for this row in the `archive` of its table.
   package func archived(in schema: TableSchema) -> Row {
-    Row(sealing: [self[0], .bytes(digest.bytes), .bytes(encoded)], in: schema)
+    Row(checksumming: [self[0], .bytes(digest.bytes), .bytes(encoded)], in: schema)
   }
 
-  /// About how much memory the row takes.
+  /// The approximate memory footprint.
   package var memoryByteCount: Int { 96 + encoded.count }
 
   /// The digest of the row of a table with these values.
@@ -116,7 +116,7 @@ package struct Row: Hashable, Sendable {
     return builder.writer.bytes
   }
 
-  static func seal(of encoded: [UInt8]) -> ColumnValue {
+  static func checksum(of encoded: [UInt8]) -> ColumnValue {
     .integer(Int64(bitPattern: Blake2b.hash(encoded, .row).words.0))
   }
 
@@ -172,8 +172,8 @@ package struct RowBuilder {
     writer.writeBytes(bytes)
   }
 
-  /// Appends the seal over the columns so far.
-  package mutating func appendSeal() { append(Row.seal(of: writer.bytes)) }
+  /// Appends the checksum of the columns so far.
+  package mutating func appendChecksum() { append(Row.checksum(of: writer.bytes)) }
 
   /// The row of the columns so far.
   package var row: Row { Row(writer.bytes) }

@@ -10,8 +10,8 @@ package enum ColumnType: Hashable, Sendable {
 
 /// One value of a row.
 ///
-/// Two texts are equal when their bytes are: Swift's own equality of strings calls composed and
-/// decomposed letters equal, and their digests would still differ.
+/// Strings are compared by bytes: `String` equality treats composed and decomposed characters as
+/// equal, although their digests differ.
 package enum ColumnValue: Sendable {
   /// No value.
   case null
@@ -52,22 +52,22 @@ extension ColumnValue: Hashable {
   }
 }
 
-/// A table of the live state: what storage creates and every row of it must fit.
+/// The schema of a live-state table, from which storage creates it and which every row must match.
 package struct TableSchema: Hashable, Sendable {
-  /// The number under which rows name their table; never reused.
+  /// The table's ID in encoded rows; never reused.
   package let number: UInt16
   /// The name in SQL: lower-case letters and underscores.
   package let name: String
   /// The columns in order, key columns first.
   package let columns: [Column]
-  /// How many of the first columns form the primary key.
+  /// The number of leading columns that form the primary key.
   package let keyColumnCount: Int
   /// Secondary indexes: the columns of each, in order.
   package let indexes: [[String]]
-  /// Whether the rows are a node's own: not under the hash over all rows, each of them has a seal
-  /// over its other columns in the last one.
-  package let isSealed: Bool
-  /// The sealed table that keeps replaced rows of this one: the digest of each, and its encoding.
+  /// Whether the rows are node-local. The rows digest does not cover them, so each ends in a
+  /// checksum of its other columns.
+  package let isChecksummed: Bool
+  /// The checksummed table that stores the digest and encoding of this table's replaced rows.
   package var archive: UInt16?
   /// Whether many rows share their first column and are written at about the same time.
   package var isGrouped = false
@@ -76,7 +76,6 @@ package struct TableSchema: Hashable, Sendable {
   package struct Column: Hashable, Sendable {
     /// The name in SQL.
     package let name: String
-    /// The type.
     package let type: ColumnType
 
     package init(_ name: String, _ type: ColumnType) {
@@ -85,16 +84,15 @@ package struct TableSchema: Hashable, Sendable {
     }
   }
 
-  /// Whether values are a key of the table: as many, each of its column's type, none of them null.
+  /// Whether `values` are a valid primary key: the right count and types, and no nulls.
   package func isKey(_ values: [ColumnValue]) -> Bool {
     values.count == keyColumnCount && !values.contains(.null)
       && zip(columns, values).allSatisfy { $1.fits($0.type) }
   }
 
-  /// Declares a table.
   package init(
     number: UInt16, name: String, columns: [Column], keyColumnCount: Int,
-    indexes: [[String]] = [], isSealed: Bool = false
+    indexes: [[String]] = [], isChecksummed: Bool = false
   ) {
     precondition(
       keyColumnCount > 0 && keyColumnCount <= columns.count,
@@ -107,6 +105,6 @@ package struct TableSchema: Hashable, Sendable {
     self.columns = columns
     self.keyColumnCount = keyColumnCount
     self.indexes = indexes
-    self.isSealed = isSealed
+    self.isChecksummed = isChecksummed
   }
 }

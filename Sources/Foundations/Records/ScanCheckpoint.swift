@@ -3,10 +3,10 @@ package struct ScanCheckpoint: Hashable, Sendable {
   /// The last fact that was scanned.
   package let row: Int64
   /// A fingerprint of that fact and of whatever else the scan depends on.
-  package let mark: [UInt8]
+  package let fingerprint: [UInt8]
 
-  package init(row: Int64, mark: [UInt8]) {
+  package init(row: Int64, fingerprint: [UInt8]) {
     self.row = row
-    self.mark = mark
+    self.fingerprint = fingerprint
   }
 }

@@ -3,21 +3,19 @@ internal import Merkle
 package import Primitives
 package import Wire
 
-/// A bundle as it travels and is stored: signed header and body.
+/// A bundle as sent and stored: signed header and body.
 ///
 /// The body is the operations, each with its length. The header commits to them by the root of an
-/// RFC 6962-shaped tree, so one operation can be shown without the others.
+/// RFC 6962-shaped tree, so one operation can be proven without the others.
 package struct SignedBundle: Hashable, SignedValue, WireCodable {
   package static let signatureDomain = SignatureDomain.bundle
 
-  /// The signed header.
   package let signedHeader: SignedHeader
   /// The operations in order.
   package let operations: [[UInt8]]
   /// The leaf hash of each operation.
   package let leaves: [Digest]
 
-  /// The header.
   package var header: BundleHeader { signedHeader.header }
   /// The header's digest.
   package var digest: Digest { signedHeader.digest }
@@ -32,7 +30,7 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
       && SignedBundle.root(of: leaves) == header.operationsRoot
   }
 
-  /// Joins a signed header and its operations; `isConsistent` tells whether they belong together.
+  /// Does not check that the operations match the header; see `isConsistent`.
   package init(signedHeader: SignedHeader, operations: [[UInt8]]) {
     self.signedHeader = signedHeader
     self.operations = operations
@@ -46,12 +44,12 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     signedHeader = sign(SignedBundle.root(of: leaves))
   }
 
-  /// The length of the body of `operations`, without making it.
+  /// Returns the body's length without encoding it.
   package static func bodyByteCount(of operations: [[UInt8]]) -> Int {
     operations.reduce(0) { $0 + WireWriter.byteCount(ofBytes: $1.count) }
   }
 
-  /// The body as it is stored and sent: each operation after its length.
+  /// Encodes the body: a sequence of length-prefixed operations.
   package static func body(of operations: [[UInt8]]) -> [UInt8] {
     var writer = WireWriter(capacity: bodyByteCount(of: operations))
     for operation in operations {
@@ -60,7 +58,7 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     return writer.bytes
   }
 
-  /// Splits a body; refuses what is longer or more than `BundleLimits` allow.
+  /// Decodes a body, enforcing `BundleLimits`.
   package static func operations(inBody body: [UInt8]) throws(WireError) -> [[UInt8]] {
     guard body.count <= BundleLimits.bodyBytesMax else { throw .overLimit }
     var operations: [[UInt8]] = []
@@ -104,14 +102,12 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
   }
 }
 
-/// The place of one operation: a bundle of a lane and an index within it.
+/// The ID of an operation: its lane, bundle number and index.
 package struct OperationID: Hashable, Sendable {
-  /// The bundle.
   package let bundle: LanePosition
   /// The index within the bundle, from 0.
   package let index: Int
 
-  /// Names operation `index` of a bundle.
   package init(bundle: LanePosition, index: Int) {
     self.bundle = bundle
     self.index = index
@@ -128,7 +124,7 @@ package struct OperationID: Hashable, Sendable {
     self.init(bundle: LanePosition(lane: LaneID(digest: lane), number: number), index: Int(index))
   }
 
-  /// Reads the one decimal form of a number: the library's parser also takes signs and zeros.
+  /// Parses a canonical decimal number; the standard parser also accepts signs and leading zeros.
   private static func decimal(_ text: some StringProtocol) -> UInt64? {
     guard let value = UInt64(text), String(value).utf8.elementsEqual(text.utf8) else { return nil }
     return value

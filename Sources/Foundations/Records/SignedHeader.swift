@@ -2,13 +2,13 @@ package import Crypto
 package import Primitives
 package import Wire
 
-/// A bundle header with its signature: what proves that a node said something at a place.
+/// A bundle header with its node's signature.
 package struct SignedHeader: Hashable, SignedValue, WireCodable {
   package static let signatureDomain = SignatureDomain.bundle
 
-  /// The header.
   package let header: BundleHeader
-  /// The header's digest: what is signed, what the next header names, the lane's tree leaf.
+  /// The header's digest. It is signed, referenced by the next header, and a leaf of the lane's
+  /// tree.
   package let digest: Digest
   package let signature: Signature
 
@@ -16,7 +16,7 @@ package struct SignedHeader: Hashable, SignedValue, WireCodable {
   package var signedDigest: Digest { digest }
   package var isConsistent: Bool { true }
 
-  /// Joins a header and its signature; only `Verified` tells whether it is the node's.
+  /// Does not check the signature; use `Verified` for that.
   package init(header: BundleHeader, signature: Signature) {
     self.header = header
     self.signature = signature
@@ -47,9 +47,9 @@ package struct SignedHeader: Hashable, SignedValue, WireCodable {
   }
 }
 
-/// Two headers that one node signed for one place of one lane: proof that it lied to somebody.
+/// Proof of equivocation: two different headers that a node signed for the same lane and number.
 ///
-/// Anybody can check it with the two headers alone; it cannot be made against an honest node.
+/// It is verifiable from the headers alone, and cannot be forged against an honest node.
 package struct EquivocationProof: Hashable, Sendable {
   /// The header with the smaller digest.
   package let first: SignedHeader
@@ -69,7 +69,7 @@ package struct EquivocationProof: Hashable, Sendable {
   package var node: NodeID { first.header.node }
   /// The lane that forked.
   package var lane: LaneID { first.header.lane }
-  /// The number at which it forked, or later.
+  /// The conflicting bundle number; the fork may have begun earlier.
   package var number: UInt64 { first.header.number }
 
   /// The wire form: both headers.
@@ -80,8 +80,8 @@ package struct EquivocationProof: Hashable, Sendable {
     return writer.bytes
   }
 
-  /// Decodes and checks a proof, whose headers must stand in the order of their digests; `nil` when
-  /// the bytes are sound but prove nothing.
+  /// Decodes and verifies a proof, whose headers must be in digest order. Returns `nil` if it is
+  /// well-formed but does not prove equivocation.
   package static func decode(_ bytes: [UInt8]) throws(WireError) -> EquivocationProof? {
     var cursor = WireCursor()
     let span = bytes.span.bytes

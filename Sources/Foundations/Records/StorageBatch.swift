@@ -1,13 +1,12 @@
 package import Merkle
 package import Primitives
 
-/// The end of a lane as a node holds it: enough to extend it, check the next bundle and prove.
+/// The tip of a lane: the state needed to extend it, validate the next bundle and build proofs.
 package struct LaneHead: Hashable, Sendable {
-  /// The lane.
   package let lane: LaneID
-  /// The node whose lane it is.
+  /// The node that owns the lane.
   package let node: NodeID
-  /// The life of the node's database.
+  /// The incarnation of the node's database.
   package let epoch: Identifier<LaneEpoch>
   /// The number of the last bundle.
   package let number: UInt64
@@ -20,7 +19,6 @@ package struct LaneHead: Hashable, Sendable {
   /// The tree over all headers so far.
   package let range: MountainRange
 
-  /// Makes the head after a bundle.
   package init(
     lane: LaneID, node: NodeID, epoch: Identifier<LaneEpoch>, number: UInt64,
     lastSequence: UInt64, lastTime: HybridTime, digest: Digest, range: MountainRange
@@ -42,11 +40,8 @@ package struct LaneTile: Hashable, Sendable {
   /// Levels between stored subtrees: one tile covers 256 of the level below.
   package static let levelStep = 8
 
-  /// The lane.
   package let lane: LaneID
-  /// The subtree.
   package let subtree: SubtreeReference
-  /// Its hash.
   package let hash: Digest
 
   package init(lane: LaneID, subtree: SubtreeReference, hash: Digest) {
@@ -56,46 +51,45 @@ package struct LaneTile: Hashable, Sendable {
   }
 }
 
-/// One step that must become durable as a whole, in order after every earlier one.
+/// A batch of writes that must become durable atomically, after all earlier batches.
 package struct StorageBatch: Sendable {
-  /// The place in the order of steps, counting from 1 for each run of the node.
+  /// The batch's sequence number, from 1 in each run of the node.
   package var sequence: UInt64
-  /// Bundles applied in this step, in the order they were applied.
+  /// The applied bundles, in order.
   package var bundles: [SignedBundle] = []
-  /// The heads of the lanes that moved, as they are after the step.
+  /// The new heads of the lanes that advanced.
   package var heads: [LaneHead] = []
-  /// Subtrees that this step closed.
+  /// The subtrees that this batch completed.
   package var tiles: [LaneTile] = []
-  /// Proofs that were found.
+  /// Newly found equivocation proofs.
   package var proofs: [EquivocationProof] = []
   /// Rows that change, later ones replacing earlier ones with the same key.
   package var rows: [Row] = []
-  /// The state of the hash over all rows after the step; empty when no row changes.
+  /// The state of the rows digest after the batch; empty if no row changes.
   package var rowSet: [UInt8] = []
-  /// Operations that the node keeps to itself from this step on.
+  /// Operations that the node starts to withhold from its lane.
   package var withheld: [WithheldOperation] = []
-  /// Those that it keeps no longer, by their digests.
+  /// The digests of operations that are no longer withheld.
   package var released: [Digest] = []
 
-  /// The rows that were counted so far, and about how much memory they take.
+  /// The number and approximate memory footprint of the rows counted so far.
   private var counted = (rows: 0, bytes: 0)
 
   package init(sequence: UInt64) {
     self.sequence = sequence
   }
 
-  /// Whether the step changes nothing.
+  /// Whether the batch changes nothing.
   package var isEmpty: Bool {
     bundles.isEmpty && proofs.isEmpty && rows.isEmpty && withheld.isEmpty && released.isEmpty
   }
 
-  /// About how much memory the rows take. O(rows that were not counted).
+  /// The rows' approximate memory footprint. O(uncounted rows).
   package var rowByteCount: Int {
     rows[counted.rows...].reduce(counted.bytes) { $0 + $1.memoryByteCount }
   }
 
-  /// Counts the rows that came since the last call: many at once would take their time when the
-  /// step is handed over.
+  /// Counts the rows added since the last call, to avoid a stall when the batch is submitted.
   package mutating func countRows() {
     counted = (rows.count, rowByteCount)
   }

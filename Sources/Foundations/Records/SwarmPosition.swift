@@ -1,21 +1,19 @@
 internal import Primitives
 internal import Wire
 
-/// How far somebody has come in a swarm: how much of each lane, of the final ledger and of the
-/// control state was seen. Any node can tell whether it is that far.
+/// A consistency token: how much of each lane, the final ledger and the control plane a client has
+/// seen in a swarm. Any node can check whether it has caught up to it.
 ///
-/// The text has up to three parts, joined by dots, each only when it says something: `l` and the
-/// lanes, `h` and the height, `r` and the revision; `0` is before everything. Lanes are base 64 for
-/// URLs of the start of each name and the number of its last bundle in base 128, in ascending
-/// order. A position has one text, and every other is refused. Outside `main`, a part `s`
-/// with the start of the swarm's ID comes first.
+/// The string form has up to three dot-separated parts, each omitted if empty: `l` and the lanes,
+/// `h` and the height, `r` and the revision. `0` is the origin. Lanes are the Base64url of each
+/// lane's ID prefix and varint bundle number, in ascending order. Only this canonical form is
+/// accepted. Outside `main`, a part `s` with the swarm ID's prefix comes first.
 package struct SwarmPosition: Equatable, Sendable {
-  /// The first six bytes of a lane's name: enough to find it among those that a node knows.
-  package struct LaneStart: Hashable, Comparable, Sendable {
+  /// The first six bytes of a lane ID, enough to identify it among a node's lanes.
+  package struct LanePrefix: Hashable, Comparable, Sendable {
     static let byteCount = 6
     private let value: UInt64
 
-    /// Takes the start of a name.
     package init(_ lane: LaneID) {
       value = lane.digest.words.0 >> 16
     }
@@ -24,55 +22,55 @@ package struct SwarmPosition: Equatable, Sendable {
       self.value = value
     }
 
-    /// The first of all names that begin so.
-    package var first: LaneID { LaneID(digest: Digest(words: value << 16, 0, 0, 0)) }
+    /// The smallest lane ID with this prefix.
+    package var lowerBound: LaneID { LaneID(digest: Digest(words: value << 16, 0, 0, 0)) }
 
     fileprivate var bytes: [UInt8] {
-      (0..<LaneStart.byteCount).map { UInt8(truncatingIfNeeded: value >> (40 - 8 * $0)) }
+      (0..<LanePrefix.byteCount).map { UInt8(truncatingIfNeeded: value >> (40 - 8 * $0)) }
     }
 
-    package static func < (left: LaneStart, right: LaneStart) -> Bool { left.value < right.value }
+    package static func < (left: LanePrefix, right: LanePrefix) -> Bool { left.value < right.value }
   }
 
-  /// The most lanes that a position names.
+  /// The maximum number of lanes in a position.
   package static let lanesMax = 512
 
-  private var numbers = SortedMap<LaneStart, UInt64>()
+  private var numbers = SortedMap<LanePrefix, UInt64>()
   /// The last final height; 0 before the first.
   package var height: UInt64 = 0
   /// The last revision of the control state; 0 before the first.
   package var revision: UInt64 = 0
 
-  /// The start of the swarm's ID; `nil` in `main`. It says whose position it is, and not how far.
+  /// The swarm ID's prefix; `nil` in `main`. It scopes the position and does not measure progress.
   package var swarm: UInt64?
 
   package init() {}
 
-  /// Returns what `swarm` is in a swarm other than `main`.
+  /// Returns the value of `swarm` for a swarm other than `main`.
   package static func tag(of swarm: SwarmID) -> UInt64 { swarm.identifier.high >> 16 }
 
   /// The lanes in ascending order, each with the number of its last bundle.
-  package var lanes: [(lane: LaneStart, number: UInt64)] {
+  package var lanes: [(lane: LanePrefix, number: UInt64)] {
     numbers.entries.map { ($0.key, $0.value) }
   }
 
-  /// Whether it is the position before everything.
+  /// Whether this is the initial position.
   package var isOrigin: Bool { numbers.isEmpty && height == 0 && revision == 0 }
 
   /// The number of the last bundle of a lane; 0 when there is none.
-  package subscript(lane: LaneID) -> UInt64 { numbers[LaneStart(lane)] ?? 0 }
+  package subscript(lane: LaneID) -> UInt64 { numbers[LanePrefix(lane)] ?? 0 }
 
-  /// Raises a lane to `number` when that is further.
+  /// Raises a lane to at least `number`.
   package mutating func advance(_ lane: LaneID, to number: UInt64) {
-    advance(LaneStart(lane), to: number)
+    advance(LanePrefix(lane), to: number)
   }
 
-  private mutating func advance(_ lane: LaneStart, to number: UInt64) {
+  private mutating func advance(_ lane: LanePrefix, to number: UInt64) {
     guard number > numbers[lane] ?? 0 else { return }
     numbers[lane] = number
   }
 
-  /// Moves to the first position that has both this one and `other` behind it.
+  /// Advances to the least upper bound of this position and `other`.
   package mutating func join(_ other: SwarmPosition) {
     for (lane, number) in other.lanes { advance(lane, to: number) }
     swarm = swarm ?? other.swarm
@@ -80,14 +78,14 @@ package struct SwarmPosition: Equatable, Sendable {
     revision = max(revision, other.revision)
   }
 
-  /// Moves back to before a bundle of a lane, if it is further.
-  package mutating func retreat(_ lane: LaneID, before number: UInt64) {
-    let start = LaneStart(lane)
-    guard number > 0, numbers[start] ?? 0 >= number else { return }
-    numbers[start] = number > 1 ? number - 1 : nil
+  /// Rewinds a lane to just before bundle `number`, if it has reached it.
+  package mutating func rewind(_ lane: LaneID, before number: UInt64) {
+    let prefix = LanePrefix(lane)
+    guard number > 0, numbers[prefix] ?? 0 >= number else { return }
+    numbers[prefix] = number > 1 ? number - 1 : nil
   }
 
-  /// Forgets the lanes, which whatever comes next has behind it.
+  /// Removes all lanes, for example when a new bundle causally covers them.
   package mutating func removeLanes() { numbers.removeAll() }
 }
 
@@ -96,7 +94,7 @@ package struct SwarmPosition: Equatable, Sendable {
 extension SwarmPosition: CustomStringConvertible {
   package var description: String {
     if isOrigin { return "0" }
-    var parts = swarm.map { ["s" + Base64.urlText(LaneStart(value: $0).bytes)] } ?? []
+    var parts = swarm.map { ["s" + Base64.urlText(LanePrefix(value: $0).bytes)] } ?? []
     if !numbers.isEmpty {
       var writer = WireWriter(capacity: numbers.count * 9)
       for (lane, number) in lanes {
@@ -110,19 +108,19 @@ extension SwarmPosition: CustomStringConvertible {
     return parts.joined(separator: ".")
   }
 
-  /// Reads a position; `nil` for every text that none has.
+  /// Parses a position; `nil` unless the string is canonical.
   package init?(_ text: String) {
     self.init()
     if text == "0" { return }
     var kinds: Substring = "slhr"
     for part in text.split(separator: ".", omittingEmptySubsequences: false) {
-      // Each kind comes once and in its order.
-      guard let kind = part.first, let place = kinds.firstIndex(of: kind) else { return nil }
-      kinds = kinds[kinds.index(after: place)...]
+      // Each kind appears at most once, in order.
+      guard let kind = part.first, let kindIndex = kinds.firstIndex(of: kind) else { return nil }
+      kinds = kinds[kinds.index(after: kindIndex)...]
       let content = part.dropFirst()
       switch kind {
       case "s":
-        guard let bytes = Base64.bytes(urlText: content), bytes.count == LaneStart.byteCount else {
+        guard let bytes = Base64.bytes(urlText: content), bytes.count == LanePrefix.byteCount else {
           return nil
         }
         swarm = bytes.reduce(0) { $0 << 8 | UInt64($1) }
@@ -145,8 +143,8 @@ extension SwarmPosition: CustomStringConvertible {
     let span = bytes.span.bytes
     do throws(WireError) {
       while cursor.offset < bytes.count {
-        let start = try cursor.readRaw(span, count: LaneStart.byteCount)
-        let lane = LaneStart(value: start.reduce(0) { $0 << 8 | UInt64($1) })
+        let prefix = try cursor.readRaw(span, count: LanePrefix.byteCount)
+        let lane = LanePrefix(value: prefix.reduce(0) { $0 << 8 | UInt64($1) })
         let number = try cursor.readVariable(span, limit: BundleLimits.numberMax)
         if let last = numbers.entries.last, last.key >= lane { return false }
         guard number > 0, numbers.count < SwarmPosition.lanesMax else { return false }
@@ -158,10 +156,10 @@ extension SwarmPosition: CustomStringConvertible {
     return true
   }
 
-  /// A decimal number from 1 on, without a sign and without leading zeros.
-  private static func number(_ text: Substring, _ most: UInt64) -> UInt64? {
-    guard let first = text.utf8.first, (UInt8(ascii: "1")...UInt8(ascii: "9")).contains(first),
-      let number = UInt64(text), number <= most
+  /// Parses a positive decimal number without a sign or leading zeros.
+  private static func number(_ text: Substring, _ limit: UInt64) -> UInt64? {
+    guard let firstDigit = text.utf8.first, (UInt8(ascii: "1")...UInt8(ascii: "9")).contains(firstDigit),
+      let number = UInt64(text), number <= limit
     else { return nil }
     return number
   }

@@ -1,14 +1,14 @@
-/// What a write is to survive before its writer hears of success.
+/// The consistency level that a write must reach before it is acknowledged.
 package enum WriteLevel: String, CaseIterable, Comparable, Sendable {
-  /// Durable on the node that took it: survives a crash of the process.
+  /// Durable on the node that accepted it: survives a process crash.
   case local
-  /// Durable on a majority of voters: survives the loss of any minority, power included.
+  /// Durable on a majority of voters: survives the loss of any minority, including power loss.
   case quorum
-  /// Executed below a cut that a quorum of validators finalized: survives validators that lie, as
-  /// long as fewer than a third do.
+  /// Executed below a cut that a quorum of validators finalized: safe while fewer than a third of
+  /// them are Byzantine.
   case final
 
-  /// The level's number in signed bytes, and its place in their order.
+  /// The level's code in signed messages, which also orders the levels.
   package var number: UInt8 {
     switch self {
     case .local: 1

@@ -69,7 +69,7 @@ package struct ArchiveCheck {
     case .part(let index, let rows): try take(rows, part: index)
     case .handover(let handover):
       try checkHeads()
-      do throws(LedgerProofFault) { try audit?.take(handover) } catch {
+      do throws(LedgerProofError) { try audit?.append(handover) } catch {
         throw ArchiveFault("\(error)")
       }
     case .block(let final, let bundles): try take(final, bundles)
@@ -191,7 +191,7 @@ package struct ArchiveCheck {
     _ final: FinalBlock, _ bundles: [SignedBundle]
   ) throws(ArchiveFault) {
     try checkHeads()
-    do throws(LedgerProofFault) { try audit?.take(final.block, final.certificate) } catch {
+    do throws(LedgerProofError) { try audit?.append(final.block, final.certificate) } catch {
       throw ArchiveFault("\(error)")
     }
     do throws(ExecutionError) {

@@ -15,7 +15,7 @@ package enum ArchiveRecord: Hashable, Sendable {
   case control([UInt8])
   /// Why the parts that follow are to be believed.
   case manifest(SnapshotManifest)
-  /// The rows of a part, as `SnapshotRows.encode` writes them.
+  /// The rows of a part, as `SnapshotRowCodec.encode` writes them.
   case part(index: Int, rows: [UInt8])
   /// How the epoch of the next block was handed over to.
   case handover(EpochHandover)
@@ -24,7 +24,7 @@ package enum ArchiveRecord: Hashable, Sendable {
   /// A key of a space.
   case key(ArchivedKey)
   /// The encrypted text of a memory.
-  case text(SealedText)
+  case text(EncryptedContent)
   /// A record of a later program.
   case other(kind: UInt8, [UInt8])
 }
@@ -49,7 +49,7 @@ enum ArchiveItem: UInt8 {
   static func bytesMax(ofKind number: UInt8) -> Int {
     switch ArchiveItem(rawValue: number) {
     case .genesis: 1 << 20
-    case .control: RaftSnapshotHead.chunksMax * RaftSnapshotHead.chunkBytes
+    case .control: RaftSnapshotMetadata.chunksMax * RaftSnapshotMetadata.chunkBytes
     case .manifest: SnapshotLimits.manifestBytesMax
     case .part: SnapshotLimits.partBytesMax + 8
     case .handover: 16_384

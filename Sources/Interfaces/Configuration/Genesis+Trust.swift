@@ -13,7 +13,7 @@ extension Genesis {
   /// The state with which that chain begins.
   package var chainBase: GenesisBase? { swarm.map(\.base) ?? base }
   /// The protocol version with which it begins.
-  package var chainRules: UInt16 { swarm?.rules ?? ProtocolVersion.released }
+  package var chainRules: UInt16 { swarm?.protocolVersion ?? ProtocolVersion.initial }
 
   /// What a verifier of proofs and ledgers trusts: the chain, and the validators of the first
   /// epoch. `nil` when they are no set of validators.
@@ -35,7 +35,7 @@ extension Genesis {
     guard let swarm else { return [] }
     let fields: JSONValue = [
       "name": .string(swarm.name), "nonce": .string(swarm.nonce.description),
-      "rules": .integer(Int64(swarm.rules)),
+      "rules": .integer(Int64(swarm.protocolVersion)),
       "validators": .strings(swarm.validators.map(\.key.hexadecimal)),
       "validatorChanges": swarm.followsHosts ? "auto" : "manual",
     ]
@@ -66,9 +66,9 @@ extension SwarmGenesis {
       "validators", count: 1...SwarmGenesis.hostsMax, of: "node IDs",
       "expected 64 hexadecimal digits"
     ) { Digest(hexadecimal: $0).map(NodeID.init) }
-    let rules = try fields.integer("rules", in: Int(SwarmGenesis.firstRules)...Int(UInt16.max))
+    let rules = try fields.integer("rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
     self.init(
-      cluster: cluster, name: name, nonce: nonce, rules: UInt16(rules), validators: nodes ?? [],
+      cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(rules), validators: nodes ?? [],
       followsHosts: mode == "auto")
     base = try fields.optionalObject("base").map { try GenesisBase($0) }
     try fields.expectNoMore()

@@ -99,9 +99,9 @@ private struct TransactionView: DescribedObject {
       kind = "fork"
       lane = proof.lane
       number = proof.number
-    case .rules(let consent):
+    case .upgrade(let consent):
       kind = "rules"
-      rules = consent.statement.rules ?? 0
+      rules = consent.statement.protocolVersion ?? 0
     }
   }
 

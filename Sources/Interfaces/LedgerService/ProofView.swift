@@ -18,7 +18,7 @@ struct ProofView: DescribedObject {
 extension OperationProof {
   fileprivate static let ofBundle: [Property<OperationProof>] = [
     Property("operation", note: "The operation's encoded bytes.") { Digits($0.parts.operation) },
-    Property("index", note: "The operation's index in its bundle.") { $0.parts.place.index },
+    Property("index", note: "The operation's index in its bundle.") { $0.parts.id.index },
     Property("operationCount") { $0.parts.operationCount },
     Property("operationPath", note: "The Merkle path from the operation to the bundle's root.") {
       $0.parts.operationPath
@@ -30,7 +30,7 @@ extension OperationProof {
 
   fileprivate static let ofLane: [Property<OperationProof>] = [
     Property("lane") { $0.head.lane },
-    Property("number", note: "The bundle's number in its lane.") { $0.parts.place.bundle.number },
+    Property("number", note: "The bundle's number in its lane.") { $0.parts.id.bundle.number },
     Property("laneCount", note: "The number of bundles in the lane.") { $0.head.number },
     Property("lanePath", note: "The Merkle path from the header to the lane's tree hash.") {
       $0.parts.lanePath

@@ -92,7 +92,7 @@ extension MemoryEngine {
   func openCatalog() throws {
     try openModel()
     if let place = try catalog.place() {
-      if try facts.fact(at: place.row).first.map({ mark(of: $0.fact) }) == place.mark {
+      if try facts.fact(at: place.row).first.map({ mark(of: $0.fact) }) == place.fingerprint {
         indexing.row = place.row
       } else {
         try catalog.change { (writer) throws(SQLiteError) in try writer.reset() }
@@ -127,7 +127,7 @@ extension MemoryEngine {
       let operations = found.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
-      try record(operations, through: ScanCheckpoint(row: last.row, mark: mark(of: last.fact)))
+      try record(operations, through: ScanCheckpoint(row: last.row, fingerprint: mark(of: last.fact)))
       for (_, fact, operation) in operations { updateCache(operation, fact) }
       indexing.row = last.row
       indexing.spend(found.count, .fact, for: nil)

@@ -16,8 +16,8 @@ extension MemoryEngine {
     let (space, filter, test) = (question.space, question.filter, question.filter.test)
     let facet = filter.required.first ?? (filter.forms.count == 1 ? Facet(filter.forms[0]) : nil)
     let label = facet.map { self.label($0) } ?? MemoryCatalog.everything
-    let first = ListPosition(time: filter.since, sequence: .min, tie: .min)
-    let last = ListPosition(time: filter.until, sequence: .max, tie: .max)
+    let first = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
+    let last = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
     let given = question.isExtended ? position : try position.map { try resolved($0, in: space) }
     var reached = isAscending ? max(first, given ?? first) : min(last, given ?? last)
     var skipped = 0
@@ -65,7 +65,7 @@ extension MemoryEngine {
   {
     try catalog.entries(
       labeled: MemoryCatalog.sessionHeads, in: space,
-      beyond: position ?? ListPosition(time: .max, sequence: 0, tie: 0), isAscending: false,
+      beyond: position ?? ListPosition(time: .max, sequence: 0, tiebreaker: 0), isAscending: false,
       limit: count
     ).map { head in
       let facet = try record(of: head)?.attributes.facets.first { $0.name == Facet.session }

@@ -68,7 +68,7 @@ struct StoredReplicas: ReplicaStore {
 
   func namedMemories(in space: SpaceID) throws -> [MemoryID] { try reader.memories(in: space) }
 
-  func text(of memory: MemoryID) throws -> SealedText? { try store.text(of: memory) }
+  func text(of memory: MemoryID) throws -> EncryptedContent? { try store.text(of: memory) }
 
   func memories(of space: SpaceID, limit: Int) throws -> [MemoryID] {
     try store.memories(of: space, limit: limit)
@@ -78,7 +78,7 @@ struct StoredReplicas: ReplicaStore {
     try store.names(after: memory, limit: limit).map { MemoryReference($0, in: $1) }
   }
 
-  func keep(_ texts: [SealedText]) throws { try store.keep(texts) }
+  func keep(_ texts: [EncryptedContent]) throws { try store.keep(texts) }
 
   func drop(_ memories: [MemoryID]) throws { try store.drop(memories) }
 

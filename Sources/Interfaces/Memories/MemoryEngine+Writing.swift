@@ -79,7 +79,7 @@ extension MemoryEngine {
     let known = directory.space(space)
     let key = try sealingKey(of: space, renewing: renewingKey)
     kept.operations = replication.announcement(of: key, in: space, by: agent).map { [$0] } ?? []
-    var texts: [SealedText] = []
+    var texts: [EncryptedContent] = []
     var upserts: [MemoryMetadata] = []
     for (new, summary) in zip(list, summaries) {
       let earlier = try earlier(new, in: space)
@@ -88,13 +88,13 @@ extension MemoryEngine {
         continue
       }
       // The card of an earlier attempt may be on its way, so its text is used again if possible.
-      let reused = summary != nil || earlier?.isSealed(to: key.publicKey) == true ? earlier : nil
+      let reused = summary != nil || earlier?.isEncrypted(to: key.publicKey) == true ? earlier : nil
       let context = MemoryEngine.context(space, new.memory, new.form)
       let sealed =
         reused?.bytes ?? key.secret?.encrypt(new.text, context: context)
         ?? SpaceSecret.encrypt(new.text, context: context, to: key.publicKey)
       guard let sealed else { throw MemoryEngineFault.notHeld(space) }
-      let text = SealedText(memory: new.memory, space: space, bytes: sealed)
+      let text = EncryptedContent(memory: new.memory, space: space, bytes: sealed)
       texts.append(text)
       let card = MemoryMetadata(
         agent: agent, space: space, memory: new.memory, form: new.form,
@@ -125,10 +125,10 @@ extension MemoryEngine {
 
   /// The text that an earlier attempt of the request has stored. Only a node with the key can check
   /// that it is the same.
-  private func earlier(_ new: NewMemory, in space: SpaceID) throws -> SealedText? {
+  private func earlier(_ new: NewMemory, in space: SpaceID) throws -> EncryptedContent? {
     guard let known = try store.text(of: new.memory), known.space == space else { return nil }
     let context = MemoryEngine.context(space, new.memory, new.form)
-    if let secret = try store.secrets(of: space).first(where: { known.isSealed(to: $0.publicKey) })
+    if let secret = try store.secrets(of: space).first(where: { known.isEncrypted(to: $0.publicKey) })
     {
       guard let kept = secret.decrypt(known.bytes, context: context), new.isKept(as: kept) else {
         throw MemoryEngineFault.nameTaken(new.memory)
@@ -149,7 +149,7 @@ extension MemoryEngine {
     }
   }
 
-  private func stage(_ texts: [SealedText], in space: SpaceID) throws -> ReplicaBatch {
+  private func stage(_ texts: [EncryptedContent], in space: SpaceID) throws -> ReplicaBatch {
     var effects = ReplicationEffects()
     return try withCore(&effects) { try $0.stage(texts, in: space, store: &$1, into: &$2) }
   }

@@ -222,7 +222,7 @@ package final class MemoryEngine {
 
   /// Opens a text that is the one of its card.
   static func open(
-    _ text: SealedText, as card: MemoryMetadata, by secrets: [SpaceSecret]
+    _ text: EncryptedContent, as card: MemoryMetadata, by secrets: [SpaceSecret]
   ) -> [UInt8]? {
     guard text.digest == card.digest, let mark = SpaceSecret.keyID(of: text.bytes) else {
       return nil

@@ -97,7 +97,7 @@ extension SpaceQuery: WireCodable {
   }
 
   /// Stands for the beginning of a list.
-  private static var start: ListPosition { ListPosition(time: 1 << 48, sequence: 0, tie: 0) }
+  private static var start: ListPosition { ListPosition(time: 1 << 48, sequence: 0, tiebreaker: 0) }
 
   package init(
     from span: borrowing RawSpan, at cursor: inout WireCursor

@@ -9,7 +9,7 @@ struct FileReader {
   /// Where the object stands in the file, for the words of a refusal.
   private let place: String
 
-  init(_ value: JSONValue, _ place: String) throws(LedgerProofFault) {
+  init(_ value: JSONValue, _ place: String) throws(LedgerProofError) {
     guard let members = value.object else { throw .format("\(place) is not a JSON object") }
     self.members = members
     self.place = place
@@ -26,32 +26,32 @@ struct FileReader {
   }
 
   /// Takes a member out.
-  mutating func value(_ key: String) throws(LedgerProofFault) -> JSONValue {
+  mutating func value(_ key: String) throws(LedgerProofError) -> JSONValue {
     guard let value = optional(key) else { throw .format("\(name(key)) is missing") }
     return value
   }
 
-  mutating func text(_ key: String) throws(LedgerProofFault) -> String {
+  mutating func text(_ key: String) throws(LedgerProofError) -> String {
     guard let text = try value(key).string else { throw .format("\(name(key)) is not a string") }
     return text
   }
 
   mutating func number(
     _ key: String, max: UInt64 = BundleLimits.numberMax
-  ) throws(LedgerProofFault) -> UInt64 {
+  ) throws(LedgerProofError) -> UInt64 {
     guard let number = try value(key).integer, let value = UInt64(exactly: number), value <= max
     else { throw .format("\(name(key)) is not an integer up to \(max)") }
     return value
   }
 
-  mutating func object(_ key: String) throws(LedgerProofFault) -> FileReader {
+  mutating func object(_ key: String) throws(LedgerProofError) -> FileReader {
     try FileReader(try value(key), name(key))
   }
 
   /// Takes a list of up to `max` elements, each with its place.
   mutating func list(
     _ key: String, max: Int
-  ) throws(LedgerProofFault) -> [(value: JSONValue, place: String)] {
+  ) throws(LedgerProofError) -> [(value: JSONValue, place: String)] {
     guard let elements = try value(key).array else { throw .format("\(name(key)) is not an array") }
     guard elements.count <= max else {
       throw .format("\(name(key)) has \(elements.count) elements, more than \(max)")
@@ -59,15 +59,15 @@ struct FileReader {
     return elements.enumerated().map { ($0.element, "\(name(key))[\($0.offset)]") }
   }
 
-  mutating func bytes(_ key: String) throws(LedgerProofFault) -> [UInt8] {
+  mutating func bytes(_ key: String) throws(LedgerProofError) -> [UInt8] {
     try FileReader.bytes(try value(key), name(key))
   }
 
-  mutating func digest(_ key: String) throws(LedgerProofFault) -> Digest {
+  mutating func digest(_ key: String) throws(LedgerProofError) -> Digest {
     try FileReader.digest(try value(key), name(key))
   }
 
-  mutating func digests(_ key: String, max: Int) throws(LedgerProofFault) -> [Digest] {
+  mutating func digests(_ key: String, max: Int) throws(LedgerProofError) -> [Digest] {
     var digests: [Digest] = []
     for element in try list(key, max: max) {
       digests.append(try FileReader.digest(element.value, element.place))
@@ -75,7 +75,7 @@ struct FileReader {
     return digests
   }
 
-  mutating func signature(_ key: String) throws(LedgerProofFault) -> Signature {
+  mutating func signature(_ key: String) throws(LedgerProofError) -> Signature {
     guard let signature = Signature(try bytes(key)) else {
       throw .format("\(name(key)) is not a signature of 128 hexadecimal digits")
     }
@@ -83,19 +83,19 @@ struct FileReader {
   }
 
   /// Refuses members that nobody asked for.
-  func end() throws(LedgerProofFault) {
+  func end() throws(LedgerProofError) {
     if let member = members.first { throw .format("\(name(member.key)) is an unknown field") }
   }
 
   /// Bytes have one spelling: lower-case digits.
-  static func bytes(_ value: JSONValue, _ place: String) throws(LedgerProofFault) -> [UInt8] {
+  static func bytes(_ value: JSONValue, _ place: String) throws(LedgerProofError) -> [UInt8] {
     guard let text = value.string, let bytes = Hexadecimal.bytes(text),
       Hexadecimal.text(bytes).utf8.elementsEqual(text.utf8)
     else { throw .format("\(place) is not a string of lowercase hexadecimal digits") }
     return bytes
   }
 
-  static func digest(_ value: JSONValue, _ place: String) throws(LedgerProofFault) -> Digest {
+  static func digest(_ value: JSONValue, _ place: String) throws(LedgerProofError) -> Digest {
     guard let digest = Digest(try bytes(value, place)) else {
       throw .format("\(place) does not have 64 hexadecimal digits")
     }

@@ -19,7 +19,7 @@ package enum LedgerFile {
   /// Reads one line; every line but the first belongs to `chain`. Refusals name its number.
   package static func line(
     _ bytes: [UInt8], of chain: ChainID?, number: Int = 1
-  ) throws(LedgerProofFault) -> LedgerLine {
+  ) throws(LedgerProofError) -> LedgerLine {
     var reader = try FileReader(try ProofFile.parse(bytes, fromLine: number), "")
     guard let chain else {
       let format = try reader.text("format")
@@ -45,7 +45,7 @@ package enum LedgerFile {
   /// Reads a block as a node's API gives it, with members beside these that are for people.
   package static func block(
     fromAPI value: JSONValue, of chain: ChainID
-  ) throws(LedgerProofFault) -> (block: Block, certificate: Certificate?) {
+  ) throws(LedgerProofError) -> (block: Block, certificate: Certificate?) {
     var reader = try FileReader(value, "block")
     return try block(&reader, of: chain)
   }
@@ -54,7 +54,7 @@ package enum LedgerFile {
   /// quorum has signed one.
   package static func epoch(
     fromAPI value: JSONValue, of chain: ChainID
-  ) throws(LedgerProofFault) -> (epoch: UInt64, handover: EpochHandover?) {
+  ) throws(LedgerProofError) -> (epoch: UInt64, handover: EpochHandover?) {
     var reader = try FileReader(value, "epoch")
     let epoch = try reader.number("epoch", max: BlockLimits.numberMax)
     let handover = try reader.value("handover")
@@ -63,7 +63,7 @@ package enum LedgerFile {
 
   private static func block(
     _ reader: inout FileReader, of chain: ChainID
-  ) throws(LedgerProofFault) -> (block: Block, certificate: Certificate?) {
+  ) throws(LedgerProofError) -> (block: Block, certificate: Certificate?) {
     let header = try BlockHeader(try reader.value("header"), "block.header")
     let bytes = try reader.bytes("body")
     guard bytes.count <= BlockLimits.bodyBytesMax else {

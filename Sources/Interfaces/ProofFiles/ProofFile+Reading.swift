@@ -7,12 +7,12 @@ internal import Wire
 
 extension LedgerProof {
   /// Reads a proof from the bytes of its file.
-  package init(json bytes: [UInt8]) throws(LedgerProofFault) {
+  package init(json bytes: [UInt8]) throws(LedgerProofError) {
     try self.init(json: try ProofFile.parse(bytes))
   }
 
   /// Reads a proof from its JSON form, which has exactly the members of one.
-  package init(json value: JSONValue) throws(LedgerProofFault) {
+  package init(json value: JSONValue) throws(LedgerProofError) {
     guard value["format"] != nil else {
       throw .format("it has no format field: get finality proofs from /v1/proofs/")
     }
@@ -50,7 +50,7 @@ extension LedgerProof {
 }
 
 extension BlockHeader {
-  init(_ value: JSONValue, _ place: String) throws(LedgerProofFault) {
+  init(_ value: JSONValue, _ place: String) throws(LedgerProofError) {
     let bytes = try FileReader.bytes(value, place)
     do throws(WireError) {
       try self.init(decoding: bytes)
@@ -61,7 +61,7 @@ extension BlockHeader {
 }
 
 extension EpochHandover {
-  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofFault) {
+  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofError) {
     var reader = try FileReader(value, place)
     let boundary = try reader.digest("boundary")
     let validators = try ValidatorSet(&reader)
@@ -73,7 +73,7 @@ extension EpochHandover {
 
 extension ValidatorSet {
   /// Takes `validators`, which are in ascending order.
-  init(_ reader: inout FileReader) throws(LedgerProofFault) {
+  init(_ reader: inout FileReader) throws(LedgerProofError) {
     let keys = try reader.digests("validators", max: ValidatorSet.countMax)
     guard let set = ValidatorSet(keys.map { NodeID(key: $0) }), set.members.map(\.key) == keys
     else { throw .format("validators are empty, or not in ascending order") }
@@ -84,11 +84,11 @@ extension ValidatorSet {
 extension Certificate {
   static func optional(
     _ value: JSONValue, _ chain: ChainID
-  ) throws(LedgerProofFault) -> Certificate? {
+  ) throws(LedgerProofError) -> Certificate? {
     value.isNull ? nil : try Certificate(value, "certificate", chain)
   }
 
-  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofFault) {
+  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofError) {
     var reader = try FileReader(value, place)
     guard let kind = StatementNames.kind(named: try reader.text("kind")) else {
       throw .format("\(place).kind is not a known statement")
@@ -124,7 +124,7 @@ extension Certificate {
 }
 
 extension OperationPath {
-  init(_ value: JSONValue) throws(LedgerProofFault) {
+  init(_ value: JSONValue) throws(LedgerProofError) {
     var reader = try FileReader(value, "operation")
     let name = try reader.text("id")
     let operation = try reader.bytes("bytes")
@@ -164,7 +164,7 @@ extension OperationPath {
 }
 
 extension FinalRowPath {
-  init(_ value: JSONValue) throws(LedgerProofFault) {
+  init(_ value: JSONValue) throws(LedgerProofError) {
     var reader = try FileReader(value, "row")
     let table = UInt16(try reader.number("table", max: UInt64(UInt16.max)))
     let key = try FinalRowPath.columns(try reader.value("key"), "row.key")
@@ -189,7 +189,7 @@ extension FinalRowPath {
   /// Reads columns with their types.
   package static func columns(
     _ value: JSONValue, _ place: String
-  ) throws(LedgerProofFault) -> [ColumnValue] {
+  ) throws(LedgerProofError) -> [ColumnValue] {
     guard let elements = value.array, elements.count <= 64 else {
       throw .format("\(place) is not an array of at most 64 columns")
     }
@@ -202,7 +202,7 @@ extension FinalRowPath {
 
   private static func column(
     _ value: JSONValue, _ place: String
-  ) throws(LedgerProofFault) -> ColumnValue {
+  ) throws(LedgerProofError) -> ColumnValue {
     if value.isNull { return .null }
     guard let member = value.object?.first, value.object?.count == 1 else {
       throw .format("\(place) is neither null nor an object with one field")

@@ -33,7 +33,7 @@ package enum ProofFile {
   /// Reads a JSON text, which may begin behind other lines of its file.
   package static func parse(
     _ bytes: [UInt8], fromLine line: Int = 1
-  ) throws(LedgerProofFault) -> JSONValue {
+  ) throws(LedgerProofError) -> JSONValue {
     do throws(JSONError) {
       return try JSONValue.parse(bytes, limits: limits)
     } catch {

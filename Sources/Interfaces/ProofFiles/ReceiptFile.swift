@@ -16,7 +16,7 @@ package struct ReceiptFile: Hashable, Sendable {
   }
 
   /// Reads a receipt from its JSON form.
-  package init(json value: JSONValue) throws(LedgerProofFault) {
+  package init(json value: JSONValue) throws(LedgerProofError) {
     var reader = try FileReader(value, "")
     let format = try reader.text("format")
     guard format == ProofFile.receiptFormat else {

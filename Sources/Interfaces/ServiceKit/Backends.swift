@@ -45,7 +45,7 @@ extension APIProblem {
     self.init(
       .notReady,
       "\(feature) only after this node has caught up and all nodes run version"
-        + " \(ProtocolVersion.version(knowing: rules)) or later"
+        + " \(ProtocolVersion.firstRelease(supporting: rules)) or later"
         + (advice.map { "; until then, \($0)" } ?? ""),
       pauseSeconds: 5)
   }

@@ -247,8 +247,8 @@ extension ManagementHandler {
   // MARK: Creation
 
   fileprivate func create(_ request: CreationRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try backend.requireRules(SwarmGenesis.firstRules, "swarms can be created")
-    guard SwarmGenesis.isName(request.name) else {
+    try backend.requireRules(SwarmGenesis.minimumVersion, "swarms can be created")
+    guard SwarmGenesis.isValidName(request.name) else {
       throw APIProblem(
         field: "name", rule: "format",
         "must begin with a lowercase letter, followed by lowercase letters, digits or hyphens")
@@ -278,7 +278,7 @@ extension ManagementHandler {
       request.changes.list + [SwarmOptionValue(.encrypted, placement.isEncrypted ? 1 : 0)])
     let genesis = SwarmGenesis(
       cluster: backend.identity.cluster, name: request.name, nonce: Entropy.identifier(),
-      rules: backend.rules, validators: placement.hosts,
+      protocolVersion: backend.rules, validators: placement.hosts,
       followsHosts: request.validatorChanges.map { $0 == "auto" } ?? (settings.isolation != .strict)
     )
     let token = try request.token.resolve(context)

@@ -109,9 +109,9 @@ enum NodeStart {
   /// an upgrade with one program.
   private static var knownRules: UInt16 {
     guard let text = getenv("SWARMORACLE_RULES"), let rules = UInt16(String(cString: text)) else {
-      return ProtocolVersion.known
+      return ProtocolVersion.latest
     }
-    return min(max(rules, ProtocolVersion.released), ProtocolVersion.known)
+    return min(max(rules, ProtocolVersion.initial), ProtocolVersion.latest)
   }
 
   // MARK: Listeners

@@ -19,7 +19,7 @@ final class AccessScene {
   private(set) var tokens: [Caller: String] = [:]
 
   init(isClosed: Bool) {
-    side.node.control.rules = ProtocolVersion.known
+    side.node.control.rules = ProtocolVersion.latest
     http = TestClient(over: side.node, api: side.api)
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     let (bob, eve) = (http.register("Bob"), http.register("Eve"))

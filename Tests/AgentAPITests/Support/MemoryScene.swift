@@ -14,7 +14,7 @@ final class MemoryScene {
   let ada: TestClient.Agent
   let bob: TestClient.Agent
 
-  init(rules: UInt16 = ProtocolVersion.known, finalizes: Bool = false) throws {
+  init(rules: UInt16 = ProtocolVersion.latest, finalizes: Bool = false) throws {
     http = TestClient(over: TestNode(finalizes: finalizes, rules: rules), finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories

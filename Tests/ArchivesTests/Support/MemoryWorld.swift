@@ -25,7 +25,7 @@ final class MemoryWorld: MemorySource {
   private(set) var responseBytesMax = 0
   private(set) var marks: [ArchiveMark] = []
   private let chain: FixedChain
-  private var texts: [[MemoryID: SealedText]] = [[:], [:], [:]]
+  private var texts: [[MemoryID: EncryptedContent]] = [[:], [:], [:]]
   private var secrets: [SpaceID: (secret: SpaceSecret, holder: Int)] = [:]
   private var facts: [MemoryFact] = []
   private var factsByMemory: [MemoryID: [MemoryFact]] = [:]
@@ -61,7 +61,7 @@ final class MemoryWorld: MemorySource {
     let (secret, holder) = try #require(secrets[space])
     let sealed = secret.encrypt(
       Array(repeating: 65, count: bytes), context: space.bytes + memory.bytes + [3])
-    let text = SealedText(memory: memory, space: space, bytes: sealed)
+    let text = EncryptedContent(memory: memory, space: space, bytes: sealed)
     texts[holder][memory] = text
     write(
       .remember(
@@ -82,7 +82,7 @@ final class MemoryWorld: MemorySource {
 
   func corrupt(_ memory: MemoryID, at member: Int) {
     texts[member][memory] = texts[member][memory].map {
-      SealedText(memory: memory, space: $0.space, bytes: $0.bytes.reversed())
+      EncryptedContent(memory: memory, space: $0.space, bytes: $0.bytes.reversed())
     }
   }
 

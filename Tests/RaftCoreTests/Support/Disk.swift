@@ -9,7 +9,7 @@ struct Disk {
   private var pending: [ControlWrite] = []
 
   init(life: UInt64 = 0) {
-    recovery = ControlRecovery(life: life)
+    recovery = ControlRecovery(raftIncarnation: life)
   }
 
   /// A disk that holds something already.
@@ -38,12 +38,12 @@ struct Disk {
   var pendingCount: Int { pending.count }
 
   var lastIndex: UInt64 {
-    max(recovery.entries.last?.index ?? 0, recovery.snapshot?.head.index ?? 0)
+    max(recovery.entries.last?.index ?? 0, recovery.snapshot?.metadata.index ?? 0)
   }
 
   /// Whether an entry is durable, as such or in a snapshot.
   func holds(_ index: UInt64, term: UInt64) -> Bool {
-    if let snapshot = recovery.snapshot, index <= snapshot.head.index { return true }
+    if let snapshot = recovery.snapshot, index <= snapshot.metadata.index { return true }
     guard let first = recovery.entries.first, index >= first.index,
       index - first.index < UInt64(recovery.entries.count)
     else { return false }
@@ -60,7 +60,7 @@ struct Disk {
       recovery.entries.removeAll { $0.index >= first.index }
       recovery.entries.append(contentsOf: step.entries)
     }
-    if let taken = step.takenSnapshot { recovery.snapshot = taken }
+    if let taken = step.localSnapshot { recovery.snapshot = taken }
     if let through = step.compactedThrough {
       recovery.entries.removeAll { $0.index <= through }
     }

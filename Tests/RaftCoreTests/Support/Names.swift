@@ -11,7 +11,7 @@ enum Name {
   }
 
   static func member(_ number: Int, life: UInt64 = 0) -> RaftMember {
-    RaftMember(node: node(number), life: life)
+    RaftMember(node: node(number), incarnation: life)
   }
 
   static func id(_ number: Int) -> RaftID { member(number).id }

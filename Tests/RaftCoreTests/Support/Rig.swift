@@ -20,7 +20,7 @@ struct Rig {
     // Steps by hand let no time pass.
     settings.commitNoticeDelay = .zero
     change(&settings)
-    disk = Disk(recovery ?? ControlRecovery(life: 0))
+    disk = Disk(recovery ?? ControlRecovery(raftIncarnation: 0))
     raft = try Raft(
       node: Name.node(number), settings: settings, recovery: disk.recovery,
       bootstrap: isFounder ? Name.configuration(voters: voters) : nil)

@@ -326,8 +326,8 @@ final class World {
       }
       machines[number].applied = word(0)
       machines[number].state = word(1)
-      judge.restore(restored.head.index, word(1))
-      if word(0) != restored.head.index { judge.fail("a snapshot of another index") }
+      judge.restore(restored.metadata.index, word(1))
+      if word(0) != restored.metadata.index { judge.fail("a snapshot of another index") }
     }
     for entry in effects.committed {
       if entry.index != machines[number].applied + 1 {

@@ -47,7 +47,7 @@ extension ControlState {
       }
       return false
     }
-    guard plan.settings.isValid, UInt64(plan.genesis.rules) <= settings.rules else {
+    guard plan.settings.isValid, UInt64(plan.genesis.protocolVersion) <= settings.rules else {
       throw .invalidSettings
     }
     guard swarmTable.count < settings[.swarmsMax],

@@ -116,7 +116,7 @@ extension MemoryReplication {
     audit.cursor = (0, [])
     guard let recorded = audit.recorded, recorded.row > 0,
       let fact = try store.facts(after: recorded.row - 1, limit: 1).first,
-      fact.row == recorded.row, recorded.mark == fact.mark + audit.replicatedSum.bytes
+      fact.row == recorded.row, recorded.fingerprint == fact.mark + audit.replicatedSum.bytes
     else { return }
     audit.cursor = (fact.row, fact.mark)
   }
@@ -129,7 +129,7 @@ extension MemoryReplication {
       audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
       && cleanup.strayCopies.isEmpty
     let next = ScanCheckpoint(
-      row: cursor.row, mark: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
+      row: cursor.row, fingerprint: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
     defer { audit.recorded = next }
     return next == audit.recorded ? nil : next
   }
@@ -176,7 +176,7 @@ extension MemoryReplication {
   }
 
   private mutating func noteStored(
-    _ text: SealedText, _ card: MemoryMetadata, _ found: inout Findings
+    _ text: EncryptedContent, _ card: MemoryMetadata, _ found: inout Findings
   ) {
     repair.noteStored(text)
     if card.expiresMilliseconds > 0 {
@@ -208,7 +208,7 @@ extension MemoryReplication {
     let card = lookup.summary.card
     var stored = try store.text(of: memory.memory)
     let isNameTaken = try isClaimed(stored, outside: memory.space, store)
-    var spare: SealedText?
+    var spare: EncryptedContent?
     for digest in lookup.digests {
       guard let found = try store.text(of: .spare(digest)) else { continue }
       if digest == card.digest { spare = found }
@@ -227,7 +227,7 @@ extension MemoryReplication {
         findings.changes.dropped.append(memory)
         if !lookup.digests.contains(other.digest) { keepAsSpare(other, &findings.changes) }
       }
-      stored = spare.map { SealedText(memory: memory.memory, space: memory.space, bytes: $0.bytes) }
+      stored = spare.map { EncryptedContent(memory: memory.memory, space: memory.space, bytes: $0.bytes) }
       findings.changes.kept[memory.memory] = stored
     }
     guard audit.replicated.contains(memory.space) else { return }

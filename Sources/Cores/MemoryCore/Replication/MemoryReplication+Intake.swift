@@ -123,15 +123,15 @@ extension MemoryReplication {
     try store.keep(secrets)
   }
 
-  mutating func keepAsSpare(_ text: SealedText, _ changes: inout TextChanges) {
-    let spare = SealedText(memory: .spare(text.digest), space: text.space, bytes: text.bytes)
+  mutating func keepAsSpare(_ text: EncryptedContent, _ changes: inout TextChanges) {
+    let spare = EncryptedContent(memory: .spare(text.digest), space: text.space, bytes: text.bytes)
     changes.kept[spare.memory] = spare
     suspectOrphan(spare.reference)
   }
 
   /// Whether a stored text belongs to a memory of the same name in another space.
   func isClaimed(
-    _ stored: SealedText?, outside space: SpaceID, _ store: some ReplicaStore
+    _ stored: EncryptedContent?, outside space: SpaceID, _ store: some ReplicaStore
   ) throws -> Bool {
     guard let stored, stored.space != space, !directory.isForgotten(stored.space),
       let summary = try lookUp(stored.reference, store)?.summary
@@ -155,8 +155,8 @@ extension MemoryReplication {
 
   func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now.wallMilliseconds) }
 
-  func canOpen(_ text: SealedText, _ store: some ReplicaStore) throws -> Bool {
-    try store.secrets(of: text.space).contains { text.isSealed(to: $0.publicKey) }
+  func canOpen(_ text: EncryptedContent, _ store: some ReplicaStore) throws -> Bool {
+    try store.secrets(of: text.space).contains { text.isEncrypted(to: $0.publicKey) }
   }
 
   func seeds(of space: SpaceID, _ store: some ReplicaStore) throws -> [ReplicaBatch.Key] {
@@ -168,7 +168,7 @@ extension MemoryReplication {
 struct TextChanges {
   /// A name that is also in `kept` gets the new text.
   var dropped: [MemoryReference] = []
-  var kept: [MemoryID: SealedText] = [:]
+  var kept: [MemoryID: EncryptedContent] = [:]
 
   func commit(to store: inout some ReplicaStore) throws {
     let texts = kept.keys.sorted().compactMap { kept[$0] }
@@ -187,6 +187,6 @@ extension Identifier where Kind == MemoryKind {
   static func spare(_ digest: Digest) -> MemoryID { MemoryID(truncating: digest) }
 }
 
-extension SealedText {
+extension EncryptedContent {
   var reference: MemoryReference { MemoryReference(memory, in: space) }
 }

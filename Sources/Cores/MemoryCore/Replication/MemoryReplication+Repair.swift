@@ -206,7 +206,7 @@ extension MemoryReplication {
     repair.keyless.insert(space)
     repair.lostKeys[space] = keys
     for memory in try store.memories(of: space, limit: .max) {
-      guard let text = try store.text(of: memory), keys.contains(where: text.isSealed),
+      guard let text = try store.text(of: memory), keys.contains(where: text.isEncrypted),
         let summary = try lookUp(text.reference, store)?.summary, !isGone(summary)
       else { continue }
       repair.noteStored(text)

@@ -80,7 +80,7 @@ extension MemoryReplication {
   /// Stores the texts of a write on this node and returns the parcel for the replicas. It has keys
   /// only if they open all of its texts.
   package mutating func stage(
-    _ texts: [SealedText], in space: SpaceID, store: inout some ReplicaStore,
+    _ texts: [EncryptedContent], in space: SpaceID, store: inout some ReplicaStore,
     into effects: inout ReplicationEffects
   ) throws -> ReplicaBatch {
     precondition(texts.allSatisfy { $0.space == space }, "a write to several spaces")

@@ -97,9 +97,9 @@ struct Repair: Sendable {
   }
 
   /// Records that the text which a card names is stored.
-  mutating func noteStored(_ text: SealedText) {
+  mutating func noteStored(_ text: EncryptedContent) {
     abandon(text.memory)
-    if lostKeys[text.space]?.contains(where: text.isSealed) == true {
+    if lostKeys[text.space]?.contains(where: text.isEncrypted) == true {
       undecryptable[text.memory] = text.space
     }
   }

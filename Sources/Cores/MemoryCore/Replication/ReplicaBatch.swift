@@ -27,7 +27,7 @@ package struct ReplicaBatch: Hashable, Sendable {
   /// Secrets.
   package var secrets: [Key] = []
   /// Texts, sealed.
-  package var texts: [SealedText] = []
+  package var texts: [EncryptedContent] = []
 
   package init() {}
 
@@ -103,7 +103,7 @@ extension ReplicaBatch: WireCodable {
       let memory: MemoryID = try cursor.readIdentifier(span)
       let space: SpaceID = try cursor.readIdentifier(span)
       let bytes = try cursor.readBytes(span, limit: Int(OperationLimits.memoryBytes.upperBound))
-      texts.append(SealedText(memory: memory, space: space, bytes: bytes))
+      texts.append(EncryptedContent(memory: memory, space: space, bytes: bytes))
     }
   }
 }

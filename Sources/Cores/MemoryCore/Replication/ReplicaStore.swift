@@ -44,13 +44,13 @@ package protocol ReplicaStore {
   func namedMemories(in space: SpaceID) throws -> [MemoryID]
 
   /// A text; `nil` if it is not stored.
-  func text(of memory: MemoryID) throws -> SealedText?
+  func text(of memory: MemoryID) throws -> EncryptedContent?
   /// The first memories of a space whose texts are stored.
   func memories(of space: SpaceID, limit: Int) throws -> [MemoryID]
   /// The texts that are stored behind a name, of whatever space, ascending.
   func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference]
   /// Stores texts whose names are free, and removes all of them from the missing list.
-  mutating func keep(_ texts: [SealedText]) throws
+  mutating func keep(_ texts: [EncryptedContent]) throws
   /// Deletes texts and their entries in the missing list.
   mutating func drop(_ memories: [MemoryID]) throws
   /// Deletes some texts that expired before a time; returns whether there may be more.

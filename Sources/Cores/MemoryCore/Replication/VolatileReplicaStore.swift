@@ -7,7 +7,7 @@ package import Records
 package struct VolatileReplicaStore: ReplicaStore, Sendable {
   /// What a crash rolls back to the last sync.
   private struct Texts: Sendable {
-    var stored = SortedMap<MemoryID, SealedText>()
+    var stored = SortedMap<MemoryID, EncryptedContent>()
     var missing = SortedMap<MemoryID, SpaceID>()
     var expiring = SortedMap<MemoryID, UInt64>()
     var checkpoint: ScanCheckpoint?
@@ -24,8 +24,8 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
   /// A stand-in for encryption, which is random: the header of a sealed text, then `body` as it is.
   package static func text(
     _ memory: MemoryID, in space: SpaceID, to publicKey: Digest, body: [UInt8]
-  ) -> SealedText {
-    SealedText(
+  ) -> EncryptedContent {
+    EncryptedContent(
       memory: memory, space: space, bytes: [1, 1] + publicKey.bytes.prefix(8) + body + [0])
   }
 
@@ -49,7 +49,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
   /// Whether the text of a card is stored together with its key.
   package func canRead(_ card: MemoryMetadata) -> Bool {
     guard let text = text(of: card.memory), text.digest == card.digest else { return false }
-    return secrets(of: card.space).contains { text.isSealed(to: $0.publicKey) }
+    return secrets(of: card.space).contains { text.isEncrypted(to: $0.publicKey) }
   }
 
   package func facts(after row: Int64, limit: Int) -> [MemoryFact] {
@@ -64,7 +64,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
     Set(log.compactMap { $0.operation?.space == space ? $0.operation?.memory : nil }).sorted()
   }
 
-  package func text(of memory: MemoryID) -> SealedText? { texts.stored[memory] }
+  package func text(of memory: MemoryID) -> EncryptedContent? { texts.stored[memory] }
 
   package func memories(of space: SpaceID, limit: Int) -> [MemoryID] {
     texts.stored.entries.filter { $0.value.space == space }.prefix(limit).map(\.key)
@@ -78,7 +78,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
   /// The spaces of which a text is stored, ascending.
   package func spaces() -> [SpaceID] { Set(texts.stored.entries.map(\.value.space)).sorted() }
 
-  package mutating func keep(_ list: [SealedText]) {
+  package mutating func keep(_ list: [EncryptedContent]) {
     for text in list {
       if texts.stored[text.memory] == nil { texts.stored[text.memory] = text }
       texts.missing[text.memory] = nil

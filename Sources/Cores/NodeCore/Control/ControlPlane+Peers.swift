@@ -37,7 +37,7 @@ extension ControlPlane {
     precondition(peers[Int(peer.value)].node == node, "peer \(peer.value) is another node")
     peers[Int(peer.value)].isConnected = true
     peers[Int(peer.value)].member = nil
-    let hello = ControlHello(cluster: configuration.cluster, life: member.life)
+    let hello = ControlHello(cluster: configuration.cluster, life: member.incarnation)
     effects.sends.append(.init(peer: peer, message: .hello(hello), isDatagram: false))
     membership.handle(.connected(node), at: now, into: &membershipEffects)
     isViewStale = true
@@ -110,10 +110,10 @@ extension ControlPlane {
     }
     if let known = peers[Int(peer.value)].member {
       // Older programs greet twice when they connect twice within a turn.
-      if known.life != hello.life { effects.disconnects.append((peer, "changed its incarnation")) }
+      if known.incarnation != hello.life { effects.disconnects.append((peer, "changed its incarnation")) }
       return
     }
-    let greeted = RaftMember(node: peers[Int(peer.value)].node, life: hello.life)
+    let greeted = RaftMember(node: peers[Int(peer.value)].node, incarnation: hello.life)
     peers[Int(peer.value)].member = greeted
     raft.handle(.connected(greeted.id), at: now, into: &raftEffects)
     followLeader(at: now, into: &effects)

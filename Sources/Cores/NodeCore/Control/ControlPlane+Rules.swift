@@ -50,11 +50,11 @@ extension ControlPlane {
 
   /// Stops a node whose program does not know the rules in force.
   func checkRules(into effects: inout ControlPlaneEffects) {
-    guard rules > ProtocolVersion.known else { return }
+    guard rules > ProtocolVersion.latest else { return }
     effects.notices.append(
       .unusable(
         "the cluster uses protocol version \(rules), but this binary supports up to "
-          + "\(ProtocolVersion.known): install the release that the other nodes run"))
+          + "\(ProtocolVersion.latest): install the release that the other nodes run"))
   }
 
   /// Whether a forwarded command would raise the rules beyond those that are final here.

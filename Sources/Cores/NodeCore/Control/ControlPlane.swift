@@ -91,9 +91,9 @@ package struct ControlPlane: Sendable {
   /// The highest rules that every member knows.
   package internal(set) var commonRules: UInt16 = 0
   /// The rules in the final state.
-  var finalRules = ProtocolVersion.released
+  var finalRules = ProtocolVersion.initial
   /// The same when this process started.
-  var rulesAtStart = ProtocolVersion.released
+  var rulesAtStart = ProtocolVersion.initial
 
   // Steps.
   var nextStep: UInt64 = 1
@@ -125,11 +125,11 @@ package struct ControlPlane: Sendable {
     _ configuration: ControlPlaneConfiguration, recovery: ControlRecovery, at now: Moment
   ) throws {
     self.configuration = configuration
-    member = RaftMember(node: configuration.node, life: recovery.life)
+    member = RaftMember(node: configuration.node, incarnation: recovery.raftIncarnation)
     state = ControlState(founders: configuration.founders, rules: configuration.firstRules)
     raft = try Raft(
       node: configuration.node, settings: configuration.raft, recovery: recovery,
-      bootstrap: recovery.life == 0 ? configuration.bootstrap : nil)
+      bootstrap: recovery.raftIncarnation == 0 ? configuration.bootstrap : nil)
     membership = Membership(
       node: configuration.node, attributes: configuration.attributes,
       persistedIncarnation: recovery.incarnation, limits: configuration.membership,
@@ -138,7 +138,7 @@ package struct ControlPlane: Sendable {
       node: configuration.node, settings: configuration.coordinator, at: now)
     sessionRandom = Xoshiro256(seed: configuration.seed, purpose: "sessions")
     session = ControlSession(
-      number: max(1, sessionRandom.next()), openedAt: recovery.snapshot?.head.index ?? 0)
+      number: max(1, sessionRandom.next()), openedAt: recovery.snapshot?.metadata.index ?? 0)
   }
 }
 

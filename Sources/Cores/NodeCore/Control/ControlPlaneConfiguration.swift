@@ -34,7 +34,7 @@ package struct ControlPlaneConfiguration: Sendable {
   /// For every choice by chance, and for the names of sessions: two lives of a node never share it.
   package var seed: UInt64
   /// The rules with which the control state begins: the first ones, unless a test says otherwise.
-  package var firstRules = ProtocolVersion.released
+  package var firstRules = ProtocolVersion.initial
   /// Whether applied entries are handed out: for checkers.
   package var showsApplied = false
 
@@ -57,7 +57,7 @@ package struct ControlPlaneConfiguration: Sendable {
 
   /// The same for founders in ascending order.
   static func bootstrap(of founders: [NodeID]) -> RaftConfiguration {
-    let members = founders.map { RaftMember(node: $0, life: 0) }
+    let members = founders.map { RaftMember(node: $0, incarnation: 0) }
     let votersMax = Int(ControlSetting.votersMax.standard)
     return RaftConfiguration(
       members: members, voters: members.prefix(votersMax).map(\.id),

@@ -18,7 +18,7 @@ package enum SoleVoter {
   package static func step(
     for node: NodeID, founders: [NodeID], replacing recovery: ControlRecovery
   ) throws(WireError) -> ControlWrite {
-    let held = recovery.snapshot?.head.index ?? 0
+    let held = recovery.snapshot?.metadata.index ?? 0
     var state = ControlState(founders: founders.sorted())
     if let snapshot = recovery.snapshot {
       state = try ControlState(
@@ -38,7 +38,7 @@ package enum SoleVoter {
     let vote = ControlCommand(operation: .restoreMember(node, role: .voter))
     _ = state.apply(vote, index: last + 1, into: &notices)
 
-    let member = RaftMember(node: node, life: recovery.life)
+    let member = RaftMember(node: node, incarnation: recovery.raftIncarnation)
     let term = recovery.hardState.term + termLeap
     let index = last + indexLeap
     var step = ControlWrite(sequence: 1)

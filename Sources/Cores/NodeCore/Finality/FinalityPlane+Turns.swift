@@ -188,8 +188,8 @@ extension FinalityPlane {
   }
 
   private mutating func offer(_ wanted: BodyWanted, _ advances: [CutAdvance], at now: Moment) {
-    let said = wanted.parentChain.flatMap(\.body.transactions).map(\.forker)
-    let transactions = [fork].compactMap(\.self).filter { !said.contains($0.forker) }
+    let said = wanted.parentChain.flatMap(\.body.transactions).map(\.equivocator)
+    let transactions = [fork].compactMap(\.self).filter { !said.contains($0.equivocator) }
     engine.handle(
       .body(
         BlockBody(advances: advances, transactions: transactions), parent: wanted.parent.hash,

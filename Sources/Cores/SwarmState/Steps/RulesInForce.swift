@@ -31,14 +31,14 @@ package struct RulesInForce: Hashable, Sendable {
   }
 
   /// The rules with which every cluster begins.
-  package static let released = RulesInForce(number: ProtocolVersion.released, rises: [])
+  package static let released = RulesInForce(number: ProtocolVersion.initial, rises: [])
   /// Whatever the program knows, since ever: for tables that no final state stands beside.
   package static let all = RulesInForce(
-    number: ProtocolVersion.known, rises: [Rise(rules: .max, time: .zero)])
+    number: ProtocolVersion.latest, rises: [Rise(rules: .max, time: .zero)])
 
   /// Whether an operation counts that came with some rules; `nil` while these are not in force.
   package func counts(_ rules: UInt16, at time: HybridTime) -> Bool? {
-    if rules <= ProtocolVersion.released { return true }
+    if rules <= ProtocolVersion.initial { return true }
     return rises.first { $0.rules >= rules }.map { time > $0.time }
   }
 }

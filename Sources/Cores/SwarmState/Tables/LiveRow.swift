@@ -26,7 +26,7 @@ extension LiveRow {
     var copy = self
     var columns = Columns(writing: RowBuilder(table: Self.schema.number, capacity: capacity))
     copy.visit(&columns)
-    if Self.schema.isSealed { columns.builder?.appendSeal() }
+    if Self.schema.isChecksummed { columns.builder?.appendChecksum() }
     guard let row = columns.builder?.row else { preconditionFailure("nothing was written") }
     return row
   }
@@ -43,7 +43,7 @@ extension LiveRow {
     self.init()
     let (count, schema) = (row.columnCount, Self.schema)
     guard count == schema.columns.count else { throw Self.bad(count) }
-    if schema.isSealed && !row.hasSeal { throw Self.bad(count - 1) }
+    if schema.isChecksummed && !row.hasValidChecksum { throw Self.bad(count - 1) }
     var columns = Columns(.decode(row))
     visit(&columns)
     if let column = columns.fault { throw Self.bad(column) }
@@ -88,7 +88,7 @@ extension TableSchema {
     self.init(
       number: number, name: name,
       columns: columns.declared + (isSealed ? [Column("seal", .integer)] : []),
-      keyColumnCount: keyColumnCount, indexes: indexes, isSealed: isSealed)
+      keyColumnCount: keyColumnCount, indexes: indexes, isChecksummed: isSealed)
     self.isGrouped = isGrouped
     self.archive = archive?.number
   }

@@ -1,50 +1,50 @@
-/// One step of what a node's control plane makes durable, to be carried out after all earlier ones.
+/// One ordered write to the control plane's storage.
 ///
-/// The parts of one step are carried out in the order in which they are declared here. A step is
-/// durable when all of it is, and only after all earlier steps.
+/// Its fields are persisted in declaration order. A write is durable once all its fields and all
+/// earlier writes are.
 package struct ControlWrite: Sendable {
-  /// Numbers steps from 1 without gaps in one run. Raft counts its own, and the control plane
-  /// renumbers them among all steps of the node.
+  /// A gapless sequence number, from 1 in each run. Raft numbers its own writes, and the control
+  /// plane renumbers them among all of the node's writes.
   package var sequence: UInt64
   /// The incarnation that membership may announce once this is durable.
   package var incarnation: UInt64?
-  /// Term, vote and commit; before any entry of that term.
+  /// The term, vote and commit index, persisted before any entry of that term.
   package var hardState: RaftHardState?
-  /// A snapshot received from a leader: replaces the stored one, and the log is void.
+  /// A snapshot from the leader. It replaces the stored snapshot and discards the log.
   package var installedSnapshot: RaftSnapshot?
-  /// Entries to append, contiguous; stored entries from the first one's index on are void.
+  /// Contiguous entries to append, after truncating the log from the first one's index.
   package var entries: [RaftEntry] = []
-  /// A snapshot that this node made of its own state; the log stays as it is.
-  package var takenSnapshot: RaftSnapshot?
-  /// Entries up to this index are not needed any more, and may stay.
+  /// A snapshot of this node's own state; the log is unchanged.
+  package var localSnapshot: RaftSnapshot?
+  /// The index through which storage may, but need not, discard entries.
   package var compactedThrough: UInt64?
 
   package init(sequence: UInt64) {
     self.sequence = sequence
   }
 
-  /// Whether there is nothing to do.
+  /// Whether there is nothing to persist.
   package var isEmpty: Bool {
     incarnation == nil && hardState == nil && installedSnapshot == nil && entries.isEmpty
-      && takenSnapshot == nil && compactedThrough == nil
+      && localSnapshot == nil && compactedThrough == nil
   }
 }
 
-/// What a node's control plane starts from: what its storage held.
+/// The control plane's state as recovered from storage.
 package struct ControlRecovery: Sendable {
-  /// The life of this control log (`RaftMember.life`).
-  package var life: UInt64
-  /// The last incarnation that may have been announced.
+  /// The incarnation of this Raft log (see `RaftMember`).
+  package var raftIncarnation: UInt64
+  /// The last membership incarnation that may have been announced.
   package var incarnation: UInt64 = 0
-  /// Term, vote and commit.
+  /// The term, vote and commit index.
   package var hardState = RaftHardState()
   /// The newest snapshot.
   package var snapshot: RaftSnapshot?
   /// The entries after the snapshot, and those before it that were kept; contiguous.
   package var entries: [RaftEntry] = []
 
-  /// What a node starts from whose control log never ran.
-  package init(life: UInt64) {
-    self.life = life
+  /// Creates the state of a new, empty Raft log.
+  package init(raftIncarnation: UInt64) {
+    self.raftIncarnation = raftIncarnation
   }
 }

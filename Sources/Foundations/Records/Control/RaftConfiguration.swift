@@ -1,23 +1,23 @@
 package import Wire
 
-/// Who takes part in the control log, and as what.
+/// The Raft membership: voters and learners.
 ///
 /// While `outgoing` is not empty the configuration is joint: elections and commits need a majority
 /// of `voters` and one of `outgoing` (Ongaro 2014, section 4.3).
 package struct RaftConfiguration: Hashable, Sendable, WireCodable {
-  /// Members that a configuration may list.
+  /// The maximum number of members.
   package static let membersMax = 512
 
-  /// Everybody named below, in ascending order of name.
+  /// All voters and learners, sorted by ID.
   package private(set) var members: [RaftMember]
-  /// The voters, or those to be, in ascending order.
+  /// The voters, sorted. In a joint configuration, the incoming set.
   package private(set) var voters: [RaftID]
-  /// The voters until the change is over, in ascending order; empty when no change is under way.
+  /// The old voters of a joint configuration, sorted; otherwise empty.
   package private(set) var outgoing: [RaftID]
   /// Members that receive the log and do not vote, in ascending order.
   package private(set) var learners: [RaftID]
 
-  /// Joins the parts; each member must appear in `members`, and be voter or learner, not both.
+  /// Every ID must appear in `members`, and each member must be a voter or a learner, not both.
   package init(
     members: [RaftMember], voters: [RaftID], outgoing: [RaftID] = [], learners: [RaftID] = []
   ) {
@@ -25,7 +25,7 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
     self.voters = voters.sorted()
     self.outgoing = outgoing.sorted()
     self.learners = learners.sorted()
-    precondition(problem == nil, "a control configuration: \(problem ?? "")")
+    precondition(violation == nil, "a control configuration: \(violation ?? "")")
   }
 
   package init() {
@@ -35,33 +35,33 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
     learners = []
   }
 
-  /// Whether a change of voters is under way.
+  /// Whether a change of voters is in progress.
   package var isJoint: Bool { !outgoing.isEmpty }
 
-  /// The member with a name.
+  /// Returns the member with an ID.
   package func member(_ id: RaftID) -> RaftMember? { members.first { $0.id == id } }
 
-  /// The members that are lives of a node; more than one only while one replaces the other.
+  /// Returns a node's incarnations; more than one only while one replaces another.
   package func members(of node: NodeID) -> [RaftMember] { members.filter { $0.node == node } }
 
-  /// Whether somebody votes, in either half.
+  /// Whether a member is an incoming or outgoing voter.
   package func isVoter(_ id: RaftID) -> Bool { voters.contains(id) || outgoing.contains(id) }
 
-  /// Whether somebody receives the log and does not vote.
+  /// Whether a member receives the log without voting.
   package func isLearner(_ id: RaftID) -> Bool { learners.contains(id) }
 
-  /// Whether those for whom `holds` is true are a majority, of both halves when joint.
-  package func isQuorum(_ holds: (RaftID) -> Bool) -> Bool {
-    RaftConfiguration.isMajority(voters, holds)
-      && (outgoing.isEmpty || RaftConfiguration.isMajority(outgoing, holds))
+  /// Whether a majority of the voters satisfy `predicate`, in both sets when joint.
+  package func isQuorum(_ predicate: (RaftID) -> Bool) -> Bool {
+    RaftConfiguration.isMajority(voters, predicate)
+      && (outgoing.isEmpty || RaftConfiguration.isMajority(outgoing, predicate))
   }
 
-  private static func isMajority(_ voters: [RaftID], _ holds: (RaftID) -> Bool) -> Bool {
-    voters.count(where: holds) > voters.count / 2
+  private static func isMajority(_ voters: [RaftID], _ predicate: (RaftID) -> Bool) -> Bool {
+    voters.count(where: predicate) > voters.count / 2
   }
 
-  /// Why the parts do not fit together.
-  private var problem: String? {
+  /// The reason that the configuration is invalid, if any.
+  private var violation: String? {
     if members.count > RaftConfiguration.membersMax { return "\(members.count) members" }
     for list in [members.map(\.id), voters, outgoing, learners] {
       for (left, right) in zip(list, list.dropFirst()) where left >= right {
@@ -105,6 +105,6 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
     voters = lists[0]
     outgoing = lists[1]
     learners = lists[2]
-    if problem != nil { throw .invalid("a control configuration whose parts do not fit") }
+    if violation != nil { throw .invalid("a control configuration whose parts do not fit") }
   }
 }

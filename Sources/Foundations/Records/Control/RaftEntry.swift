@@ -1,29 +1,27 @@
 package import Wire
 
-/// One entry of the control log.
+/// A Raft log entry.
 package struct RaftEntry: Hashable, Sendable, WireCodable {
-  /// What an entry carries.
+  /// The payload type.
   package enum Kind: UInt8, Sendable {
-    /// Nothing: what a leader's term begins with.
+    /// The no-op that starts a leader's term.
     case empty = 0
-    /// A command of the control state.
+    /// A state machine command.
     case command = 1
-    /// A configuration, in force from the moment it is appended.
+    /// A configuration, effective as soon as it is appended.
     case configuration = 2
   }
 
   /// The largest payload, in bytes.
   package static let payloadBytesMax = 128 * 1_024
-  /// What an entry takes besides its payload, at most: for budgets.
+  /// An upper bound on an entry's size without its payload, for byte budgets.
   package static let overheadBytes = 24
 
-  /// The term in which a leader made it.
+  /// The term in which the leader created it.
   package let term: UInt64
-  /// Its place, counted from 1.
+  /// The 1-based log index.
   package let index: UInt64
-  /// What it carries.
   package let kind: Kind
-  /// The bytes, as the kind defines them.
   package let payload: [UInt8]
 
   package init(term: UInt64, index: UInt64, kind: Kind, payload: [UInt8]) {
@@ -36,7 +34,7 @@ package struct RaftEntry: Hashable, Sendable, WireCodable {
     self.payload = payload
   }
 
-  /// What it counts toward windows of bytes.
+  /// The size charged against byte budgets.
   package var byteCount: Int { payload.count + RaftEntry.overheadBytes }
 
   package func encode(into writer: inout WireWriter) {
@@ -57,13 +55,13 @@ package struct RaftEntry: Hashable, Sendable, WireCodable {
   }
 }
 
-/// What a member of the control log must never forget.
+/// The Raft state that must survive a restart.
 package struct RaftHardState: Hashable, Sendable {
   /// The latest term it has seen.
   package var term: UInt64
-  /// Whom it voted for in that term.
+  /// The candidate that it voted for in that term.
   package var vote: RaftID?
-  /// An index that is known to be committed: may lag behind, never ahead.
+  /// A lower bound on the commit index.
   package var commit: UInt64
 
   package init(term: UInt64 = 0, vote: RaftID? = nil, commit: UInt64 = 0) {

@@ -2,27 +2,26 @@ internal import Crypto
 internal import Primitives
 package import Wire
 
-/// One life of one node as the control log's protocol knows it.
+/// The Raft ID of one incarnation of a node.
 ///
-/// The number is a hash of the node's key and of the life of its control log. A node that loses its
-/// disk therefore comes back as somebody else, who has promised nothing (Ongaro 2014 assumes that a
-/// server keeps its state; whoever lost it must not vote again under its old name).
+/// It is a hash of the node's key and its Raft log's incarnation, so a node that loses its disk
+/// rejoins as a new member with no prior votes. Raft (Ongaro 2014) assumes stable storage: a server
+/// that has lost its state must not vote again under its old ID.
 package struct RaftID: Hashable, Comparable, Sendable {
   /// The number, never zero.
   package let value: UInt64
 
-  /// Takes a number as read from the wire or the disk; `nil` for zero.
+  /// Wraps a decoded value; `nil` for zero.
   package init?(_ value: UInt64) {
     guard value != 0 else { return nil }
     self.value = value
   }
 
-  /// Derives the number.
-  package init(node: NodeID, life: UInt64) {
+  package init(node: NodeID, incarnation: UInt64) {
     var hash = Blake2b(.controlMember)
     hash.update(node.key)
     var writer = WireWriter()
-    writer.write(life)
+    writer.write(incarnation)
     hash.update(writer.bytes)
     value = max(1, hash.finalize().words.0)
   }
@@ -38,31 +37,29 @@ extension RaftID: CustomStringConvertible {
   }
 }
 
-/// A member of the control log: a node and the life of its control log.
+/// A Raft member: a node and the incarnation of its Raft log.
 package struct RaftMember: Hashable, Comparable, Sendable, WireCodable {
-  /// The node.
   package let node: NodeID
-  /// Which life: 0 for a node that the genesis document lists and that never lost its disk.
-  package let life: UInt64
-  /// The name that follows from both.
+  /// Zero for a genesis member that has never lost its disk.
+  package let incarnation: UInt64
+  /// The ID derived from the node and its incarnation.
   package let id: RaftID
 
-  /// Names one life of a node.
-  package init(node: NodeID, life: UInt64) {
+  package init(node: NodeID, incarnation: UInt64) {
     self.node = node
-    self.life = life
-    id = RaftID(node: node, life: life)
+    self.incarnation = incarnation
+    id = RaftID(node: node, incarnation: incarnation)
   }
 
   package static func < (left: RaftMember, right: RaftMember) -> Bool { left.id < right.id }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(node.key)
-    writer.write(life)
+    writer.write(incarnation)
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let node = NodeID(key: try cursor.readDigest(span))
-    self.init(node: node, life: try cursor.readUInt64(span))
+    self.init(node: node, incarnation: try cursor.readUInt64(span))
   }
 }

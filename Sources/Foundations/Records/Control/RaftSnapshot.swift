@@ -2,22 +2,22 @@ internal import Crypto
 package import Primitives
 package import Wire
 
-/// What a snapshot of the control state is, without its bytes.
-package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
-  /// The bytes of each chunk but the last.
+/// The metadata of a Raft snapshot.
+package struct RaftSnapshotMetadata: Hashable, Sendable, WireCodable {
+  /// The size of every chunk but the last.
   package static let chunkBytes = 256 * 1_024
-  /// Chunks that a snapshot may have: 256 MiB. Under the first rules none has more than half.
+  /// The maximum number of chunks: 1 GiB. Under protocol version 1, no snapshot exceeds 128 MiB.
   package static let chunksMax = 4_096
 
-  /// The last entry that it reflects.
+  /// The index of the last included entry.
   package let index: UInt64
   /// That entry's term.
   package let term: UInt64
-  /// Who took part as of that entry.
+  /// The membership as of that entry.
   package let configuration: RaftConfiguration
-  /// The bytes of all chunks.
+  /// The total size of the chunks.
   package let byteCount: UInt64
-  /// The digest of each chunk, in order: each can be verified when it comes.
+  /// The digest of each chunk, in order, so that each can be verified on arrival.
   package let chunkDigests: [Digest]
 
   package init(
@@ -31,17 +31,17 @@ package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
     self.chunkDigests = chunkDigests
   }
 
-  /// Whether `bytes` are chunk `number`.
+  /// Whether `bytes` match the length and digest of chunk `number`.
   package func verifies(_ bytes: [UInt8], chunk number: Int) -> Bool {
     guard chunkDigests.indices.contains(number) else { return false }
     return bytes.count == length(ofChunk: number)
       && Blake2b.hash(bytes, .controlChunk) == chunkDigests[number]
   }
 
-  /// How many bytes chunk `number` has.
+  /// Returns the size of chunk `number` in bytes.
   package func length(ofChunk number: Int) -> Int {
-    let whole = RaftSnapshotHead.chunkBytes
-    return min(whole, Int(byteCount) - number * whole)
+    let size = RaftSnapshotMetadata.chunkBytes
+    return min(size, Int(byteCount) - number * size)
   }
 
   package func encode(into writer: inout WireWriter) {
@@ -57,10 +57,10 @@ package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
     index = try cursor.readVariable(span)
     term = try cursor.readVariable(span)
     configuration = try RaftConfiguration(from: span, at: &cursor)
-    let limit = UInt64(RaftSnapshotHead.chunksMax * RaftSnapshotHead.chunkBytes)
+    let limit = UInt64(RaftSnapshotMetadata.chunksMax * RaftSnapshotMetadata.chunkBytes)
     byteCount = try cursor.readVariable(span, limit: limit)
     let count = try cursor.readCount(
-      span, limit: RaftSnapshotHead.chunksMax, bytesEach: Digest.byteCount)
+      span, limit: RaftSnapshotMetadata.chunksMax, bytesEach: Digest.byteCount)
     var digests: [Digest] = []
     for _ in 0..<count { digests.append(try cursor.readDigest(span)) }
     chunkDigests = digests
@@ -70,53 +70,51 @@ package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
   }
 }
 
-/// A snapshot of the control state: everything that entries up to an index have led to.
+/// A snapshot of the control plane's state machine at a log index.
 package struct RaftSnapshot: Hashable, Sendable {
-  /// What it is.
-  package let head: RaftSnapshotHead
-  /// Its bytes, in chunks.
+  package let metadata: RaftSnapshotMetadata
   package let chunks: [[UInt8]]
 
-  /// Cuts `bytes` into chunks and names them.
+  /// Splits `bytes` into chunks and hashes them.
   package init(index: UInt64, term: UInt64, configuration: RaftConfiguration, bytes: [UInt8]) {
-    let whole = RaftSnapshotHead.chunkBytes
+    let size = RaftSnapshotMetadata.chunkBytes
     let count = RaftSnapshot.chunkCount(of: bytes.count)
-    precondition(count <= RaftSnapshotHead.chunksMax, "a snapshot of \(bytes.count) bytes")
-    chunks = (0..<count).map { Array(bytes[$0 * whole..<min(bytes.count, ($0 + 1) * whole)]) }
-    head = RaftSnapshotHead(
+    precondition(count <= RaftSnapshotMetadata.chunksMax, "a snapshot of \(bytes.count) bytes")
+    chunks = (0..<count).map { Array(bytes[$0 * size..<min(bytes.count, ($0 + 1) * size)]) }
+    metadata = RaftSnapshotMetadata(
       index: index, term: term, configuration: configuration, byteCount: UInt64(bytes.count),
       chunkDigests: chunks.map { Blake2b.hash($0, .controlChunk) })
   }
 
-  /// Joins verified chunks; `nil` when they are not those that `head` names.
-  package init?(head: RaftSnapshotHead, chunks: [[UInt8]]) {
-    guard chunks.count == head.chunkDigests.count,
-      chunks.indices.allSatisfy({ head.verifies(chunks[$0], chunk: $0) })
+  /// Assembles a snapshot; `nil` if the chunks do not match the metadata.
+  package init?(metadata: RaftSnapshotMetadata, chunks: [[UInt8]]) {
+    guard chunks.count == metadata.chunkDigests.count,
+      chunks.indices.allSatisfy({ metadata.verifies(chunks[$0], chunk: $0) })
     else { return nil }
-    self.head = head
+    self.metadata = metadata
     self.chunks = chunks
   }
 
-  /// Joins chunks of which each was found to be what `head` says when it came.
-  package init(head: RaftSnapshotHead, verified chunks: [[UInt8]]) {
+  /// Assembles a snapshot from chunks that were verified on arrival.
+  package init(metadata: RaftSnapshotMetadata, verified chunks: [[UInt8]]) {
     precondition(
-      chunks.count == head.chunkDigests.count
-        && chunks.reduce(0) { $0 + $1.count } == head.byteCount,
-      "\(chunks.count) chunks of \(head.chunkDigests.count)")
-    self.head = head
+      chunks.count == metadata.chunkDigests.count
+        && chunks.reduce(0) { $0 + $1.count } == metadata.byteCount,
+      "\(chunks.count) chunks of \(metadata.chunkDigests.count)")
+    self.metadata = metadata
     self.chunks = chunks
   }
 
-  /// All bytes.
+  /// The concatenated chunks.
   package var bytes: [UInt8] {
     var all: [UInt8] = []
-    all.reserveCapacity(Int(head.byteCount))
+    all.reserveCapacity(Int(metadata.byteCount))
     for chunk in chunks { all.append(contentsOf: chunk) }
     return all
   }
 
-  /// How many chunks that many bytes make.
+  /// Returns the number of chunks needed for `byteCount` bytes.
   static func chunkCount(of byteCount: Int) -> Int {
-    (byteCount + RaftSnapshotHead.chunkBytes - 1) / RaftSnapshotHead.chunkBytes
+    (byteCount + RaftSnapshotMetadata.chunkBytes - 1) / RaftSnapshotMetadata.chunkBytes
   }
 }

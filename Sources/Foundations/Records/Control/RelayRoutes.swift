@@ -1,29 +1,27 @@
 package import Primitives
 
-/// A branch of the tree by which the bundles of one origin spread: who is handed a bundle, and
-/// whom that node hands it on to.
+/// A branch of one origin's broadcast tree: a recipient and the nodes that it forwards bundles to.
 package struct RelayBranch: Hashable, Sendable {
-  /// Who is handed the bundle.
+  /// The primary recipient.
   package let node: NodeID
-  /// Who is handed it when that node cannot be reached. Whichever of the two takes the branch hands
-  /// the bundle to the other one as well.
-  package let standIn: NodeID?
-  /// What lies behind it.
+  /// The recipient if `node` is unreachable. Whichever of the two serves the branch also forwards
+  /// the bundle to the other.
+  package let backup: NodeID?
   package let children: [RelayBranch]
 
-  package init(node: NodeID, standIn: NodeID? = nil, children: [RelayBranch] = []) {
-    precondition(standIn != node, "a node stands in for itself")
+  package init(node: NodeID, backup: NodeID? = nil, children: [RelayBranch] = []) {
+    precondition(backup != node, "a node stands in for itself")
     self.node = node
-    self.standIn = standIn
+    self.backup = backup
     self.children = children
   }
 }
 
-/// What one node does for the bundles of one origin.
-package struct RelayDuty: Hashable, Sendable {
-  /// From whom, besides the origin itself, a bundle comes that is to be handed on.
+/// A node's forwarding role for the bundles of one origin.
+package struct RelayAssignment: Hashable, Sendable {
+  /// The senders, besides the origin, whose bundles this node forwards.
   package let parents: [NodeID]
-  /// To whom it is handed on.
+  /// The branches to forward to.
   package let children: [RelayBranch]
 
   package init(parents: [NodeID], children: [RelayBranch]) {
@@ -32,19 +30,19 @@ package struct RelayDuty: Hashable, Sendable {
   }
 }
 
-/// A node's part in spreading bundles: the first hops of its own, and its duties for others.
+/// A node's broadcast routes: the first hops of its own bundles, and its relay assignments.
 package struct RelayRoutes: Hashable, Sendable {
-  /// The first hops of own bundles; `nil` pushes them to every connected peer.
+  /// The first hops of this node's bundles; `nil` pushes them to every connected peer.
   package var own: [RelayBranch]?
-  /// The duties by origin. An origin without an entry reaches everybody without help from here.
-  package var duties: SortedMap<NodeID, RelayDuty>
+  /// The assignments by origin. This node does not relay for an origin without an entry.
+  package var assignments: SortedMap<NodeID, RelayAssignment>
 
-  /// Every node pushes to every other one, and nobody hands anything on.
-  package static let direct = RelayRoutes(own: nil, duties: SortedMap())
+  /// A full mesh: every node pushes to every other, without relaying.
+  package static let direct = RelayRoutes(own: nil, assignments: SortedMap())
 
   package func hash(into hasher: inout Hasher) {
     hasher.combine(own)
-    for entry in duties.entries {
+    for entry in assignments.entries {
       hasher.combine(entry.key)
       hasher.combine(entry.value)
     }

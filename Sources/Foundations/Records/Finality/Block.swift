@@ -3,28 +3,26 @@ internal import Merkle
 package import Primitives
 package import Wire
 
-/// The limits of a block. A block beyond one of them is refused by every decoder.
+/// The limits of a block, enforced by every decoder.
 package enum BlockLimits {
-  /// Bytes of a body: whoever votes for a block journals it with the vote.
+  /// The maximum body size. A validator journals the block with its vote.
   package static let bodyBytesMax = 1 << 19
-  /// Entries of a body: lanes that advance and transactions.
+  /// The maximum number of lane advances plus transactions in a body.
   package static let entriesMax = 4_096
-  /// Transactions of validators in a body.
+  /// The maximum number of validator transactions in a body.
   package static let transactionsMax = 64
-  /// Bundles by which one block may advance one lane: what executing a block may cost.
+  /// The maximum number of bundles by which a block advances one lane; bounds execution cost.
   package static let laneAdvanceMax: UInt64 = 1_024
   /// The largest height, view and epoch.
   package static let numberMax: UInt64 = (1 << 48) - 1
 }
 
-/// What a block is known by and signed for: 220 bytes of fixed layout.
+/// The hashed and signed part of a block: 220 bytes of fixed layout.
 package struct BlockHeader: Hashable, Sendable {
-  /// The form of the header.
+  /// The header format version.
   package static let version: UInt16 = 1
 
-  /// The chain.
   package var chain: ChainID
-  /// The epoch.
   package var epoch: UInt64
   /// One more than the parent's.
   package var height: UInt64
@@ -32,23 +30,20 @@ package struct BlockHeader: Hashable, Sendable {
   package var view: UInt64
   /// The parent's view; 0 when the parent begins the epoch.
   package var parentView: UInt64
-  /// The parent.
   package var parentHash: Digest
-  /// The leader's place among the validators.
+  /// The leader's index in the validator set.
   package var proposer: UInt16
   /// The leader's wall clock in milliseconds since 1970, later than the parent's.
   package var timestamp: UInt64
-  /// The root over the body's entries.
+  /// The Merkle root of the body's entries.
   package var bodyRoot: Digest
-  /// Bytes of the body.
   package var bodyByteCount: UInt32
-  /// Entries of the body.
   package var entryCount: UInt32
-  /// The height up to which this block vouches for the outcome of execution.
+  /// The height up to which this block certifies execution.
   package var executedHeight: UInt64
   /// The execution root at that height.
   package var executedRoot: Digest
-  /// The validators of the epoch.
+  /// The hash of the epoch's validator set.
   package var validatorSetHash: Digest
 
   package init(
@@ -73,22 +68,21 @@ package struct BlockHeader: Hashable, Sendable {
     self.validatorSetHash = validatorSetHash
   }
 
-  /// The block's name.
+  /// The hash that identifies the block.
   package var hash: Digest { Blake2b.hash(encoded, .blockHeader) }
 
-  /// The block as its descendants know it.
+  /// The reference that descendants use for this block.
   package var reference: BlockReference {
     BlockReference(epoch: epoch, view: view, height: height, hash: hash)
   }
 }
 
-/// How far a block moves the cut in one lane.
+/// A block's advance of the cut in one lane.
 package struct CutAdvance: Hashable, Sendable {
-  /// The lane.
   package let lane: LaneID
   /// The last bundle below the cut.
   package let number: UInt64
-  /// That bundle's header digest, which fixes everything before it in the lane.
+  /// That bundle's header digest, which commits to everything before it in the lane.
   package let digest: Digest
 
   package init(lane: LaneID, number: UInt64, digest: Digest) {
@@ -98,23 +92,23 @@ package struct CutAdvance: Hashable, Sendable {
   }
 }
 
-/// What a block finalizes: where the cut moves, and what validators say about each other.
+/// A block's payload: cut advances and validator transactions.
 package struct BlockBody: Hashable, Sendable {
   /// The lanes that advance, in ascending order of lane.
   package let advances: [CutAdvance]
   /// Validators' transactions in the order in which they are executed.
   package let transactions: [ValidatorTransaction]
 
-  /// Joins the parts; advances must be in ascending order of lane.
+  /// `advances` must be sorted by lane.
   package init(advances: [CutAdvance] = [], transactions: [ValidatorTransaction] = []) {
     self.advances = advances
     self.transactions = transactions
   }
 
-  /// Whether nothing advances.
+  /// Whether there are no advances or transactions.
   package var isEmpty: Bool { advances.isEmpty && transactions.isEmpty }
 
-  /// Entries of both kinds.
+  /// The number of advances and transactions.
   package var entryCount: Int { advances.count + transactions.count }
 
   /// The leaves of the body's tree: advances, then transactions.
@@ -127,11 +121,9 @@ package struct BlockBody: Hashable, Sendable {
   package var root: Digest { MerkleTree(TaggedHasher(.blockNode)).root(of: leaves) }
 }
 
-/// A header and its body; `isConsistent` tells whether they belong together.
+/// A header and its body; `isConsistent` checks that they match.
 package struct Block: Hashable, Sendable {
-  /// The header.
   package let header: BlockHeader
-  /// The body.
   package let body: BlockBody
   /// The header's digest.
   package let hash: Digest
@@ -142,7 +134,7 @@ package struct Block: Hashable, Sendable {
     hash = header.hash
   }
 
-  /// What this block is to the epoch that follows it, when it ends its own.
+  /// The next epoch's parent reference, if this block ends its epoch.
   package var nextEpochParent: BlockReference {
     BlockReference(epoch: header.epoch + 1, view: 0, height: header.height, hash: hash)
   }
@@ -231,9 +223,9 @@ extension BlockBody: WireCodable {
       if let last = advances.last, advance.lane <= last.lane { throw .notCanonical }
       advances.append(advance)
     }
-    let others = try cursor.readCount(span, limit: BlockLimits.transactionsMax, bytesEach: 2)
+    let transactionCount = try cursor.readCount(span, limit: BlockLimits.transactionsMax, bytesEach: 2)
     var transactions: [ValidatorTransaction] = []
-    for _ in 0..<others {
+    for _ in 0..<transactionCount {
       transactions.append(try ValidatorTransaction(from: span, at: &cursor))
     }
     self.init(advances: advances, transactions: transactions)

@@ -1,23 +1,21 @@
 package import Primitives
 package import Wire
 
-/// The validators of a recent epoch, as somebody who is trusted tells them to a newcomer.
+/// A recent epoch's validator set, which a joining node receives from a trusted source.
 ///
-/// Signatures alone do not keep those who were validators once from showing another history: their
-/// keys can sign it long after they have left. None of them gets past an epoch that is known.
+/// It prevents long-range attacks: former validators can still sign an alternative history with
+/// their old keys, but that history cannot pass a checkpointed epoch.
 package struct EpochCheckpoint: Hashable, Sendable, WireCodable {
-  /// The epoch.
   package let epoch: UInt64
-  /// The hash of its validators.
+  /// The hash of the validator set.
   package let validators: Digest
 
-  /// Names the validators of an epoch.
   package init(epoch: UInt64, validators: ValidatorSet) {
     self.epoch = epoch
     self.validators = validators.hash
   }
 
-  /// Whether an epoch can have these validators.
+  /// Whether an epoch's validator set is consistent with the checkpoint.
   package func allows(_ validators: ValidatorSet, in epoch: UInt64) -> Bool {
     epoch != self.epoch || validators.hash == self.validators
   }

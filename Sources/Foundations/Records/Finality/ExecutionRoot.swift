@@ -1,7 +1,7 @@
 internal import Crypto
 package import Primitives
 
-/// What the blocks up to a height led to, as later headers vouch for it.
+/// The state root after executing the blocks up to a height. Later headers certify it.
 package enum ExecutionRoot {
   /// `H(execution tag, height u64le || root over rows || root over lanes)`.
   package static func root(height: UInt64, rows: Digest, lanes: Digest) -> Digest {

@@ -1,8 +1,7 @@
 internal import Primitives
 
-/// A final block, with the certificate that finalized it by itself, if there is one.
+/// A final block, with its certificate if it was finalized directly.
 package struct FinalBlock: Hashable, Sendable {
-  /// The block.
   package let block: Block
   /// A quorum's `finalize` for exactly this block; `nil` when it is final through a descendant.
   package let certificate: Certificate?
@@ -19,20 +18,17 @@ package struct FinalBlock: Hashable, Sendable {
     self.certificate = certificate
   }
 
-  /// The block's height.
   package var height: UInt64 { block.header.height }
 }
 
 /// The validators of one epoch.
 package struct LedgerEpoch: Hashable, Sendable {
-  /// The epoch.
   package let epoch: UInt64
-  /// The block that the epoch follows: the boundary block before, or height 0 and the chain's name.
+  /// The previous epoch's boundary block; for the first epoch, height 0 and the chain ID.
   package let parent: BlockReference
-  /// Its validators.
   package let validators: ValidatorSet
-  /// The certificate by which the validators before handed over; `nil` for the first epoch, and
-  /// until a quorum has signed.
+  /// The previous validators' handover certificate; `nil` for the first epoch, and until a quorum
+  /// has signed.
   package var handover: Certificate?
 
   package init(

@@ -1,9 +1,8 @@
 internal import Crypto
 
-/// What validators sign when their epoch ends: which block ends it and who follows.
+/// The end-of-epoch statement, which commits to the boundary block and the next validator set.
 package enum Handover {
-  /// The statement that a quorum of the validators of `reference.epoch` signs for the boundary
-  /// block `reference`, in which `next` are named as the validators that follow.
+  /// Returns the statement that a quorum of `boundary.epoch` signs to hand over to `next`.
   package static func statement(
     chain: ChainID, boundary: BlockReference, next: ValidatorSet
   ) -> Statement {

@@ -1,39 +1,39 @@
 package import Primitives
 
-/// What a whole ledger, read from the first block on, has shown.
+/// The result of a ledger audit.
 package struct LedgerAuditReport: Hashable, Sendable {
   /// The last block's height.
   package internal(set) var height: UInt64 = 0
-  /// The last block; zero for none.
+  /// The last block's hash; zero if there is none.
   package internal(set) var hash: Digest = .zero
-  /// The last height that a quorum vouches for, together with all below.
+  /// The highest height that a quorum certified, which covers all lower ones.
   package internal(set) var certifiedHeight: UInt64 = 0
   /// The last epoch.
   package internal(set) var epoch: UInt64 = LedgerTrust.firstEpoch
-  /// Certificates that were checked, handovers included.
+  /// The number of verified certificates, including handovers.
   package internal(set) var certificates = 0
-  /// Lanes that advanced, summed over blocks.
+  /// The total number of lane advances.
   package internal(set) var advances = 0
-  /// The last height whose execution a certified header vouches for.
+  /// The executed height in the last certified header.
   package internal(set) var executedHeight: UInt64 = 0
   /// The execution root at that height.
   package internal(set) var executedRoot: Digest = .zero
 }
 
-/// Checks a whole ledger with nothing but the genesis, or what follows a final block: that its
-/// blocks are a chain, that every epoch was handed over, and that quorums finalized the blocks.
+/// A ledger verifier that starts from the genesis alone or from a final block. It checks that the
+/// blocks form a chain, that every epoch has a handover, and that quorums finalized the blocks.
 ///
-/// Blocks come in the order of their heights; an epoch's handover comes before its first block.
+/// Blocks must arrive in height order, and an epoch's handover before its first block.
 package struct LedgerAudit: Sendable {
   private let chain: ChainID
   private var epochs: EpochChain
   private var last: BlockHeader?
   private var lastHash: Digest
-  /// The cut, as far as blocks have moved it.
+  /// The cut as of the last block.
   private var cut: [LaneID: UInt64] = [:]
-  /// A handover that came, until a block begins its epoch.
-  private var hasFreshHandover = false
-  /// What was found so far.
+  /// Whether the last handover's epoch has no block yet.
+  private var hasPendingHandover = false
+  /// The result so far.
   package private(set) var report = LedgerAuditReport()
 
   /// Starts at the genesis.
@@ -43,7 +43,7 @@ package struct LedgerAudit: Sendable {
     lastHash = trust.chain.digest
   }
 
-  /// Starts after a block that is known to be final, in whose epoch these are the validators.
+  /// Starts after a trusted final block, given the validators of its epoch.
   package init(after header: BlockHeader, _ validators: ValidatorSet) {
     chain = header.chain
     epochs = EpochChain(header.chain, epoch: header.epoch, validators: validators)
@@ -52,56 +52,56 @@ package struct LedgerAudit: Sendable {
     report.epoch = header.epoch
     report.height = header.height
     report.hash = lastHash
-    certified(header)
+    recordCertified(header)
   }
 
-  /// Takes the handover to the next epoch.
-  package mutating func take(_ handover: EpochHandover) throws(LedgerProofFault) {
-    guard !hasFreshHandover else {
+  /// Verifies and records the handover to the next epoch.
+  package mutating func append(_ handover: EpochHandover) throws(LedgerProofError) {
+    guard !hasPendingHandover else {
       throw .handover(epoch: epochs.epoch, "it has no block before the next epoch")
     }
     guard handover.boundary == lastHash, let last else {
       throw .handover(epoch: epochs.epoch + 1, "it does not follow the last block")
     }
-    try epochs.follow(handover)
-    hasFreshHandover = true
+    try epochs.advance(handover)
+    hasPendingHandover = true
     report.certificates += 1
     report.epoch = epochs.epoch
-    certified(last)
+    recordCertified(last)
   }
 
-  /// Takes the next block.
-  package mutating func take(
+  /// Verifies and records the next block.
+  package mutating func append(
     _ block: Block, _ certificate: Certificate?
-  ) throws(LedgerProofFault) {
+  ) throws(LedgerProofError) {
     let header = block.header
-    if let problem = problem(of: block) { throw .header(height: header.height, problem) }
+    if let violation = violation(of: block) { throw .header(height: header.height, violation) }
     for advance in block.body.advances {
-      if let before = cut[advance.lane], advance.number <= before {
+      if let previous = cut[advance.lane], advance.number <= previous {
         throw .header(height: header.height, "it moves a lane's cut back")
       }
       cut[advance.lane] = advance.number
     }
     if let certificate {
-      _ = try epochs.checkSeal(of: header, certificate)
+      _ = try epochs.checkFinality(of: header, certificate)
       report.certificates += 1
-      certified(header)
+      recordCertified(header)
     }
     last = header
     lastHash = block.hash
-    hasFreshHandover = false
+    hasPendingHandover = false
     report.height = header.height
     report.hash = block.hash
     report.advances += block.body.advances.count
   }
 
-  private mutating func certified(_ header: BlockHeader) {
+  private mutating func recordCertified(_ header: BlockHeader) {
     report.certifiedHeight = header.height
     report.executedHeight = header.executedHeight
     report.executedRoot = header.executedRoot
   }
 
-  private func problem(of block: Block) -> String? {
+  private func violation(of block: Block) -> String? {
     let header = block.header
     guard header.chain == chain else { return "it belongs to another chain" }
     guard header.height == (last?.height ?? 0) + 1, header.parentHash == lastHash else {

@@ -1,9 +1,9 @@
 internal import Crypto
 package import Primitives
 
-/// What a proof that holds has shown.
+/// The facts that a valid proof establishes.
 package struct ProvenState: Hashable, Sendable {
-  /// The height whose outcome is shown.
+  /// The height of the proven state.
   package let height: UInt64
   /// The execution root at that height.
   package let executedRoot: Digest
@@ -11,19 +11,19 @@ package struct ProvenState: Hashable, Sendable {
   package let block: BlockReference
   /// That block's time in milliseconds since 1970.
   package let timestamp: UInt64
-  /// How many validators signed, and how many there are.
+  /// The number of validators that signed.
   package let signers: Int
   /// The validators of the block's epoch.
   package let validators: ValidatorSet
 }
 
 extension LedgerProof {
-  /// Checks everything against the genesis alone; throws the first thing that is wrong.
+  /// Verifies the proof against the genesis alone; throws the first error.
   ///
-  /// `tables` are those of the final state, of which a verifier knows which keys there can be.
+  /// `tables` are the final state's schemas, which define the valid row keys.
   package func verify(
     _ trust: LedgerTrust, tables: [TableSchema]
-  ) throws(LedgerProofFault) -> ProvenState {
+  ) throws(LedgerProofError) -> ProvenState {
     guard chain == trust.chain else { throw .otherChain }
     guard let first = headers.first, let last = headers.last else {
       throw .format("the proof has no headers")
@@ -31,9 +31,9 @@ extension LedgerProof {
     guard headers.count <= LedgerProof.headersMax, handovers.count <= LedgerProof.handoversMax
     else { throw .format("the proof has too many headers or epochs") }
     try checkLinks()
-    var chainOfSets = EpochChain(trust, links: links)
-    for handover in handovers { try chainOfSets.follow(handover) }
-    let signers = try chainOfSets.checkSeal(of: last, certificate)
+    var epochs = EpochChain(trust, links: links)
+    for handover in handovers { try epochs.advance(handover) }
+    let signers = try epochs.checkFinality(of: last, certificate)
     guard first.executedHeight == height, height > 0,
       ExecutionRoot.root(height: height, rows: rowsRoot, lanes: lanesRoot) == first.executedRoot
     else { throw .executionRoot(height: height) }
@@ -46,7 +46,7 @@ extension LedgerProof {
       timestamp: last.timestamp, signers: signers.count, validators: signers.validators)
   }
 
-  private func checkLinks() throws(LedgerProofFault) {
+  private func checkLinks() throws(LedgerProofError) {
     for header in headers where header.chain != chain { throw .otherChain }
     for (parent, child) in zip(headers, headers.dropFirst()) {
       guard child.height == parent.height + 1, child.parentHash == parent.hash else {
@@ -56,19 +56,18 @@ extension LedgerProof {
   }
 }
 
-/// The validators of one epoch after the other, each epoch vouched for by a quorum of the one
-/// before. Epochs in which they stay the same may be left out: a header names the validators of its
-/// own.
+/// A chain of validator sets, each certified by a quorum of the previous one. Epochs with an
+/// unchanged set may be skipped, since each header commits to its own set.
 package struct EpochChain: Sendable {
-  /// The epoch reached.
+  /// The current epoch.
   package private(set) var epoch: UInt64
   /// Its validators.
   package private(set) var validators: ValidatorSet
-  /// The block that ended the epoch before; `nil` in the first.
+  /// The hash of the previous epoch's last block; `nil` in the first epoch.
   package private(set) var boundary: Digest?
   private let chain: ChainID
   private let links: HandoverLinks
-  private var before: (validators: ValidatorSet, signers: Int)?
+  private var previous: (validators: ValidatorSet, signers: Int)?
   private var memo = SignatureCache()
 
   /// Starts at the genesis.
@@ -87,8 +86,8 @@ package struct EpochChain: Sendable {
     self.validators = validators
   }
 
-  /// Goes on to the next epoch, or to the one that the handover begins.
-  package mutating func follow(_ handover: EpochHandover) throws(LedgerProofFault) {
+  /// Verifies a handover and advances to the epoch that it begins.
+  package mutating func advance(_ handover: EpochHandover) throws(LedgerProofError) {
     let ended =
       switch links {
       case .epochs: epoch
@@ -106,23 +105,23 @@ package struct EpochChain: Sendable {
     guard Verified(checking: handover.certificate, in: validators, cache: &memo) != nil else {
       throw .handover(epoch: next, "it is not signed by a quorum of the previous validators")
     }
-    before = (validators, handover.certificate.signers.count)
+    previous = (validators, handover.certificate.signers.count)
     epoch = next
     validators = handover.validators
     boundary = handover.boundary
   }
 
-  /// Checks that a quorum finalized a header of the epoch reached: by a certificate, or for the
-  /// block that ended the epoch before, by having handed over after it.
-  package mutating func checkSeal(
+  /// Checks that a quorum finalized a header: by a certificate of the current validators or, for
+  /// the previous epoch's boundary block, by the handover.
+  package mutating func checkFinality(
     of header: BlockHeader, _ certificate: Certificate?
-  ) throws(LedgerProofFault) -> (count: Int, validators: ValidatorSet) {
+  ) throws(LedgerProofError) -> (count: Int, validators: ValidatorSet) {
     guard let certificate else {
-      guard let before, header.epoch + 1 == epoch, boundary == header.hash else {
+      guard let previous, header.epoch + 1 == epoch, boundary == header.hash else {
         throw .certificate(
           height: header.height, "it is missing, and no handover refers to the block")
       }
-      return (before.signers, before.validators)
+      return (previous.signers, previous.validators)
     }
     guard links == .changes ? header.epoch >= epoch : header.epoch == epoch else {
       throw .header(

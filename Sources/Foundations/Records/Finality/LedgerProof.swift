@@ -1,39 +1,37 @@
 package import Merkle
 package import Primitives
 
-/// What a verifier knows before it sees a proof: nothing but the genesis.
+/// A verifier's trust anchor, derived from the genesis alone.
 package struct LedgerTrust: Hashable, Sendable {
   /// The number of the first epoch.
   package static let firstEpoch: UInt64 = 1
 
-  /// The chain.
   package let chain: ChainID
   /// The validators of the first epoch.
   package let validators: ValidatorSet
 
-  /// Trusts a chain that begins with some validators.
   package init(chain: ChainID, validators: ValidatorSet) {
     self.chain = chain
     self.validators = validators
   }
 }
 
-/// For which changes of epoch a proof has a handover.
+/// The epoch changes for which a proof includes a handover.
 package enum HandoverLinks: Hashable, Sendable {
-  /// For all from the first epoch on: the first form.
+  /// Every epoch change since the genesis (format 1).
   case epochs
-  /// For those in which the validators change, and for the last one when it vouches for the header:
-  /// the second form. It does not grow while the validators stay.
+  /// Only validator set changes, plus the last handover if it certifies the header (format 2). The
+  /// proof does not grow while the set is unchanged.
   case changes
 }
 
-/// How the validators of one epoch handed over to those of the next.
+/// A certified handover from one epoch's validators to the next.
 package struct EpochHandover: Hashable, Sendable {
   /// The hash of the block that ended the epoch.
   package var boundary: Digest
-  /// The validators that follow.
+  /// The next epoch's validators.
   package var validators: ValidatorSet
-  /// The signatures of a quorum of those before.
+  /// The signatures of a quorum of the outgoing validators.
   package var certificate: Certificate
 
   package init(boundary: Digest, validators: ValidatorSet, certificate: Certificate) {
@@ -43,15 +41,15 @@ package struct EpochHandover: Hashable, Sendable {
   }
 }
 
-/// What a proof shows under an execution root.
+/// The claim proven under an execution root.
 package enum LedgerProofSubject: Hashable, Sendable {
   /// An operation is below the cut.
   case operation(OperationPath)
-  /// A table has, under a key, a row or none.
+  /// A row is present in or absent from a table.
   case row(FinalRowPath)
 }
 
-/// A row, or the absence of one, and the way to the root over rows.
+/// A row or its absence, with its Merkle path to the row root.
 package struct FinalRowPath: Hashable, Sendable {
   /// The table's number.
   package var table: UInt16
@@ -59,7 +57,7 @@ package struct FinalRowPath: Hashable, Sendable {
   package var key: [ColumnValue]
   /// Every column, the key's included; `nil` when the table has no row with this key.
   package var values: [ColumnValue]?
-  /// The way through the tree over rows.
+  /// The path through the row trie.
   package var path: TrieProof
 
   package init(table: UInt16, key: [ColumnValue], values: [ColumnValue]?, path: TrieProof) {
@@ -69,11 +67,11 @@ package struct FinalRowPath: Hashable, Sendable {
     self.path = path
   }
 
-  /// Checks the way to a root over rows, for a key that one of `tables` could have: of any other it
-  /// would say nothing that there is no row.
+  /// Verifies the path against `rowsRoot`. The key must be valid for one of `tables`, since the
+  /// absence of an invalid key is meaningless.
   package func check(
     under rowsRoot: Digest, tables: [TableSchema]
-  ) throws(LedgerProofFault) {
+  ) throws(LedgerProofError) {
     guard let schema = tables.first(where: { $0.number == table }) else {
       throw .row("there is no table \(table)")
     }
@@ -97,8 +95,8 @@ package struct FinalRowPath: Hashable, Sendable {
   }
 }
 
-/// Everything that shows offline, to whom knows the genesis alone, that an operation is final or
-/// what a row of the final state holds.
+/// A proof of an operation's finality or of a final row's value, verifiable offline from the
+/// genesis alone.
 ///
 /// ```
 /// genesis validators ─ handovers ─▶ validators of the last header's epoch
@@ -106,29 +104,26 @@ package struct FinalRowPath: Hashable, Sendable {
 /// first header ─ executedHeight, executedRoot ─▶ height, rowsRoot, lanesRoot ─▶ subject
 /// ```
 package struct LedgerProof: Hashable, Sendable {
-  /// Headers of one proof.
+  /// The maximum number of headers per proof.
   package static let headersMax = 1_024
-  /// Changes of epoch of one proof.
+  /// The maximum number of handovers per proof.
   package static let handoversMax = 16_384
 
-  /// The chain.
   package var chain: ChainID
-  /// The height whose outcome the first header vouches for.
+  /// The executed height that the first header certifies.
   package var height: UInt64
   /// The root over the rows at that height.
   package var rowsRoot: Digest
   /// The root over the lanes at that height.
   package var lanesRoot: Digest
-  /// Headers that follow each other: the first vouches for the height, the last is certified.
+  /// Consecutive headers: the first commits to the state at `height`, and the last is certified.
   package var headers: [BlockHeader]
   /// A quorum's `finalize` for the last header; `nil` when the last header ends its epoch and the
   /// last handover names it.
   package var certificate: Certificate?
-  /// From the first epoch on, one handover for each change of epoch that `links` names.
+  /// One handover per epoch change that `links` selects, from the first epoch on.
   package var handovers: [EpochHandover]
-  /// Which those are.
   package var links: HandoverLinks
-  /// What is shown.
   package var subject: LedgerProofSubject
 
   package init(
@@ -148,30 +143,29 @@ package struct LedgerProof: Hashable, Sendable {
   }
 }
 
-/// The first thing that is wrong with a proof, a receipt or an export.
-package enum LedgerProofFault: Error, Hashable, Sendable {
-  /// The text is no such file, or not of this version.
+/// The first verification failure of a proof, receipt or export.
+package enum LedgerProofError: Error, Hashable, Sendable {
+  /// The file is malformed or has an unsupported version.
   case format(String)
   /// It belongs to another chain than the verifier's genesis.
   case otherChain
-  /// An epoch did not follow from the one before.
+  /// An epoch's handover is invalid.
   case handover(epoch: UInt64, String)
-  /// A header or the links between headers.
+  /// A header or its link to its parent is invalid.
   case header(height: UInt64, String)
-  /// The certificate of a header.
+  /// A header's certificate is missing or invalid.
   case certificate(height: UInt64, String)
-  /// Height and roots are not what the first header vouches for.
+  /// The height and roots do not match the first header.
   case executionRoot(height: UInt64)
-  /// The operation.
+  /// The operation's inclusion proof is invalid.
   case operation(String)
-  /// The row.
+  /// The row's proof is invalid.
   case row(String)
-  /// The receipt.
+  /// The receipt is invalid.
   case receipt(String)
 }
 
-extension LedgerProofFault: CustomStringConvertible {
-  /// What is wrong, in words.
+extension LedgerProofError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .format(let text): text

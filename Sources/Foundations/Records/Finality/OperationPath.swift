@@ -2,11 +2,11 @@ internal import Crypto
 internal import Merkle
 package import Primitives
 
-/// One step of a way to a root: the hash beside it and on which side that stands.
+/// One step of a Merkle path: a sibling's hash and side.
 package struct PathStep: Hashable, Sendable {
-  /// Whether the other hash is the left one.
+  /// Whether the sibling is the left child.
   package let isLeft: Bool
-  /// The other hash.
+  /// The sibling's hash.
   package let hash: Digest
 
   package init(isLeft: Bool, hash: Digest) {
@@ -15,7 +15,7 @@ package struct PathStep: Hashable, Sendable {
   }
 }
 
-/// What shows that an operation is part of a lane below a root over lanes.
+/// The inclusion proof of an operation under a lanes root.
 ///
 /// ```
 /// operation ─leaf─ operationPath ─▶ operationsRoot in the header ─signed by─ node
@@ -23,25 +23,25 @@ package struct PathStep: Hashable, Sendable {
 /// lane, laneCount, lastSequence, root ─leaf─ lanesPath ─▶ root over lanes
 /// ```
 package struct OperationPath: Hashable, Sendable {
-  /// Hashes on a way; no tree of ours is higher.
+  /// The maximum path length; none of these trees is taller.
   package static let stepsMax = 64
 
-  /// The operation's bytes as they stand in the bundle.
+  /// The operation as encoded in the bundle.
   package var operation: [UInt8]
-  /// Its place in the bundle.
+  /// Its index in the bundle.
   package var index: Int
-  /// The hashes from the operation's leaf to the bundle's root, leaf end first.
+  /// The hashes from the operation's leaf to the bundle's root, bottom up.
   package var operationPath: [Digest]
   /// The bundle's header and its node's signature.
   package var header: SignedHeader
-  /// How many bundles of the lane are below the cut.
+  /// The number of the lane's bundles below the cut.
   package var laneCount: UInt64
-  /// The sequence of the last operation of those.
+  /// The sequence number of the lane's last operation below the cut.
   package var lastSequence: UInt64
   /// The hashes from the header's leaf to the lane's tree hash.
   package var lanePath: [Digest]
-  /// The steps from the lane's leaf to the root over lanes. Which of the lanes it is proves
-  /// nothing, so the steps say their side and not a place.
+  /// The path from the lane's leaf to the lanes root. The lane's index is irrelevant to the proof,
+  /// so each step records its side instead.
   package var lanesPath: [PathStep]
 
   package init(
@@ -58,14 +58,13 @@ package struct OperationPath: Hashable, Sendable {
     self.lanesPath = lanesPath
   }
 
-  /// The operation's name.
   package var identifier: OperationID {
     OperationID(
       bundle: LanePosition(lane: header.header.lane, number: header.header.number), index: index)
   }
 
-  /// Checks the way to a root over lanes; names the first part that does not hold.
-  package func check(under lanesRoot: Digest) throws(LedgerProofFault) {
+  /// Verifies the path against `lanesRoot`; throws for the first invalid part.
+  package func check(under lanesRoot: Digest) throws(LedgerProofError) {
     let bundle = header.header
     guard
       [operationPath.count, lanePath.count, lanesPath.count].allSatisfy({

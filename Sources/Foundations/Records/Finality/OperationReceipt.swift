@@ -2,28 +2,26 @@ package import Crypto
 package import Primitives
 internal import Wire
 
-/// What a node says became of an operation, under its signature.
+/// A node's signed statement of an operation's result.
 ///
-/// The signature binds the node, not the chain: who needs the validators' word takes a proof too.
+/// The signature binds only the node. A client that needs the validators' certification also needs
+/// a proof.
 package struct OperationReceipt: Hashable, Sendable {
-  /// The chain.
   package var chain: ChainID
-  /// The operation.
   package var operation: OperationID
   /// The height of the block that executed it.
   package var height: UInt64
-  /// That block.
+  /// That block's hash.
   package var block: Digest
-  /// What executing it answered; 0 is success.
+  /// The result code; 0 is success.
   package var code: UInt32
-  /// The level that it has.
+  /// The consistency level reached.
   package var level: WriteLevel
-  /// The node that says so.
+  /// The signing node.
   package var node: NodeID
-  /// The node's signature.
   package var signature: Signature
 
-  /// Joins the parts; only `Verified` tells whether the signature is the node's.
+  /// Does not check the signature; use `Verified` for that.
   package init(
     chain: ChainID, operation: OperationID, height: UInt64, block: Digest, code: UInt32,
     level: WriteLevel, node: NodeID, signature: Signature
@@ -38,7 +36,7 @@ package struct OperationReceipt: Hashable, Sendable {
     self.signature = signature
   }
 
-  /// Signs what became of an operation.
+  /// Signs an operation's result.
   package init(
     chain: ChainID, operation: OperationID, height: UInt64, block: Digest, code: UInt32,
     level: WriteLevel, signedWith key: SigningKey
@@ -69,9 +67,9 @@ package struct OperationReceipt: Hashable, Sendable {
     return Blake2b.hash(writer.bytes, .receipt)
   }
 
-  /// Checks the receipt, that it is `chain`'s, and that a proof beside it shows the same operation
-  /// at or above the same height; throws the first thing that is wrong.
-  package func verify(_ chain: ChainID, with proof: LedgerProof?) throws(LedgerProofFault) {
+  /// Verifies the signature and chain, and that an attached proof covers the same operation at this
+  /// height or later. Throws the first error.
+  package func verify(_ chain: ChainID, with proof: LedgerProof?) throws(LedgerProofError) {
     guard self.chain == chain else { throw .otherChain }
     guard Verified(checking: self) != nil else { throw .receipt("it is not signed by its node") }
     guard let proof else { return }

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// What a validator may sign for a chain.
+/// The kinds of statement that a validator signs.
 package enum StatementKind: UInt8, CaseIterable, Sendable {
   /// "Valid, and the first that I accept in this view." The leader's is its proposal's signature.
   case notarize = 1
@@ -10,12 +10,12 @@ package enum StatementKind: UInt8, CaseIterable, Sendable {
   case finalize = 3
   /// "This block ends the epoch, and these validators follow."
   case handover = 4
-  /// "This change of validators has my consent."
+  /// "I consent to this validator set change."
   case reconfigure = 5
-  /// "From the next epoch on higher rules may be in force."
+  /// "I consent to a higher protocol version from the next epoch on."
   case rules = 6
 
-  /// The sixteen bytes, padded with zeros, that keep one kind apart from every other.
+  /// The domain separator, zero-padded to 16 bytes when signed.
   package var domain: String {
     switch self {
     case .notarize: "cons/notarize/1"
@@ -28,27 +28,24 @@ package enum StatementKind: UInt8, CaseIterable, Sendable {
   }
 }
 
-/// The one thing that a validator's key signs for a chain: 96 bytes of fixed layout.
+/// The only message that a validator's key signs for a chain: 96 bytes of fixed layout.
 ///
 /// ```
 /// domain 16 | chain 32 | epoch u64be | view u64be | hash 32
 /// ```
 package struct Statement: Hashable, Sendable {
-  /// Bytes of the signed form.
+  /// The size of the preimage.
   package static let byteCount = 96
 
-  /// What is said.
   package let kind: StatementKind
-  /// The chain it is said of.
   package let chain: ChainID
-  /// The epoch.
   package let epoch: UInt64
   /// The view; 0 for the kinds that concern no view.
   package let view: UInt64
-  /// The block's hash, or what the kind says; zero for `nullify`.
+  /// The block's hash or a kind-specific value; zero for `nullify`.
   package let hash: Digest
 
-  /// Makes a statement; `nullify` names no block.
+  /// `hash` must be zero for `nullify`.
   package init(kind: StatementKind, chain: ChainID, epoch: UInt64, view: UInt64, hash: Digest) {
     precondition(kind != .nullify || hash == .zero, "nullify of view \(view) names a block")
     self.kind = kind
@@ -75,21 +72,21 @@ package struct Statement: Hashable, Sendable {
   }
 }
 
-/// Consent to higher rules: the number stands in place of the hash, as 32 big-endian bytes.
+/// Consent to a protocol upgrade: `hash` holds the version as a 32-byte big-endian integer.
 extension Statement {
-  /// Consents to rules from the next epoch on.
-  package init(consentTo rules: UInt16, chain: ChainID, epoch: UInt64) {
-    precondition(rules > ProtocolVersion.released, "consent to rules \(rules)")
+  /// Consents to a protocol version from the next epoch on.
+  package init(consentTo protocolVersion: UInt16, chain: ChainID, epoch: UInt64) {
+    precondition(protocolVersion > ProtocolVersion.initial, "consent to rules \(protocolVersion)")
     self.init(
       kind: .rules, chain: chain, epoch: epoch, view: 0,
-      hash: Digest(words: 0, 0, 0, UInt64(rules)))
+      hash: Digest(words: 0, 0, 0, UInt64(protocolVersion)))
   }
 
-  /// The rules that it consents to; `nil` when it is no such consent.
-  package var rules: UInt16? {
+  /// The protocol version consented to; `nil` unless this is a valid upgrade statement.
+  package var protocolVersion: UInt16? {
     guard kind == .rules, view == 0, hash.words.0 | hash.words.1 | hash.words.2 == 0,
-      let rules = UInt16(exactly: hash.words.3), rules > ProtocolVersion.released
+      let protocolVersion = UInt16(exactly: hash.words.3), protocolVersion > ProtocolVersion.initial
     else { return nil }
-    return rules
+    return protocolVersion
   }
 }

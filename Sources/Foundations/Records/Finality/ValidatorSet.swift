@@ -4,16 +4,16 @@ package import Wire
 
 /// The validators of one epoch, ordered by public key: one node, one vote.
 ///
-/// With n of them, f = (n - 1) / 3 may lie, and a quorum is n - f: any two quorums share an honest
-/// validator.
+/// With n of them, f = (n - 1) / 3 may be Byzantine, and a quorum is n - f: any two quorums share
+/// an honest validator.
 package struct ValidatorSet: Hashable, Sendable {
-  /// Validators that a set may have.
+  /// The maximum number of validators.
   package static let countMax = 64
 
   /// The validators in ascending order.
   package let members: [NodeID]
 
-  /// Takes 1 to 64 validators in any order; `nil` when one is named twice.
+  /// Accepts 1 to 64 distinct validators in any order; otherwise `nil`.
   package init?(_ nodes: [NodeID]) {
     let sorted = nodes.sorted()
     guard (1...ValidatorSet.countMax).contains(sorted.count),
@@ -22,17 +22,17 @@ package struct ValidatorSet: Hashable, Sendable {
     members = sorted
   }
 
-  /// How many there are: n.
+  /// The number of validators, n.
   package var count: Int { members.count }
-  /// How many of them may lie: f.
+  /// The number of Byzantine faults tolerated, f.
   package var faultsTolerated: Int { (members.count - 1) / 3 }
-  /// How many make a quorum: n - f.
+  /// The quorum size, n - f.
   package var quorum: Int { members.count - faultsTolerated }
 
-  /// A validator's place.
+  /// Returns a validator's index in `members`.
   package func index(of node: NodeID) -> Int? { members.firstIndex(of: node) }
 
-  /// The digest that headers name the set by.
+  /// The digest that identifies the set in block headers.
   package var hash: Digest {
     var writer = WireWriter()
     encode(into: &writer)

@@ -2,26 +2,26 @@ package import Crypto
 package import Primitives
 package import Wire
 
-/// Two statements of one validator that no honest one makes both.
+/// Evidence of equivocation: two conflicting votes of one validator.
 ///
-/// Anybody can check it with the validators of the epoch alone.
+/// Verifying it requires only the epoch's validator set.
 package struct VoteEvidence: Hashable, Sendable {
-  /// The vote whose kind, or hash where kinds are equal, is smaller.
+  /// The smaller vote, ordered by kind and then hash.
   package let first: Vote
   /// The other vote.
   package let second: Vote
 
-  /// Joins two votes in either order; `nil` when they do not contradict each other.
+  /// Accepts two votes in either order; `nil` unless they conflict.
   package init?(_ one: Vote, _ other: Vote) {
     let isOrdered =
       one.statement.kind.rawValue < other.statement.kind.rawValue
       || (one.statement.kind == other.statement.kind && one.statement.hash < other.statement.hash)
     first = isOrdered ? one : other
     second = isOrdered ? other : one
-    guard first.signer == second.signer, isContradiction else { return nil }
+    guard first.signer == second.signer, isConflicting else { return nil }
   }
 
-  private var isContradiction: Bool {
+  private var isConflicting: Bool {
     let left = first.statement
     let right = second.statement
     guard left.chain == right.chain, left.epoch == right.epoch, left.view == right.view else {
@@ -46,9 +46,9 @@ extension VoteEvidence: ListedSignedValue {
   }
 }
 
-/// A change of validators with the consent of a quorum of those that are.
+/// A validator set change, certified by a quorum of the current validators.
 package struct Reconfiguration: Hashable, Sendable {
-  /// Nodes that one change may name.
+  /// The maximum length of each list.
   package static let nodesMax = 16
 
   /// Nodes to become validators, ascending.
@@ -64,7 +64,7 @@ package struct Reconfiguration: Hashable, Sendable {
     self.consent = consent
   }
 
-  /// What a validator consents to.
+  /// Returns the hash that a validator signs to consent.
   package static func hash(added: [NodeID], removed: [NodeID]) -> Digest {
     var writer = WireWriter()
     write(added, into: &writer)
@@ -92,13 +92,13 @@ package struct Reconfiguration: Hashable, Sendable {
 
 }
 
-/// A change of validators that some of them consent to.
+/// A proposed validator set change and its supporters.
 package struct ProposedChange: Hashable, Sendable {
   /// Nodes to become validators, ascending.
   package let added: [NodeID]
   /// Validators to leave, ascending.
   package let removed: [NodeID]
-  /// Who consents, ascending.
+  /// The validators that have consented, ascending.
   package let consenting: [NodeID]
 
   package init(added: [NodeID], removed: [NodeID], consenting: [NodeID]) {
@@ -108,23 +108,23 @@ package struct ProposedChange: Hashable, Sendable {
   }
 }
 
-/// What validators put into blocks beside the cut.
+/// A block entry other than a cut advance.
 package enum ValidatorTransaction: Hashable, Sendable {
-  /// A validator of this epoch or of one of the two before it lied.
+  /// A validator equivocated in this epoch or one of the previous two.
   indirect case evidence(VoteEvidence, epoch: UInt64)
   /// The validators change when the epoch ends.
   indirect case reconfigure(Reconfiguration)
-  /// A validator signed two bundles for one place of its lane, in a swarm of this cluster.
+  /// A validator signed two bundles with the same lane and number, in a swarm of this cluster.
   indirect case fork(EquivocationProof, of: ClusterID)
-  /// A quorum consents to higher rules from the next epoch on.
-  indirect case rules(Certificate)
+  /// A quorum consents to a higher protocol version from the next epoch on.
+  indirect case upgrade(Certificate)
 }
 
 extension ValidatorTransaction {
   /// The node that is proven to have forked its lane.
-  package var forker: NodeID? {
+  package var equivocator: NodeID? {
     switch self {
-    case .evidence, .reconfigure, .rules: nil
+    case .evidence, .reconfigure, .upgrade: nil
     case .fork(let proof, _): proof.node
     }
   }
@@ -146,7 +146,7 @@ extension ValidatorTransaction: WireCodable {
       writer.write(cluster.digest)
       proof.first.encode(into: &writer)
       proof.second.encode(into: &writer)
-    case .rules(let consent):
+    case .upgrade(let consent):
       writer.write(UInt8(4))
       consent.encode(into: &writer)
     }
@@ -174,8 +174,8 @@ extension ValidatorTransaction: WireCodable {
       self = .fork(proof, of: cluster)
     case 4:
       let consent = try Certificate(from: span, at: &cursor)
-      guard consent.statement.rules != nil else { throw .invalid("consent to something else") }
-      self = .rules(consent)
+      guard consent.statement.protocolVersion != nil else { throw .invalid("consent to something else") }
+      self = .upgrade(consent)
     default: throw .unknownTag(tag)
     }
   }

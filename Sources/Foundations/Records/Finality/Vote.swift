@@ -4,21 +4,20 @@ package import Wire
 
 /// A statement and the validator that signed it.
 package struct Vote: Hashable, Sendable {
-  /// What is said.
   package let statement: Statement
-  /// The validator's place in its epoch's set.
+  /// The validator's index in its epoch's set.
   package let signer: UInt16
   /// The signature over the statement's preimage.
   package let signature: Signature
 
-  /// Joins the parts; only `Verified` tells whether the signature is the validator's.
+  /// Does not check the signature; use `Verified` for that.
   package init(statement: Statement, signer: UInt16, signature: Signature) {
     self.statement = statement
     self.signer = signer
     self.signature = signature
   }
 
-  /// Signs a statement as the validator at a place.
+  /// Signs a statement as the validator at index `signer`.
   package init(signing statement: Statement, as signer: UInt16, with key: SigningKey) {
     self.init(
       statement: statement, signer: signer, signature: key.signRaw(statement.preimage))
@@ -36,16 +35,15 @@ extension Vote: ListedSignedValue {
   }
 }
 
-/// A quorum's signatures under one statement, ordered by validator.
+/// A quorum's signatures over one statement, ordered by validator.
 package struct Certificate: Hashable, Sendable {
-  /// What the quorum says.
   package let statement: Statement
-  /// The signers' places in ascending order.
+  /// The signers' indexes in ascending order.
   package let signers: [UInt16]
   /// Their signatures in the same order.
   package let signatures: [Signature]
 
-  /// Joins the parts; only `Verified` tells whether they are a quorum's.
+  /// Does not check the signatures or the quorum; use `Verified` for that.
   package init(statement: Statement, signers: [UInt16], signatures: [Signature]) {
     precondition(
       signers.count == signatures.count,

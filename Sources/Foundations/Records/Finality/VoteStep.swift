@@ -1,18 +1,18 @@
-/// Records of the vote journal that are written as one and reported as one.
+/// A batch of vote journal records that is written and acknowledged as a unit.
 package struct VoteStep: Hashable, Sendable {
-  /// Bytes of the largest record.
+  /// The maximum record size.
   package static let recordBytesMax = BlockLimits.bodyBytesMax + 65_536
-  /// Records of one step.
+  /// The maximum number of records per step.
   package static let recordsMax = 65_536
 
-  /// Greater than that of every step before; what `onDurable` reports.
+  /// A strictly increasing number, reported by `onDurable`.
   package let sequence: UInt64
-  /// What the owner will be given again, in this order.
+  /// The records, which recovery replays in this order.
   package let records: [[UInt8]]
-  /// Whether the records stand for everything before them, which is then forgotten.
+  /// Whether the records supersede all earlier ones, which are then discarded.
   package let isCheckpoint: Bool
-  /// Whether the owner knows again what it may sign: from this checkpoint on the journal is no
-  /// longer that of a key whose votes are lost.
+  /// Whether this checkpoint completes recovery from a lost vote journal (amnesia), so that the
+  /// validator can safely sign again.
   package let endsAmnesia: Bool
 
   /// Makes a step; only a checkpoint can end amnesia.
@@ -31,6 +31,6 @@ package struct VoteStep: Hashable, Sendable {
     self.endsAmnesia = endsAmnesia
   }
 
-  /// What the step takes of the queue, in bytes.
+  /// The size charged against the write queue.
   package var byteCount: Int { records.reduce(64) { $0 + $1.count + 8 } }
 }

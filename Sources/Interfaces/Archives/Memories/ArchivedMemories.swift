@@ -75,7 +75,7 @@ package final class ArchivedMemories {
   /// - Throws: `ArchiveError` when an archive of the chain cannot be read; what the closures throw.
   package func finish(
     at milliseconds: UInt64, keepKey: (SpaceSecret, SpaceID) throws -> Void = { _, _ in },
-    keepText: (SealedText) throws -> Void = { _ in }
+    keepText: (EncryptedContent) throws -> Void = { _ in }
   ) throws -> MemoryReport {
     var report = MemoryReport()
     report.isIncluded = archives.marks.contains { $0.inventory != nil }
@@ -131,7 +131,7 @@ package final class ArchivedMemories {
   }
 
   /// Marks a text as found if it is missing so far, matches its card, and decrypts.
-  private func accept(_ text: SealedText, by keys: [SpaceSecret]) throws -> Bool {
+  private func accept(_ text: EncryptedContent, by keys: [SpaceSecret]) throws -> Bool {
     guard let form = try index.form(ofMissing: text.memory, in: text.space, digest: text.digest)
     else { return false }
     let context = text.space.bytes + text.memory.bytes + [form.rawValue]

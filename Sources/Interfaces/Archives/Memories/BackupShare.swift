@@ -37,7 +37,7 @@ package struct BackupShare: Hashable, Sendable {
   /// The keys.
   package var keys: [ArchivedKey] = []
   /// The texts.
-  package var texts: [SealedText] = []
+  package var texts: [EncryptedContent] = []
 
   package init() {}
 
@@ -67,7 +67,7 @@ enum ArchivedText {
   /// The encoded size of the longest text.
   static let bytesMax = headBytes + Int(OperationLimits.memoryBytes.upperBound)
 
-  static func write(_ text: SealedText, into writer: inout WireWriter) {
+  static func write(_ text: EncryptedContent, into writer: inout WireWriter) {
     writer.write(text.memory)
     writer.write(text.space)
     writer.writeBytes(text.bytes)
@@ -75,8 +75,8 @@ enum ArchivedText {
 
   static func read(
     _ span: borrowing RawSpan, at cursor: inout WireCursor
-  ) throws(WireError) -> SealedText {
-    SealedText(
+  ) throws(WireError) -> EncryptedContent {
+    EncryptedContent(
       memory: try cursor.readIdentifier(span), space: try cursor.readIdentifier(span),
       bytes: try cursor.readBytes(span, limit: bytesMax - headBytes))
   }

@@ -29,7 +29,7 @@ struct EventPlace {
   func start(in present: SwarmPosition) -> SwarmPosition {
     var start = present
     switch part {
-    case .lane(let lane, let number): start.retreat(lane, before: number)
+    case .lane(let lane, let number): start.rewind(lane, before: number)
     case .height(let height): start.height = min(start.height, height - 1)
     case .revision(let revision): start.revision = min(start.revision, revision - 1)
     }

@@ -32,7 +32,7 @@ struct NodeLedger: LedgerSource {
     self.client = client
     let text = try client.get("/v1/ledger/head")["chain"]?.string ?? ""
     guard let digest = Hexadecimal.bytes(text).flatMap({ Digest($0) }) else {
-      throw LedgerProofFault.format("the node's response has no chain id")
+      throw LedgerProofError.format("the node's response has no chain id")
     }
     chain = ChainID(digest: digest)
   }
@@ -40,7 +40,7 @@ struct NodeLedger: LedgerSource {
   func height() throws -> UInt64 {
     let height = try client.get("/v1/ledger/head")["finalized"]?["height"]?.integer
     guard let height, let value = UInt64(exactly: height) else {
-      throw LedgerProofFault.format("the node's response has no last block")
+      throw LedgerProofError.format("the node's response has no last block")
     }
     return value
   }
@@ -128,7 +128,7 @@ extension LedgerSource {
       let page = try blocks(from: next, count: Self.pageMax)
       guard let last = page.last?.block.header.height else { return nil }
       guard page.first?.block.header.height == next, last >= next else {
-        throw LedgerProofFault.header(height: next, "the block is missing")
+        throw LedgerProofError.header(height: next, "the block is missing")
       }
       for (block, certificate) in page {
         if block.header.epoch == epoch + 1 {

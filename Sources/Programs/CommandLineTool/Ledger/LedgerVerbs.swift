@@ -171,7 +171,7 @@ enum LedgerVerbs {
       } else {
         try LedgerVerbs.audit(arguments.argument(0, "FILE"), trust, &audit)
       }
-    } catch let fault as LedgerProofFault {
+    } catch let fault as LedgerProofError {
       findings.append("\(fault)")
     }
     let report = audit.report
@@ -208,12 +208,12 @@ enum LedgerVerbs {
     while let bytes = try lines.next() {
       let line = try LedgerFile.line(bytes, of: chain, number: lines.number)
       if case .chain(let name) = line {
-        guard name == trust.chain else { throw LedgerProofFault.otherChain }
+        guard name == trust.chain else { throw LedgerProofError.otherChain }
         chain = name
       }
       try audit.take(line)
     }
-    guard chain != nil else { throw LedgerProofFault.format("the file is empty") }
+    guard chain != nil else { throw LedgerProofError.format("the file is empty") }
   }
 
   private static func text(
@@ -251,11 +251,11 @@ enum LedgerVerbs {
 
 extension LedgerAudit {
   /// Takes a line of an export; the first one is the caller's to judge.
-  mutating func take(_ line: LedgerLine) throws(LedgerProofFault) {
+  mutating func take(_ line: LedgerLine) throws(LedgerProofError) {
     switch line {
     case .chain: break
-    case .handover(let handover): try take(handover)
-    case .block(let block, let certificate): try take(block, certificate)
+    case .handover(let handover): try append(handover)
+    case .block(let block, let certificate): try append(block, certificate)
     }
   }
 }

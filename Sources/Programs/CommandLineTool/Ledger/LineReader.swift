@@ -40,7 +40,7 @@ struct LineReader {
       start = 0
       searched = buffer.count
       guard buffer.count <= ProofFile.limits.bytesMax else {
-        throw LedgerProofFault.format("a line is longer than \(ProofFile.limits.bytesMax) bytes")
+        throw LedgerProofError.format("a line is longer than \(ProofFile.limits.bytesMax) bytes")
       }
       let chunk = try stream.read()
       isAtEnd = chunk == nil

@@ -38,7 +38,7 @@ enum VerifyProofVerb {
         console.write(shown.text(console))
       }
       return ExitStatus.success
-    } catch let fault as LedgerProofFault {
+    } catch let fault as LedgerProofError {
       console.error("\(ThisProgram.name) verify-proof: proof is invalid: \(fault)")
       return ExitStatus.failure
     }
@@ -50,7 +50,7 @@ enum VerifyProofVerb {
 
     init(
       _ bytes: [UInt8], _ genesis: Genesis, _ trust: LedgerTrust
-    ) throws(LedgerProofFault) {
+    ) throws(LedgerProofError) {
       // The lines of an exported ledger are not one JSON text: its first one says what it is.
       let line = Array(bytes.prefix { $0 != 0x0A })
       if let first = try? ProofFile.parse(line), first["format"]?.string == ProofFile.ledgerFormat {

@@ -13,7 +13,7 @@ struct VerifiedConsultation {
   private let consultation: Consultation
   private var texts: [TextReference: JSONValue] = [:]
 
-  init(_ receipt: JSONValue, _ trust: LedgerTrust) throws(LedgerProofFault) {
+  init(_ receipt: JSONValue, _ trust: LedgerTrust) throws(LedgerProofError) {
     // Any further field would seem to be verified too.
     guard let json = receipt["proof"], let given = receipt["texts"]?.array,
       receipt.object?.count == 3

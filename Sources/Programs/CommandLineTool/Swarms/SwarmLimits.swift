@@ -75,7 +75,7 @@ extension ArgumentList {
   /// The swarm that a positional argument names.
   func swarmName(_ index: Int = 0) throws -> String {
     let name = try argument(index, index == 0 ? "NAME" : "OTHER")
-    guard SwarmGenesis.isName(name) else {
+    guard SwarmGenesis.isValidName(name) else {
       throw UsageError(
         "'\(name)' is not a swarm name: use up to 32 lowercase letters, digits and hyphens, "
           + "beginning with a letter")

@@ -36,7 +36,7 @@ package enum ScenarioPlan {
     var names = simulated.filter(scenario.stated.contains)
     if scenario.commands.lockers > 0 { names.append("lockers") }
     if scenario.commands.watchers > 0 { names.append("watchers") }
-    let isOlder = scenario.stated.contains("rules") && scenario.rules < ProtocolVersion.known
+    let isOlder = scenario.stated.contains("rules") && scenario.rules < ProtocolVersion.latest
     return names.map { "\($0): only in the simulator" }
       + (isOlder ? ["rules \(scenario.rules): the nodes run their own protocol version"] : [])
   }

@@ -38,9 +38,9 @@ package struct RulesView: Hashable, Sendable {
     let list = behind.map { id, rules in
       let name = names[id] ?? "node \(id.prefix(8))"
       return rules == 0
-        ? "\(name) (version unknown)" : "\(name) (\(ProtocolVersion.version(knowing: rules)))"
+        ? "\(name) (version unknown)" : "\(name) (\(ProtocolVersion.firstRelease(supporting: rules)))"
     }
-    let needed = ProtocolVersion.version(knowing: known)
+    let needed = ProtocolVersion.firstRelease(supporting: known)
     return "the features of protocol version \(needed) are waiting for "
       + "\(list.sorted().joined(separator: ", ")): upgrade, start or remove these nodes"
   }

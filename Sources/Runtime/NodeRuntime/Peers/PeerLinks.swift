@@ -232,7 +232,7 @@ final class PeerLinks: PeerNetwork {
   func drop(_ peer: PeerIndex, knowing rules: UInt16) {
     let place = Int(peer.value)
     guard let connection = peers[place].connection else { return }
-    let version = ProtocolVersion.version(knowing: node.core.control.rules)
+    let version = ProtocolVersion.firstRelease(supporting: node.core.control.rules)
     let now = moment.instant
     if peers[place].outdatedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
       peers[place].outdatedAt = now

@@ -41,7 +41,7 @@ extension SwarmFleet {
     } completion: { [self] result in
       do {
         let restore = try result.get()
-        guard node.commandRules >= SwarmGenesis.firstRules else {
+        guard node.commandRules >= SwarmGenesis.minimumVersion else {
           throw StartError("swarms are available only after all nodes are upgraded")
         }
         if !allowsCopy, let twin = controlState.swarms.first(where: restore.sharesTokens) {

@@ -138,17 +138,17 @@ extension NodeHost {
   }
 
   private var olderMembers: String? {
-    guard main.rules < ProtocolVersion.known else { return nil }
+    guard main.rules < ProtocolVersion.latest else { return nil }
     let older = core.control.membership.members.filter {
-      $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.known
+      $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.latest
     }
     guard !older.isEmpty else { return nil }
     let names = older.map { member in
       let rules = member.attributes.protocolVersion
-      let version = rules == 0 ? "unknown version" : ProtocolVersion.version(knowing: rules)
+      let version = rules == 0 ? "unknown version" : ProtocolVersion.firstRelease(supporting: rules)
       return "\(member.node.key.short) (\(version))"
     }
-    return "the features of version \(ProtocolVersion.version(knowing: ProtocolVersion.known)) "
+    return "the features of version \(ProtocolVersion.firstRelease(supporting: ProtocolVersion.latest)) "
       + "are waiting for " + NodeHost.list(names)
   }
 

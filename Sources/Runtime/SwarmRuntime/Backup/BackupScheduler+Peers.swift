@@ -37,7 +37,7 @@ extension BackupScheduler {
         }
         cluster.isolation =
           "fetching from other nodes requires all of them to run version "
-          + ProtocolVersion.version(knowing: BackupRequest.rules)
+          + ProtocolVersion.firstRelease(supporting: BackupRequest.rules)
         return completion(.success(cluster))
       }
       let (handle, host, isStopping) = (swarm.loop.handle, LoopBound(self), isStopping)

@@ -23,9 +23,9 @@ enum StoredControl {
     var state = ControlState(founders: founders)
     if let snapshot = recovery.snapshot {
       state = try ControlState(
-        snapshot: snapshot.bytes, through: snapshot.head.index, founders: founders)
+        snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: founders)
     }
-    let reflected = recovery.snapshot?.head.index ?? 0
+    let reflected = recovery.snapshot?.metadata.index ?? 0
     var notices: [ControlNotice] = []
     for entry in recovery.entries
     where entry.kind == .command && entry.index > reflected {

@@ -279,7 +279,7 @@ struct ExecutionState {
     if case .unknownRules(let rules) = error {
       return ExecutionFailure(
         "block \(height) uses protocol version \(rules), but this binary supports up to "
-          + "\(ProtocolVersion.known): install the release that the other nodes run")
+          + "\(ProtocolVersion.latest): install the release that the other nodes run")
     }
     guard case .mismatch(let position) = error else {
       return ExecutionFailure("block \(height) cannot be executed: \(error)")

@@ -139,7 +139,7 @@ enum FinalityStart {
   /// Begins a ledger, or goes on with a restored one; a chain with a `base` never begins here.
   static func execution(
     _ chain: ChainID, _ founders: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
-    rules: UInt16 = ProtocolVersion.released,
+    rules: UInt16 = ProtocolVersion.initial,
     lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()

@@ -99,13 +99,13 @@ extension SwarmHost {
   }
 
   /// Whether every lane whose name begins so is on this disk up to a bundle, and there is one.
-  private func isDurable(_ start: SwarmPosition.LaneStart, to number: UInt64) -> Bool {
+  private func isDurable(_ start: SwarmPosition.LanePrefix, to number: UInt64) -> Bool {
     let heads = durableHeads.entries
-    var index = durableHeads.position(of: start.first)
-    guard index < heads.count, SwarmPosition.LaneStart(heads[index].key) == start else {
+    var index = durableHeads.position(of: start.lowerBound)
+    guard index < heads.count, SwarmPosition.LanePrefix(heads[index].key) == start else {
       return false
     }
-    while index < heads.count, SwarmPosition.LaneStart(heads[index].key) == start {
+    while index < heads.count, SwarmPosition.LanePrefix(heads[index].key) == start {
       if heads[index].value.number < number { return false }
       index += 1
     }

@@ -17,7 +17,7 @@ final class RestoredReplicas {
   private struct Replica {
     let store: MemoryStore
     var keys: [(secret: SpaceSecret, space: SpaceID)] = []
-    var texts: [SealedText] = []
+    var texts: [EncryptedContent] = []
   }
 
   private let directory: SpaceDirectory
@@ -42,7 +42,7 @@ final class RestoredReplicas {
     for node in holders(of: space) { replicas[node]?.keys.append((secret, space)) }
   }
 
-  func keep(_ text: SealedText) throws {
+  func keep(_ text: EncryptedContent) throws {
     for node in holders(of: text.space) { replicas[node]?.texts.append(text) }
     pendingBytes += text.bytes.count
     if pendingBytes >= RestoredReplicas.pendingBytesMax { try flush() }

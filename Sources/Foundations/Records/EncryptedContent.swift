@@ -1,13 +1,11 @@
 internal import Crypto
 package import Primitives
 
-/// The encrypted text of a memory, as replicas store it.
-package struct SealedText: Hashable, Sendable {
-  /// The memory.
+/// A memory's encrypted content, as replicas store it.
+package struct EncryptedContent: Hashable, Sendable {
   package let memory: MemoryID
-  /// Its space.
   package let space: SpaceID
-  /// The text, encrypted with a key of the space.
+  /// The ciphertext, under one of the space's keys.
   package let bytes: [UInt8]
 
   package init(memory: MemoryID, space: SpaceID, bytes: [UInt8]) {
@@ -16,11 +14,11 @@ package struct SealedText: Hashable, Sendable {
     self.bytes = bytes
   }
 
-  /// The digest by which its card names it.
+  /// The content digest in the memory's card.
   package var digest: Digest { Blake2b.hash(bytes, .memoryBody) }
 
-  /// Whether its header names the key with this public half.
-  package func isSealed(to publicKey: Digest) -> Bool {
+  /// Whether the ciphertext's header identifies this public key.
+  package func isEncrypted(to publicKey: Digest) -> Bool {
     SpaceSecret.keyID(of: bytes) == publicKey.words.0
   }
 }
