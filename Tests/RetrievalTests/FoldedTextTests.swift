@@ -20,7 +20,7 @@ struct FoldedTextTests {
     #expect(words(text) == expected)
   }
 
-  @Test func `scripts without room between words make runs`() {
+  @Test func `scripts without spaces between words form runs`() {
     let text = FoldedText("東京タワーはTokyoにある。ราคา 100 บาท 서울에서")
     let words = text.words.map { word in
       (word.isRun ? "~" : "") + String(decoding: text.bytes[word.bytes], as: UTF8.self)
@@ -29,7 +29,7 @@ struct FoldedTextTests {
     #expect(words == expected)
   }
 
-  @Test func `folding a folded text changes nothing`() {
+  @Test func `folding is idempotent`() {
     for first in stride(from: UInt32(0x80), to: 0x3_0000, by: 64) {
       let scalars = (first..<first + 64).compactMap { Unicode.Scalar($0) }
       let text = String(String.UnicodeScalarView(scalars.flatMap { [$0, " "] }))

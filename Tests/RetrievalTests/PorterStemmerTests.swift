@@ -2,7 +2,7 @@ import Retrieval
 import Testing
 
 struct PorterStemmerTests {
-  /// The words that the paper gives as examples of its steps, with the stems of all steps together.
+  /// The example words from Porter's paper, with their stems after all steps.
   private static let published = """
     caresses caress, ponies poni, ties ti, caress caress, cats cat, feed feed, agreed agre, \
     plastered plaster, bled bled, motoring motor, sing sing, conflated conflat, troubled troubl, \

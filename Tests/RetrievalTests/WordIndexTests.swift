@@ -3,16 +3,16 @@ import Retrieval
 import Testing
 
 struct WordIndexTests {
-  /// Texts of terms from 1 on, of which the lower ones are much more frequent.
+  /// Returns random documents of terms numbered from 1, heavily skewed toward low numbers.
   private func texts(_ count: Int, _ random: inout Xoshiro256) -> [[UInt64]] {
     (0..<count).map { _ in
       (0..<random.next(in: 0...60)).map { _ in random.next(in: 1...random.next(in: 1...80)) }
     }
   }
 
-  private func scores(_ index: WordIndex, _ question: [UInt64]) -> [UInt32] {
+  private func scores(_ index: WordIndex, _ query: [UInt64]) -> [UInt32] {
     var scores = WordScores()
-    index.score(question, into: &scores)
+    index.score(query, into: &scores)
     return (0..<index.count).map { scores.scores[$0] }
   }
 
@@ -23,24 +23,24 @@ struct WordIndexTests {
     var index = WordIndex()
     for text in texts { index.append(text) }
     let average = Double(texts.map(\.count).reduce(0, +)) / 200
-    let question: [UInt64] = [3, 40, 70]
-    let having = question.map { term in Double(texts.filter { $0.contains(term) }.count) }
-    for (text, score) in zip(texts, scores(index, question)) {
+    let query: [UInt64] = [3, 40, 70]
+    let documentFrequency = query.map { term in Double(texts.filter { $0.contains(term) }.count) }
+    for (text, score) in zip(texts, scores(index, query)) {
       var expected = 0.0
-      for (term, having) in zip(question, having) {
+      for (term, documentFrequency) in zip(query, documentFrequency) {
         let count = Double(min(15, text.filter { $0 == term }.count))
         let length = 0.3 + 0.9 * Double(text.count) / average
         let impact = count * 2.2 / (count + length)
-        expected += log2(201 / (having + 0.5)) * (count > 0 ? max(impact, 0.375 + impact / 4) : 0)
+        expected += log2(201 / (documentFrequency + 0.5)) * (count > 0 ? max(impact, 0.375 + impact / 4) : 0)
       }
-      // Impacts come in 64ths, rarities in 256ths.
+      // Impacts are in units of 1/64, IDFs in units of 1/256.
       #expect(abs(Double(score) / (256 * 64) - expected) <= 0.05 * expected + 0.1)
       #expect((score == 0) == (expected == 0))
     }
   }
 
   @Test(arguments: 0..<30 as Range<UInt64>)
-  func `removed texts leave no trace`(seed: UInt64) {
+  func `an index after removals equals a rebuilt one`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var texts = texts(60, &random)
     var index = WordIndex()
@@ -66,11 +66,11 @@ struct WordIndexTests {
     }
   }
 
-  @Test func `terms that no text has any more give their room back`() {
+  @Test func `terms that no document contains release their memory`() {
     var index = WordIndex()
     for term in 0..<1_000 as Range<UInt64> { index.append([term, term + 1, term + 1, 5_000]) }
     for _ in 0..<950 { index.remove(0) }
-    // The last text took the place of the first until only the last 50 were left, the last first.
+    // Each removal moves the last document into slot 0, which leaves document 50, then 1 to 49.
     var fresh = WordIndex()
     for term in [50] + (1..<50) as [UInt64] { fresh.append([term, term + 1, term + 1, 5_000]) }
     #expect(index.byteCount == fresh.byteCount)
@@ -82,7 +82,7 @@ struct WordIndexTests {
     #expect(scores(index, [3, 999]) == scores(fresh, [3, 999]))
   }
 
-  @Test func `a term of all texts is still worth something`() {
+  @Test func `a term that occurs in every document still scores above zero`() {
     var index = WordIndex()
     for _ in 0..<5_000 { index.append([7]) }
     index.append(Array(repeating: 7, count: 3) + Array(100..<30_000))
@@ -90,7 +90,7 @@ struct WordIndexTests {
     #expect(scores(index, [8]).allSatisfy { $0 == 0 })
   }
 
-  @Test func `scores kept from a larger index do no harm`() {
+  @Test func `a score buffer can be reused with a smaller index`() {
     var large = WordIndex()
     for term in 0..<300 as Range<UInt64> { large.append([term % 3, term]) }
     var small = WordIndex()
@@ -104,11 +104,11 @@ struct WordIndexTests {
   }
 }
 
-/// A logarithm of the test's own: the halvings and doublings that lead to 1, and a series.
+/// An independent base-2 logarithm: range reduction to [1, 2), then a power series.
 private func log2(_ number: Double) -> Double {
-  var (rest, result) = (number, 0.0)
-  while rest >= 2 { (rest, result) = (rest / 2, result + 1) }
-  let ratio = (rest - 1) / (rest + 1)
+  var (mantissa, result) = (number, 0.0)
+  while mantissa >= 2 { (mantissa, result) = (mantissa / 2, result + 1) }
+  let ratio = (mantissa - 1) / (mantissa + 1)
   let series = (0..<40).reduce(into: (sum: 0.0, power: ratio)) { series, index in
     series.sum += series.power / Double(2 * index + 1)
     series.power *= ratio * ratio

@@ -6,7 +6,7 @@ extension PieceTable {
   static let standard: PieceTable = {
     let numbers = UnsafeBufferPointer(start: cpieces_numbers(), count: cpieces_numbers_size())
     let names = UnsafeBufferPointer(start: cpieces_names(), count: cpieces_names_size())
-    guard let table = PieceTable(numbers: Array(numbers), names: Array(names)) else {
+    guard let table = PieceTable(embeddings: Array(numbers), vocabulary: Array(names)) else {
       preconditionFailure("the built-in table of \(numbers.count) bytes does not fit its names")
     }
     return table

@@ -28,7 +28,7 @@ struct SlotVectors: Sendable {
     places.swapAt(slot, places.count - 1)
     places.removeLast()
     if slot < places.count, has(slot) { index.setOwner(of: Int(places[slot]), to: UInt32(slot)) }
-    places.giveRoomBack()
+    places.shrinkIfSparse()
   }
 
   private mutating func clear(_ slot: Int) {

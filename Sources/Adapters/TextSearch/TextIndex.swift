@@ -39,7 +39,7 @@ package struct TextIndex: Sendable {
 
   private var words = WordIndex()
   /// Vectors of the built-in table.
-  private var meanings = SlotVectors(numberCount: PieceTable.numberCount)
+  private var meanings = SlotVectors(numberCount: PieceTable.storedDimensionCount)
   /// Vectors of another model.
   private var vectors = SlotVectors(numberCount: TextVector.count)
 
@@ -88,7 +88,7 @@ package struct TextIndex: Sendable {
     names.swapAt(slot, count - 1)
     names.removeLast()
     if slot < count { slots[names[slot]] = found }
-    names.giveRoomBack()
+    names.shrinkIfSparse()
     guard slots.capacity > 4 * count + 8 else { return }
     slots = Dictionary(minimumCapacity: count)
     for (slot, name) in names.enumerated() { slots[name] = UInt32(slot) }

@@ -19,7 +19,7 @@ package struct TextQuestion: Sendable {
   /// another model says about the question; without it all texts are compared by the table.
   package init(_ text: String, vector: TextVector? = nil) {
     let text = FoldedText(text)
-    terms = SearchTerms.question(text)
+    terms = SearchTerms.query(text)
     meaning = TextVector(of: text).map { PreparedVector($0) }
     self.vector = vector.map { PreparedVector($0) }
   }

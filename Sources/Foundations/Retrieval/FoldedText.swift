@@ -1,17 +1,16 @@
-/// A text in small letters without accents, cut into words.
+/// Text that is lowercased, stripped of accents and split into words.
 ///
-/// Words are what stands between characters that are neither letters nor digits. Scripts that leave
-/// no room between words, such as Chinese, Japanese and Thai, have no words here but runs of
-/// characters. Which character is what stands in `LetterTable`: the same on every node, whatever
-/// its standard library knows.
+/// Any character other than a letter or digit separates words. Scripts without spaces, such as
+/// Chinese, Japanese and Thai, yield runs of characters instead. `LetterTable` classifies the
+/// characters, so the result is the same on every node, regardless of its standard library.
 package struct FoldedText: Sendable {
-  /// Letters and digits without anything between them.
+  /// A contiguous sequence of letters and digits.
   package struct Word: Sendable {
-    /// Where its bytes are.
+    /// Its range in the text's `bytes`.
     package let bytes: Range<Int>
-    /// Whether its script leaves no room between words: it may be a whole sentence.
+    /// Whether it is in a script without spaces, and so may be a whole sentence.
     package let isRun: Bool
-    /// Its places in `parts`, if it is written in camelCase.
+    /// Its indexes in `parts`, if it is written in camelCase.
     package var parts = 0..<0
     /// A hash of its accented Latin letters; 0 without any.
     var accents: UInt32 = 0
@@ -20,38 +19,37 @@ package struct FoldedText: Sendable {
   /// The folded letters and digits in UTF-8; words follow each other without a gap.
   package private(set) var bytes: [UInt8] = []
 
-  /// The words in their order.
   package private(set) var words: [Word] = []
 
   /// The parts of all words in camelCase: `parse`, `http` and `date` of `parseHTTPDate`.
   package private(set) var parts: [Word] = []
 
-  /// Whether it has a letter that only Vietnamese uses, where accents tell words apart.
+  /// Whether it has a letter that only Vietnamese uses, where accents distinguish words.
   private(set) var isVietnamese = false
 
-  /// Where the word that is being read begins, and its last part.
+  /// The start offsets of the current word and of its last part.
   private var start = 0
   private var partStart = 0
   private var isRun = false
   private var accents: UInt32 = 0
 
-  /// Folds a text and cuts it. O(n).
+  /// Folds and tokenizes a string. O(n).
   package init(_ text: String) {
     let source = Array(text.utf8)
     bytes.reserveCapacity(source.count)
     words.reserveCapacity(source.count / 5 + 1)
-    var place = 0
-    while place < source.count {
-      let byte = source[place]
+    var offset = 0
+    while offset < source.count {
+      let byte = source[offset]
       if byte < 0x80 {
-        if bytes.count > start, Self.beginsPart(source, place) { endPart() }
-        place += 1
+        if bytes.count > start, Self.beginsPart(source, offset) { endPart() }
+        offset += 1
         let letter = LetterTable.ascii[Int(byte)]
         if letter == 0 { endWord() } else { append(letter) }
       } else {
-        let scalar = Self.scalar(source, &place)
-        take(LetterTable.letter(scalar))
-        noteAccent(of: scalar)
+        let scalar = Self.scalar(source, &offset)
+        process(LetterTable.letter(scalar))
+        recordAccent(of: scalar)
       }
     }
     endWord()
@@ -62,7 +60,7 @@ package struct FoldedText: Sendable {
     bytes.append(letter)
   }
 
-  private mutating func take(_ letter: LetterTable.Letter) {
+  private mutating func process(_ letter: LetterTable.Letter) {
     switch letter {
     case .separator: endWord()
     case .mark: return
@@ -77,7 +75,7 @@ package struct FoldedText: Sendable {
   }
 
   /// Adds the lowercase form of a letter of the Vietnamese alphabet to the word's `accents`.
-  private mutating func noteAccent(of scalar: UInt32) {
+  private mutating func recordAccent(of scalar: UInt32) {
     let lowercase: UInt32
     switch scalar {
     case 0xc0...0xd5, 0xd9...0xdd, 0xe0...0xf5, 0xf9...0xfd: lowercase = scalar | 0x20
@@ -92,8 +90,8 @@ package struct FoldedText: Sendable {
   private mutating func endWord() {
     if partStart > start { endPart() }
     if bytes.count > start {
-      let own = (words.last?.parts.upperBound ?? 0)..<parts.count
-      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: own, accents: accents))
+      let wordParts = (words.last?.parts.upperBound ?? 0)..<parts.count
+      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: wordParts, accents: accents))
     }
     (start, partStart) = (bytes.count, bytes.count)
     (isRun, accents) = (false, 0)
@@ -104,15 +102,15 @@ package struct FoldedText: Sendable {
     partStart = bytes.count
   }
 
-  /// Whether a capital follows a small letter, or ends an acronym and begins a word. Two small
-  /// letters must follow then, since `URLs` is one word.
-  private static func beginsPart(_ source: [UInt8], _ place: Int) -> Bool {
-    func isCapital(_ place: Int) -> Bool { (0x41...0x5a).contains(source[place]) }
-    func isSmall(_ place: Int) -> Bool {
-      place < source.count && (0x61...0x7a).contains(source[place])
+  /// Whether an uppercase letter follows a lowercase one, or starts a word after an acronym. The
+  /// latter requires two following lowercase letters, since `URLs` is one word.
+  private static func beginsPart(_ source: [UInt8], _ offset: Int) -> Bool {
+    func isUppercase(_ offset: Int) -> Bool { (0x41...0x5a).contains(source[offset]) }
+    func isLowercase(_ offset: Int) -> Bool {
+      offset < source.count && (0x61...0x7a).contains(source[offset])
     }
-    return isCapital(place)
-      && (isSmall(place - 1) || isCapital(place - 1) && isSmall(place + 1) && isSmall(place + 2))
+    return isUppercase(offset)
+      && (isLowercase(offset - 1) || isUppercase(offset - 1) && isLowercase(offset + 1) && isLowercase(offset + 2))
   }
 
   private mutating func append(scalar: UInt32) {
@@ -133,13 +131,13 @@ package struct FoldedText: Sendable {
     }
   }
 
-  /// The scalar at a place, which moves behind it. Strings hold valid UTF-8.
-  private static func scalar(_ source: [UInt8], _ place: inout Int) -> UInt32 {
-    let first = UInt32(source[place])
+  /// Decodes the scalar at `offset` and advances past it. Strings are valid UTF-8.
+  private static func scalar(_ source: [UInt8], _ offset: inout Int) -> UInt32 {
+    let first = UInt32(source[offset])
     let count = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4
     var scalar = first & (0x7f >> UInt32(count))
-    for next in place + 1..<place + count { scalar = scalar << 6 | UInt32(source[next] & 0x3f) }
-    place += count
+    for next in offset + 1..<offset + count { scalar = scalar << 6 | UInt32(source[next] & 0x3f) }
+    offset += count
     return scalar
   }
 }

@@ -1,24 +1,24 @@
 internal import Primitives
 
-/// Which characters are letters or digits, and their folded form: small, without accents.
+/// Tables that classify characters and fold them to lowercase without accents.
 ///
 /// Latin, Greek and Cyrillic letters are folded as Unicode 14 decomposes them, and đ to d, as it is
-/// typed without accents. Of other scripts the table knows punctuation and the marks that writers
-/// may leave out; everything else is a letter.
+/// typed without accents. For other scripts, the tables list punctuation and optional marks;
+/// everything else is a letter.
 enum LetterTable {
-  /// What a character is to a search.
+  /// A character's class for tokenization.
   enum Letter: Equatable {
-    /// No part of a word.
+    /// A character between words.
     case separator
     /// An accent or a vowel point: skipped.
     case mark
-    /// A letter or digit of a script with room between words.
+    /// A letter or digit of a script with spaces between words.
     case spaced(UInt32)
-    /// A character of a script without.
+    /// A character of a script without spaces between words.
     case unspaced(UInt32)
   }
 
-  /// The folded form of each ASCII character; 0 for what is no part of a word.
+  /// The folded form of each ASCII character; 0 for a separator.
   static let ascii: [UInt8] = (0..<128 as Range<UInt8>).map { byte in
     switch byte {
     case 0x30...0x39, 0x61...0x7a: byte
@@ -27,7 +27,7 @@ enum LetterTable {
     }
   }
 
-  /// What a character beyond ASCII is.
+  /// Classifies and folds a non-ASCII character.
   static func letter(_ scalar: UInt32) -> Letter {
     switch scalar {
     case 0x300...0x36f, 0x483...0x489: .mark
@@ -38,12 +38,12 @@ enum LetterTable {
     case 0xff21...0xff3a: .spaced(scalar - 0xff21 + 0x61)
     case 0xff41...0xff5a: .spaced(scalar - 0xff41 + 0x61)
     default:
-      if holds(marks, scalar) {
+      if contains(marks, scalar) {
         .mark
-      } else if holds(separators, scalar) {
+      } else if contains(separators, scalar) {
         .separator
       } else {
-        holds(unspaced, scalar) ? .unspaced(scalar) : .spaced(scalar)
+        contains(unspaced, scalar) ? .unspaced(scalar) : .spaced(scalar)
       }
     }
   }
@@ -52,13 +52,13 @@ enum LetterTable {
     letter == " " ? .separator : .spaced(letter.value)
   }
 
-  /// Whether one of the sorted ranges holds a scalar. O(log n).
-  private static func holds(_ ranges: [ClosedRange<UInt32>], _ scalar: UInt32) -> Bool {
+  /// Whether one of the sorted ranges contains a scalar. O(log n).
+  private static func contains(_ ranges: [ClosedRange<UInt32>], _ scalar: UInt32) -> Bool {
     let low = ranges.partitionPoint { $0.upperBound < scalar }
     return low < ranges.count && ranges[low].contains(scalar)
   }
 
-  /// Points of Hebrew and Arabic, joiners, selectors of style.
+  /// Hebrew and Arabic vowel points, joiners and variation selectors.
   private static let marks: [ClosedRange<UInt32>] = [
     0x591...0x5bd, 0x5bf...0x5bf, 0x5c1...0x5c2, 0x5c4...0x5c5, 0x5c7...0x5c7, 0x610...0x61a,
     0x640...0x640, 0x64b...0x65f, 0x670...0x670, 0x6d6...0x6dc, 0x6df...0x6e8, 0x6ea...0x6ed,
@@ -66,7 +66,7 @@ enum LetterTable {
     0xfe00...0xfe0f, 0xfe20...0xfe2f, 0xfeff...0xfeff, 0xe0100...0xe01ef,
   ]
 
-  /// Punctuation, symbols, and what is no character.
+  /// Punctuation, symbols and noncharacters.
   private static let separators: [ClosedRange<UInt32>] = [
     0x80...0xa9, 0xab...0xb1, 0xb4...0xb4, 0xb6...0xb8, 0xbb...0xbf, 0x2c2...0x2df, 0x55a...0x55f,
     0x589...0x58f, 0x5be...0x5be, 0x5c0...0x5c0, 0x5c3...0x5c3, 0x5c6...0x5c6, 0x5f3...0x60f,
@@ -84,7 +84,7 @@ enum LetterTable {
     0xe0000...0xe00ff, 0xf0000...0x10ffff,
   ]
 
-  /// Thai, Lao, Tibetan, Burmese, Khmer, Korean, and what Chinese and Japanese are written in.
+  /// The Thai, Lao, Tibetan, Burmese, Khmer, Korean, Chinese and Japanese scripts.
   private static let unspaced: [ClosedRange<UInt32>] = [
     0xe00...0xfff, 0x1000...0x109f, 0x1100...0x11ff, 0x1780...0x17ff, 0x1950...0x19df,
     0x1a20...0x1aaf, 0x2e80...0x2fdf, 0x3005...0x31ff, 0x3400...0x4dbf, 0x4e00...0x9fff,

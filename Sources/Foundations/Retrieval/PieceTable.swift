@@ -1,58 +1,58 @@
-/// A table of meanings: what each piece of a word adds to the vector of a text.
+/// A static embedding table: each word piece's contribution to a text's vector.
 ///
-/// Words are cut as WordPiece does (Wu and others, "Google's Neural Machine Translation System",
-/// 2016): the longest piece that begins the word, then the longest that goes on with it. A word
-/// that is not made of known pieces does not count. Nor does one in another script than Latin: the
-/// table has only its letters, by which all sentences mean the same. All is integer arithmetic, so
-/// a text has one vector.
+/// Words are tokenized by greedy longest match, as in WordPiece (Wu et al., "Google's Neural
+/// Machine Translation System", 2016). A word that does not consist of known pieces is ignored. So
+/// is a word in a non-Latin script: the vocabulary has only its single letters, which would make
+/// all sentences look alike. All arithmetic is on integers, so vectors are deterministic.
 package struct PieceTable: Sendable {
-  /// How many numbers a vector has.
-  package static let vectorCount = 384
+  /// The number of dimensions of a vector.
+  package static let dimensionCount = 384
 
-  /// How many of them the table knows. The others are zero: other models fill them.
-  package static let numberCount = 256
+  /// The number of dimensions in the table. The rest are zero; only other models use them.
+  package static let storedDimensionCount = 256
 
-  /// How many pieces of a text count: the first ones, which also bounds the sums.
+  /// The number of leading pieces of a text that are embedded, which also bounds the sums.
   package static let pieceLimit = 4_096
 
-  /// Bytes of the numbers of a piece, two in each.
-  private static let rowByteCount = numberCount / 2
+  /// The size of one piece's embedding, at 4 bits per component.
+  private static let rowByteCount = storedDimensionCount / 2
   private static let wordByteLimit = 100
 
-  /// The weights of all pieces, 16 bits each, then their numbers.
-  private let numbers: [UInt8]
+  /// The 16-bit weights of all pieces, followed by their embeddings.
+  private let embeddings: [UInt8]
   private let count: Int
-  /// A hash table of twice the room: 48 bits of a piece's hash above its number, all ones if none.
-  private var places = Array(repeating: UInt64.max, count: 1 << 16)
-  private var longest = 0
+  /// An open-addressing table, at most half full. A slot has 48 bits of a piece's hash above its
+  /// ID, or all ones if empty.
+  private var slots = Array(repeating: UInt64.max, count: 1 << 16)
+  private var pieceBytesMax = 0
 
-  /// Takes the weights and numbers, and the names in the same order, one a line; `nil` unless they
-  /// belong together. `##` begins the name of a piece that goes on a word.
-  package init?(numbers: [UInt8], names: [UInt8]) {
-    let names = names.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-    count = names.count - 1
-    guard count > 0, count < places.count / 2, names.last == [],
-      numbers.count == count * (2 + Self.rowByteCount)
+  /// Loads the weights and embeddings, and a vocabulary with one piece per line in the same order;
+  /// `nil` if they do not match. `##` marks a continuation piece.
+  package init?(embeddings: [UInt8], vocabulary: [UInt8]) {
+    let vocabulary = vocabulary.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    count = vocabulary.count - 1
+    guard count > 0, count < slots.count / 2, vocabulary.last == [],
+      embeddings.count == count * (2 + Self.rowByteCount)
     else { return nil }
-    self.numbers = numbers
-    for (number, name) in names.dropLast().enumerated() {
-      let goesOn = name.count > 2 && name.starts(with: "##".utf8)
-      let piece = goesOn ? name.dropFirst(2) : name
-      longest = max(longest, piece.count)
-      add(piece.reduce(Self.start(goesOn: goesOn), Self.hashed), number)
+    self.embeddings = embeddings
+    for (id, entry) in vocabulary.dropLast().enumerated() {
+      let isContinuation = entry.count > 2 && entry.starts(with: "##".utf8)
+      let piece = isContinuation ? entry.dropFirst(2) : entry
+      pieceBytesMax = max(pieceBytesMax, piece.count)
+      add(piece.reduce(Self.seed(isContinuation: isContinuation), Self.hashed), id)
     }
   }
 
-  private mutating func add(_ hash: UInt64, _ number: Int) {
-    var place = Self.place(of: hash)
-    while places[place] != .max { place = (place + 1) & 0xffff }
-    places[place] = hash << 16 | UInt64(number)
+  private mutating func add(_ hash: UInt64, _ id: Int) {
+    var slot = Self.homeSlot(of: hash)
+    while slots[slot] != .max { slot = (slot + 1) & 0xffff }
+    slots[slot] = hash << 16 | UInt64(id)
   }
 
   // MARK: Pieces
 
-  private static func start(goesOn: Bool) -> UInt64 {
-    goesOn ? 0x8422_2325_cbf2_9ce4 : 0xcbf2_9ce4_8422_2325
+  private static func seed(isContinuation: Bool) -> UInt64 {
+    isContinuation ? 0x8422_2325_cbf2_9ce4 : 0xcbf2_9ce4_8422_2325
   }
 
   /// FNV-1a in 64 bits.
@@ -60,18 +60,18 @@ package struct PieceTable: Sendable {
     (hash ^ UInt64(byte)) &* 0x100_0000_01b3
   }
 
-  private static func place(of hash: UInt64) -> Int { Int((hash ^ hash >> 32) & 0xffff) }
+  private static func homeSlot(of hash: UInt64) -> Int { Int((hash ^ hash >> 32) & 0xffff) }
 
   private func piece(_ hash: UInt64) -> Int? {
-    var place = Self.place(of: hash)
-    while places[place] != .max {
-      if places[place] >> 16 == hash & 0xffff_ffff_ffff { return Int(places[place] & 0xffff) }
-      place = (place + 1) & 0xffff
+    var slot = Self.homeSlot(of: hash)
+    while slots[slot] != .max {
+      if slots[slot] >> 16 == hash & 0xffff_ffff_ffff { return Int(slots[slot] & 0xffff) }
+      slot = (slot + 1) & 0xffff
     }
     return nil
   }
 
-  /// The numbers of a text's pieces, in order.
+  /// Returns the IDs of a text's pieces, in order.
   package func pieces(of text: FoldedText) -> [Int] {
     var pieces: [Int] = []
     pieces.reserveCapacity(text.words.count * 5 / 4)
@@ -79,11 +79,11 @@ package struct PieceTable: Sendable {
     for word in text.words where pieces.count < Self.pieceLimit {
       let bytes = text.bytes[word.bytes]
       guard bytes.count <= Self.wordByteLimit, Self.isLatin(bytes) else { continue }
-      let before = pieces.count
+      let initialCount = pieces.count
       appendPieces(bytes, to: &pieces, &hashes)
       // `YouTube` is known as a whole, and `getUserName` by its parts.
-      guard !word.parts.isEmpty, pieces.count != before + 1 else { continue }
-      pieces.removeSubrange(before...)
+      guard !word.parts.isEmpty, pieces.count != initialCount + 1 else { continue }
+      pieces.removeSubrange(initialCount...)
       for part in text.parts[word.parts] {
         appendPieces(text.bytes[part.bytes], to: &pieces, &hashes)
       }
@@ -97,12 +97,12 @@ package struct PieceTable: Sendable {
   private func appendPieces(
     _ word: ArraySlice<UInt8>, to pieces: inout [Int], _ hashes: inout [UInt64]
   ) {
-    let before = pieces.count
-    var start = word.startIndex
-    while start < word.endIndex {
+    let initialCount = pieces.count
+    var seed = word.startIndex
+    while seed < word.endIndex {
       hashes.removeAll(keepingCapacity: true)
-      var hash = Self.start(goesOn: start > word.startIndex)
-      for byte in word[start..<min(start + longest, word.endIndex)] {
+      var hash = Self.seed(isContinuation: seed > word.startIndex)
+      for byte in word[seed..<min(seed + pieceBytesMax, word.endIndex)] {
         hash = Self.hashed(hash, byte)
         hashes.append(hash)
       }
@@ -112,59 +112,59 @@ package struct PieceTable: Sendable {
         if found == nil { hashes.removeLast() }
       }
       guard let found else {
-        pieces.removeSubrange(before...)
+        pieces.removeSubrange(initialCount...)
         return
       }
       pieces.append(found)
-      start += hashes.count
+      seed += hashes.count
     }
   }
 
   // MARK: Vectors
 
-  /// The vector of a text, its greatest number 127 or -127; `nil` without a known piece, and for a
-  /// text that is mostly in another script, of which a name or a number would say too little.
+  /// Returns a text's embedding, scaled to a peak magnitude of 127. Returns `nil` if no piece is
+  /// known, or if the text is mostly non-Latin, where a stray name or number is not representative.
   package func vector(of text: FoldedText) -> [Int8]? {
     let latinCount = text.words.reduce(0) {
       $0 + (Self.isLatin(text.bytes[$1.bytes]) ? $1.bytes.count : 0)
     }
     guard 2 * latinCount >= text.bytes.count else { return nil }
     let sums = sums(of: pieces(of: text))
-    var greatest: UInt32 = 0
-    for sum in sums { greatest = max(greatest, sum.magnitude) }
-    guard greatest > 0 else { return nil }
-    let scale = (127 << 40) / Int64(greatest)
-    var vector = [Int8](repeating: 0, count: Self.vectorCount)
-    for place in sums.indices {
-      vector[place] = Int8(truncatingIfNeeded: (Int64(sums[place]) * scale + 1 << 39) >> 40)
+    var peak: UInt32 = 0
+    for sum in sums { peak = max(peak, sum.magnitude) }
+    guard peak > 0 else { return nil }
+    let scale = (127 << 40) / Int64(peak)
+    var vector = [Int8](repeating: 0, count: Self.dimensionCount)
+    for index in sums.indices {
+      vector[index] = Int8(truncatingIfNeeded: (Int64(sums[index]) * scale + 1 << 39) >> 40)
     }
     return vector
   }
 
-  /// The weighted sums of the pieces' numbers.
+  /// Returns the weighted sum of the pieces' embeddings.
   ///
-  /// Numbers are added as they stand, 8 too great each. What wraps on the way comes back when that
-  /// is taken off, since 4,096 pieces of 65,535 times 8 fit 32 bits.
+  /// Components are summed as stored, with a bias of 8. Subtracting the bias undoes any wraparound,
+  /// since 4,096 × 65,535 × 8 fits 32 bits.
   private func sums(of pieces: [Int]) -> [Int32] {
-    var sums = [Int32](repeating: 0, count: Self.numberCount)
-    var excess: Int32 = 0
-    // Pointers, so that no check of a bound keeps the compiler from adding many numbers at once.
-    numbers.withUnsafeBufferPointer { numbers in
+    var sums = [Int32](repeating: 0, count: Self.storedDimensionCount)
+    var bias: Int32 = 0
+    // Pointers avoid bounds checks, which would prevent vectorization.
+    embeddings.withUnsafeBufferPointer { embeddings in
       sums.withUnsafeMutableBufferPointer { sums in
-        guard let weights = numbers.baseAddress, let lower = sums.baseAddress else { return }
+        guard let weights = embeddings.baseAddress, let lower = sums.baseAddress else { return }
         let (rows, upper) = (weights + count * 2, lower + Self.rowByteCount)
         for piece in pieces {
           let weight = Int32(weights[piece * 2]) | Int32(weights[piece * 2 + 1]) << 8
           let row = rows + piece * Self.rowByteCount
-          excess &+= weight &* 8
-          for place in 0..<Self.rowByteCount {
-            lower[place] &+= weight &* Int32(row[place] & 15)
-            upper[place] &+= weight &* Int32(row[place] >> 4)
+          bias &+= weight &* 8
+          for index in 0..<Self.rowByteCount {
+            lower[index] &+= weight &* Int32(row[index] & 15)
+            upper[index] &+= weight &* Int32(row[index] >> 4)
           }
         }
       }
     }
-    for place in sums.indices { sums[place] &-= excess }
+    for index in sums.indices { sums[index] &-= bias }
     return sums
   }
 }

@@ -1,27 +1,27 @@
-/// Cuts the endings of English words: Porter, "An algorithm for suffix stripping", Program 14
-/// (1980). Words of one or two letters stay as they are, as in the author's own programs.
+/// The Porter stemmer for English ("An algorithm for suffix stripping", Program 14, 1980). Words of
+/// one or two letters are unchanged, as in the reference implementation.
 ///
-/// The letters of the paper are small here. A word is a number of pairs of vowels and consonants,
-/// its measure m, with consonants before and vowels behind them.
+/// Unlike the paper, it uses lowercase. A word has the form `[C](VC){m}[V]`, where C and V are runs
+/// of consonants and vowels and m is its measure.
 package struct PorterStemmer {
-  /// What is left of the word: small letters of ASCII.
+  /// The current stem, in lowercase ASCII.
   package private(set) var letters: [UInt8] = []
 
-  /// Makes a stemmer; one is enough for many words.
+  /// Creates a stemmer, which is reusable across words.
   package init() {}
 
-  /// Takes a word of small letters and leaves its stem in `letters`.
+  /// Stems a lowercase word into `letters`.
   package mutating func stem(_ word: some Sequence<UInt8>) {
     letters.removeAll(keepingCapacity: true)
     letters.append(contentsOf: word)
     guard letters.count > 2 else { return }
-    cutPlural()
-    cutPast()
+    stripPlural()
+    stripParticiple()
     if letters.last == Letter.y, hasVowel(letters.count - 1) { replace(1, by: [Letter.i]) }
-    replaceEnding(Self.doubleEndings, from: 1)
-    replaceEnding(Self.endings, from: 1)
-    cutRest()
-    cutLastLetter()
+    replaceSuffix(Self.step2Rules, measureAtLeast: 1)
+    replaceSuffix(Self.step3Rules, measureAtLeast: 1)
+    stripFinalSuffix()
+    stripLastLetter()
   }
 
   private enum Letter {
@@ -42,9 +42,9 @@ package struct PorterStemmer {
   // MARK: Steps
 
   /// Step 1a.
-  private mutating func cutPlural() {
+  private mutating func stripPlural() {
     guard letters.last == Letter.s else { return }
-    if ends(Self.sses) || ends(Self.ies) {
+    if hasSuffix(Self.sses) || hasSuffix(Self.ies) {
       letters.removeLast(2)
     } else if letters[letters.count - 2] != Letter.s {
       letters.removeLast()
@@ -52,17 +52,17 @@ package struct PorterStemmer {
   }
 
   /// Step 1b.
-  private mutating func cutPast() {
-    if ends(Self.eed) {
+  private mutating func stripParticiple() {
+    if hasSuffix(Self.eed) {
       if measure(letters.count - 3) > 0 { letters.removeLast() }
       return
     }
-    let count = ends(Self.ed) ? 2 : ends(Self.ing) ? 3 : 0
+    let count = hasSuffix(Self.ed) ? 2 : hasSuffix(Self.ing) ? 3 : 0
     guard count > 0, hasVowel(letters.count - count) else { return }
     letters.removeLast(count)
-    if ends(Self.at) || ends(Self.bl) || ends(Self.iz) {
+    if hasSuffix(Self.at) || hasSuffix(Self.bl) || hasSuffix(Self.iz) {
       letters.append(Letter.e)
-    } else if endsTwice() {
+    } else if endsWithDoubleConsonant() {
       let last = letters[letters.count - 1]
       if last != Letter.l, last != Letter.s, last != Letter.z { letters.removeLast() }
     } else if measure(letters.count) == 1, isShort(letters.count) {
@@ -70,54 +70,54 @@ package struct PorterStemmer {
     }
   }
 
-  /// Steps 2 and 3, and what they have in common with step 4: only the longest ending counts.
-  private mutating func replaceEnding(_ rules: [Rule], from least: Int) {
+  /// Applies the rules of step 2, 3 or 4. Only the longest matching suffix is considered.
+  private mutating func replaceSuffix(_ rules: [Rule], measureAtLeast minimum: Int) {
     let tail = self.tail
-    for rule in rules where tail & rule.ending.mask == rule.ending.letters {
-      if measure(letters.count - rule.ending.count) >= least {
-        replace(rule.ending.count, by: rule.replacement)
+    for rule in rules where tail & rule.suffix.mask == rule.suffix.letters {
+      if measure(letters.count - rule.suffix.count) >= minimum {
+        replace(rule.suffix.count, by: rule.replacement)
       }
       return
     }
   }
 
   /// Step 4.
-  private mutating func cutRest() {
-    if ends(Self.ion) {
+  private mutating func stripFinalSuffix() {
+    if hasSuffix(Self.ion) {
       guard letters.count > 3 else { return }
       let before = letters[letters.count - 4]
       guard before == Letter.s || before == Letter.t else { return }
       if measure(letters.count - 3) > 1 { letters.removeLast(3) }
     } else {
-      replaceEnding(Self.lastEndings, from: 2)
+      replaceSuffix(Self.step4Rules, measureAtLeast: 2)
     }
   }
 
   /// Step 5.
-  private mutating func cutLastLetter() {
+  private mutating func stripLastLetter() {
     if letters.last == Letter.e {
       let measure = measure(letters.count - 1)
       if measure > 1 || measure == 1 && !isShort(letters.count - 1) { letters.removeLast() }
     }
-    if letters.last == Letter.l, endsTwice(), measure(letters.count) > 1 { letters.removeLast() }
+    if letters.last == Letter.l, endsWithDoubleConsonant(), measure(letters.count) > 1 { letters.removeLast() }
   }
 
   // MARK: Conditions
 
-  private func isVowel(_ place: Int, afterVowel: Bool) -> Bool {
-    switch letters[place] {
+  private func isVowel(_ index: Int, afterVowel: Bool) -> Bool {
+    switch letters[index] {
     case Letter.a, Letter.e, Letter.i, Letter.o, Letter.u: true
-    case Letter.y: place > 0 && !afterVowel
+    case Letter.y: index > 0 && !afterVowel
     default: false
     }
   }
 
-  /// The measure of the first letters.
+  /// Returns the measure of the first `count` letters.
   private func measure(_ count: Int) -> Int {
     var measure = 0
     var wasVowel = false
-    for place in 0..<count {
-      let isVowel = isVowel(place, afterVowel: wasVowel)
+    for index in 0..<count {
+      let isVowel = isVowel(index, afterVowel: wasVowel)
       if wasVowel, !isVowel { measure += 1 }
       wasVowel = isVowel
     }
@@ -126,43 +126,42 @@ package struct PorterStemmer {
 
   private func hasVowel(_ count: Int) -> Bool {
     var wasVowel = false
-    for place in 0..<count {
-      wasVowel = isVowel(place, afterVowel: wasVowel)
+    for index in 0..<count {
+      wasVowel = isVowel(index, afterVowel: wasVowel)
       if wasVowel { return true }
     }
     return false
   }
 
-  /// Whether the first letters end with a consonant, a vowel and a consonant other than w, x, y.
+  /// Whether the first `count` letters end in consonant, vowel, consonant, the last not w, x or y.
   private func isShort(_ count: Int) -> Bool {
     guard count > 2 else { return false }
     let last = letters[count - 1]
     guard last != Letter.w, last != Letter.x, last != Letter.y else { return false }
     var vowels = (false, false, false)
-    for place in 0..<count {
-      vowels = (vowels.1, vowels.2, isVowel(place, afterVowel: vowels.2))
+    for index in 0..<count {
+      vowels = (vowels.1, vowels.2, isVowel(index, afterVowel: vowels.2))
     }
     return !vowels.0 && vowels.1 && !vowels.2
   }
 
-  /// Whether the word ends with the same consonant twice.
-  private func endsTwice() -> Bool {
+  private func endsWithDoubleConsonant() -> Bool {
     let count = letters.count
     guard count > 1, letters[count - 1] == letters[count - 2] else { return false }
     switch letters[count - 1] {
     case Letter.a, Letter.e, Letter.i, Letter.o, Letter.u: return false
-    // Of two y one is a vowel.
+    // In `yy`, one letter is a vowel.
     case Letter.y: return false
     default: return true
     }
   }
 }
 
-// MARK: - Endings
+// MARK: - Suffixes
 
 extension PorterStemmer {
-  /// An ending of up to eight letters, the last one lowest, to be compared at once.
-  private struct Ending {
+  /// A suffix of up to eight letters, packed with the last in the low byte for a single comparison.
+  private struct Suffix {
     let letters: UInt64
     let mask: UInt64
     let count: Int
@@ -175,38 +174,38 @@ extension PorterStemmer {
   }
 
   private struct Rule {
-    let ending: Ending
+    let suffix: Suffix
     let replacement: [UInt8]
 
-    /// Reads `ational-ate`.
+    /// Parses a rule such as `ational-ate`.
     init(_ text: Substring) {
       let parts = text.split(separator: "-", omittingEmptySubsequences: false)
-      ending = Ending(String(parts[0]))
+      suffix = Suffix(String(parts[0]))
       replacement = Array(parts[1].utf8)
     }
   }
 
   private static func rules(_ text: String) -> [Rule] { text.split(separator: " ").map(Rule.init) }
 
-  private static let sses = Ending("sses")
-  private static let ies = Ending("ies")
-  private static let eed = Ending("eed")
-  private static let ed = Ending("ed")
-  private static let ing = Ending("ing")
-  private static let at = Ending("at")
-  private static let bl = Ending("bl")
-  private static let iz = Ending("iz")
-  private static let ion = Ending("ion")
+  private static let sses = Suffix("sses")
+  private static let ies = Suffix("ies")
+  private static let eed = Suffix("eed")
+  private static let ed = Suffix("ed")
+  private static let ing = Suffix("ing")
+  private static let at = Suffix("at")
+  private static let bl = Suffix("bl")
+  private static let iz = Suffix("iz")
+  private static let ion = Suffix("ion")
 
-  // Where one ending ends with another, the longer one stands first.
-  private static let doubleEndings = rules(
+  // If one suffix ends with another, the longer one comes first.
+  private static let step2Rules = rules(
     """
     ational-ate tional-tion enci-ence anci-ance izer-ize abli-able alli-al entli-ent eli-e \
     ousli-ous ization-ize ation-ate ator-ate alism-al iveness-ive fulness-ful ousness-ous aliti-al \
     iviti-ive biliti-ble
     """)
-  private static let endings = rules("icate-ic ative- alize-al iciti-ic ical-ic ful- ness-")
-  private static let lastEndings = rules(
+  private static let step3Rules = rules("icate-ic ative- alize-al iciti-ic ical-ic ful- ness-")
+  private static let step4Rules = rules(
     """
     al- ance- ence- er- ic- able- ible- ant- ement- ment- ent- ou- ism- ate- iti- ous- ive- ize-
     """)
@@ -214,7 +213,7 @@ extension PorterStemmer {
   /// The last eight letters.
   private var tail: UInt64 { letters.suffix(8).reduce(0) { $0 << 8 | UInt64($1) } }
 
-  private func ends(_ ending: Ending) -> Bool { tail & ending.mask == ending.letters }
+  private func hasSuffix(_ suffix: Suffix) -> Bool { tail & suffix.mask == suffix.letters }
 
   private mutating func replace(_ count: Int, by replacement: [UInt8]) {
     letters.removeLast(count)

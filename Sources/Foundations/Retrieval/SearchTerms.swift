@@ -1,27 +1,27 @@
-/// The index terms of a text for lexical search: numbers that stand for the stems of its words.
+/// The index terms of a text for lexical search: 64-bit hashes of word stems.
 ///
-/// English words count by their stems, and words in camelCase also by their parts. Words with other
-/// letters count as they are and by their beginning, which stands in for a stem: always two terms,
-/// so that a long word does not outweigh a short one. Words of a Vietnamese text also count with
-/// their accents. Runs of characters count by unigrams and bigrams, in alphabets such as Thai by
-/// bigrams and trigrams, and in Korean by the word, its first syllable and bigrams. Two terms have
-/// the same number once in 2^64: then a text is found that does not have the word.
+/// English words are indexed by stem, and camelCase words also by their parts. Words with other
+/// letters are indexed in full and by a prefix that approximates the stem: always two terms, so
+/// that a long word does not outweigh a short one. Vietnamese words are also indexed with their
+/// accents. Runs of characters are indexed by unigrams and bigrams, in alphabets such as Thai by
+/// bigrams and trigrams, and in Korean by the word, its first syllable and bigrams. Two terms
+/// collide with probability 2^-64, which yields a false match.
 package enum SearchTerms {
-  /// How many different terms of a question count: the first ones.
-  package static let questionLimit = 256
+  /// The maximum number of distinct query terms; later ones are ignored.
+  package static let queryTermsMax = 256
 
-  /// Letters of a word that stand in for its stem (McNamee, Nicholas and Mayfield, "Addressing
+  /// The length of the prefix that approximates a stem (McNamee, Nicholas and Mayfield, "Addressing
   /// morphological variation in alphabetic languages", 2009).
   private static let prefixLength = 5
   /// A Devanagari consonant includes a vowel, so stems have fewer letters.
   private static let devanagariPrefixLength = 3
 
-  /// Articles, conjunctions and prepositions that Arabic and Hebrew attach to a word, whose stem
-  /// is taken without them if three letters remain.
+  /// Articles, conjunctions and prepositions that Arabic and Hebrew attach to a word. They are
+  /// stripped from the stem if three letters remain.
   private static let particles = ["وال", "بال", "كال", "فال", "لل", "ال", "וה", "ב", "ה", "ו", "ל"]
     .map { Array($0.utf8) }
 
-  /// The terms of a text in their order, with repetitions.
+  /// Returns the terms of a text in order, including duplicates.
   package static func all(of text: FoldedText) -> [UInt64] {
     var terms: [UInt64] = []
     terms.reserveCapacity(text.words.count)
@@ -30,22 +30,22 @@ package enum SearchTerms {
     return terms
   }
 
-  /// The different terms of a question in their order, without those of stop words, unless it
-  /// consists of them.
-  package static func question(_ text: FoldedText) -> [UInt64] {
+  /// Returns the distinct terms of a query in order. Stop words are dropped unless it has no
+  /// others.
+  package static func query(_ text: FoldedText) -> [UInt64] {
     let words = text.words + text.parts
-    let telling = words.filter {
+    let significant = words.filter {
       text.isVietnamese && $0.accents != 0 || !stopWords.contains(hash(text.bytes[$0.bytes]))
     }
     var terms: [UInt64] = []
     var seen: Set<UInt64> = []
     var stemmer = PorterStemmer()
-    for word in telling.isEmpty ? words : telling where terms.count < questionLimit {
-      var found: [UInt64] = []
-      append(word, of: text, &stemmer, to: &found)
-      terms += found.filter { seen.insert($0).inserted }
+    for word in significant.isEmpty ? words : significant where terms.count < queryTermsMax {
+      var wordTerms: [UInt64] = []
+      append(word, of: text, &stemmer, to: &wordTerms)
+      terms += wordTerms.filter { seen.insert($0).inserted }
     }
-    return Array(terms.prefix(questionLimit))
+    return Array(terms.prefix(queryTermsMax))
   }
 
   private static func append(
@@ -74,7 +74,8 @@ package enum SearchTerms {
   }
 
   private static func appendCharacters(_ bytes: ArraySlice<UInt8>, to terms: inout [UInt64]) {
-    // Thai, Lao, Burmese and Khmer are below U+2000, where one character says little.
+    // Thai, Lao, Burmese and Khmer are below U+2000, where one character carries little
+    // information.
     let isAlphabet = bytes.count > 3 && bytes[bytes.startIndex] <= 0xe1
     // Korean has spaces: its run is a word, which begins with its stem.
     let isKorean = (0xea...0xed).contains(bytes[bytes.startIndex])
@@ -96,7 +97,7 @@ package enum SearchTerms {
     bytes.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
   }
 
-  /// Words that say nothing about what a question is about, and what an apostrophe leaves.
+  /// English stop words, and the fragments of contractions.
   private static let stopWords: Set<UInt64> = Set(
     """
     a about an and are as at be been but by can could d did do does for from had has have he her \

@@ -2,7 +2,6 @@ internal import Primitives
 
 /// The BM25 statistics of a collection, so that a part of it can be scored like the whole.
 package struct TermStatistics: Sendable {
-  /// The number of texts.
   package let textCount: Int
   /// In 16ths of a term.
   let averageLength: Int
@@ -20,14 +19,14 @@ package struct TermStatistics: Sendable {
       textCount: textCount, averageLength: lengths.reduce(0, +) * 16 / max(1, lengths.count))
   }
 
-  /// The inverse document frequency as log2, in 256ths. The least is 1, so that no text that has a
-  /// term of the question is left out. A term that no text has weighs as much as the rarest.
-  package func rarity(frequency: Int) -> UInt32 {
+  /// Returns the inverse document frequency (IDF) as log2, in 256ths. It is at least 1, so that
+  /// every text with a query term matches. A term that occurs nowhere weighs as much as the rarest.
+  package func idf(frequency: Int) -> UInt32 {
     let texts = UInt64(max(1, min(frequency, textCount)))
     return UInt32(max(1, Logarithm.base2(UInt64(2 * textCount + 2), over: 2 * texts + 1).raw >> 8))
   }
 
-  /// The BM25 weight of each term of a text, before multiplication by its IDF.
+  /// Returns the BM25 weight of each term of a text, before multiplication by its IDF.
   package func impacts(of terms: [UInt64]) -> [UInt64: UInt8] {
     let length = Int(LengthClass.of(terms.count)) << 4
     return Dictionary(terms.lazy.map { ($0, 1) }, uniquingKeysWith: +).mapValues {

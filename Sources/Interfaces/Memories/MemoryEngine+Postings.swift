@@ -116,7 +116,7 @@ extension MemoryEngine {
     for (term, list) in zip(terms, lists) { statistics.frequencies[term] = list.count }
     var scores: [Int64: UInt32] = [:]
     for list in lists.sorted(by: { $0.count < $1.count }) {
-      let rarity = statistics.rarity(frequency: list.count)
+      let rarity = statistics.idf(frequency: list.count)
       for (entry, impact) in list.reversed()
       where scores.count < MemoryEngine.scoredMax || scores[entry] != nil {
         scores[entry, default: 0] &+= rarity * UInt32(impact)

@@ -101,7 +101,7 @@ final class SearchIndex {
     sessions.removeValue(forKey: entry.place)
     let content = entry.attributes.content
     contents[content] = contents[content].flatMap { $0.count > 1 ? ($0.first, $0.count - 1) : nil }
-    entries.giveRoomBack()
+    entries.shrinkIfSparse()
   }
 
   private func add(_ caveat: Caveats, to name: TextName) {
