@@ -1,12 +1,12 @@
-/// How much a log line matters.
+/// The severity of a log line.
 package enum LogLevel: Int, Comparable, CaseIterable, Sendable {
-  /// For finding a fault in the program.
+  /// Detail for debugging.
   case debug
-  /// What an operator may want to know.
+  /// Information for operators.
   case info
-  /// Something was refused or went wrong and the node goes on.
+  /// A rejection or failure that the node tolerates.
   case warning
-  /// Something an operator must act on.
+  /// A failure that requires operator action.
   case error
 
   package static func < (left: LogLevel, right: LogLevel) -> Bool {
@@ -14,11 +14,9 @@ package enum LogLevel: Int, Comparable, CaseIterable, Sendable {
   }
 }
 
-/// A named detail of a log line.
+/// A key-value pair of a log line.
 package struct LogField: Hashable, Sendable {
-  /// The name.
   package let name: String
-  /// The value as text.
   package let value: String
 
   package init(_ name: String, _ value: String) {
@@ -27,53 +25,52 @@ package struct LogField: Hashable, Sendable {
   }
 }
 
-/// One line of a log: a constant message and details.
+/// One line of a log: a constant message and fields.
 package struct LogLine: Sendable {
-  /// How much it matters.
   package let level: LogLevel
-  /// What happened, the same words every time.
+  /// A constant description of the event.
   package let message: StaticString
-  /// The details, in the order they were given.
+  /// The fields, in the caller's order.
   package let fields: [LogField]
 }
 
-/// How far long work is, for those who wait for its end and read no log.
+/// The progress of long-running work, for observers that wait for it and do not read the log.
 package enum WorkProgress: Hashable, Sendable {
-  /// Other work begins: what is done, the same words every time.
+  /// A new stage has begun, with a constant description.
   case began(String)
-  /// A part of it is done.
+  /// The current stage has made progress.
   case advanced
 }
 
 /// A structured logger with an injected sink; passed down as a value, never global.
 package struct Logger: Sendable {
-  /// Lines below this level are not made.
+  /// The minimum level that is logged.
   package let level: LogLevel
   private let sink: @Sendable (LogLine) -> Void
-  private let settle: @Sendable () -> Void
+  private let onFlush: @Sendable () -> Void
   private let onProgress: @Sendable (WorkProgress) -> Void
 
-  /// Makes a logger; `settle` waits until what the sink was given is written, but not for long.
+  /// Creates a logger. `onFlush` waits, with a short timeout, until the sink has written its lines.
   package init(
-    level: LogLevel, settle: @escaping @Sendable () -> Void = {},
+    level: LogLevel, onFlush: @escaping @Sendable () -> Void = {},
     onProgress: @escaping @Sendable (WorkProgress) -> Void = { _ in },
     sink: @escaping @Sendable (LogLine) -> Void
   ) {
     self.level = level
-    self.settle = settle
+    self.onFlush = onFlush
     self.onProgress = onProgress
     self.sink = sink
   }
 
-  /// Sees to it that the lines so far are written before the process ends or is replaced.
-  package func flush() { settle() }
+  /// Waits for pending lines to be written; call it before exit or exec.
+  package func flush() { onFlush() }
 
-  /// Says how far long work is, on any thread; whatever the level, and without a line.
+  /// Reports progress from any thread, regardless of the level and without logging a line.
   package func report(_ progress: WorkProgress) { onProgress(progress) }
 
   /// Returns a logger that adds a field to each line that lacks it, and reports no progress.
   package func adding(_ field: LogField) -> Logger {
-    Logger(level: level, settle: settle) { [sink] line in
+    Logger(level: level, onFlush: onFlush) { [sink] line in
       sink(
         LogLine(
           level: line.level, message: line.message,
@@ -84,7 +81,7 @@ package struct Logger: Sendable {
   /// A logger that drops every line.
   package static let silent = Logger(level: .error) { _ in }
 
-  /// Writes a line of the audit log, whatever the level.
+  /// Writes a line of the audit log, regardless of the level.
   package func audit(_ fields: [LogField]) {
     sink(LogLine(level: .info, message: "audit", fields: fields))
   }

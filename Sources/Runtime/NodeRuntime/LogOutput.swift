@@ -46,7 +46,7 @@ package final class LogOutput: Sendable {
   package func logger(
     level: LogLevel, onProgress: @escaping @Sendable (WorkProgress) -> Void = { _ in }
   ) -> Logger {
-    Logger(level: level, settle: settle, onProgress: onProgress) { [queue] line in
+    Logger(level: level, onFlush: settle, onProgress: onProgress) { [queue] line in
       let bytes = LogOutput.text(line.level, line.message, line.fields)
       queue.update { queue in
         guard queue.byteCount + bytes.count <= LogOutput.bytesMax else {
