@@ -2,7 +2,7 @@ import Primitives
 import Testing
 import Wire
 
-/// Decodes with a closure, for `#expect` cannot hold a span.
+/// Decodes with a closure, because `#expect` cannot hold a span.
 private func read<Value>(
   _ bytes: [UInt8], _ body: (borrowing RawSpan, inout WireCursor) throws(WireError) -> Value
 ) throws(WireError) -> Value {
@@ -13,13 +13,13 @@ private func read<Value>(
   return value
 }
 
-private func variable(_ value: UInt64) -> [UInt8] {
+private func varint(_ value: UInt64) -> [UInt8] {
   var writer = WireWriter()
   writer.writeVariable(value)
   return writer.bytes
 }
 
-@Suite struct VariableTests {
+@Suite struct VarintTests {
   @Test(
     arguments: [
       (0, [0]), (1, [1]), (127, [0x7f]), (128, [0x80, 1]), (300, [0xac, 2]),
@@ -27,16 +27,16 @@ private func variable(_ value: UInt64) -> [UInt8] {
       (16_384, [0x80, 0x80, 1]), (624_485, [0xe5, 0x8e, 0x26]),
       (.max, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1]),
     ] as [(UInt64, [UInt8])])
-  func `numbers have the bytes of LEB128`(value: UInt64, bytes: [UInt8]) throws {
-    #expect(variable(value) == bytes)
+  func `integers encode as LEB128`(value: UInt64, bytes: [UInt8]) throws {
+    #expect(varint(value) == bytes)
     #expect(
       try read(bytes) { span, cursor throws(WireError) in try cursor.readVariable(span) } == value)
   }
 
-  @Test func `every length and its neighbours round trip`() throws {
+  @Test func `values around every power of two round-trip`() throws {
     for shift: UInt64 in 0..<64 {
       for value in [(1 << shift) - 1, 1 << shift, (1 << shift) + 1] as [UInt64] {
-        let bytes = variable(value)
+        let bytes = varint(value)
         #expect(WireWriter.byteCount(ofVariable: value) == bytes.count)
         let decoded = try read(bytes) { span, cursor throws(WireError) in
           try cursor.readVariable(span)
@@ -64,19 +64,19 @@ private func variable(_ value: UInt64) -> [UInt8] {
       ([0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x81, 0], .overLimit),
       ([0, 0], .trailingBytes), ([], .truncated),
     ] as [([UInt8], WireError)])
-  func `other forms are refused`(bytes: [UInt8], error: WireError) {
+  func `malformed varints are rejected`(bytes: [UInt8], error: WireError) {
     #expect(throws: error) {
       try read(bytes) { span, cursor throws(WireError) in try cursor.readVariable(span) }
     }
   }
 
-  @Test func `a limit is the largest number accepted`() throws {
-    let value = try read(variable(1_000)) { span, cursor throws(WireError) in
+  @Test func `the limit is inclusive`() throws {
+    let value = try read(varint(1_000)) { span, cursor throws(WireError) in
       try cursor.readVariable(span, limit: 1_000)
     }
     #expect(value == 1_000)
     #expect(throws: WireError.overLimit) {
-      try read(variable(1_001)) { span, cursor throws(WireError) in
+      try read(varint(1_001)) { span, cursor throws(WireError) in
         try cursor.readVariable(span, limit: 1_000)
       }
     }
@@ -84,7 +84,7 @@ private func variable(_ value: UInt64) -> [UInt8] {
 }
 
 @Suite struct WireCursorTests {
-  @Test func `fixed numbers are little endian and names are bytes as they are`() throws {
+  @Test func `fixed-width integers are little-endian and identifiers are raw bytes`() throws {
     var writer = WireWriter(capacity: 64)
     writer.write(UInt8(1))
     writer.write(UInt16(0x0203))
@@ -119,19 +119,19 @@ private func variable(_ value: UInt64) -> [UInt8] {
     let two = try cursor.readUInt16(span)
     let four = try cursor.readUInt32(span)
     let eight = try cursor.readUInt64(span)
-    let name = try cursor.readDigest(span)
+    let decodedDigest = try cursor.readDigest(span)
     let identifier: Identifier<Never> = try cursor.readIdentifier(span)
     let text = try cursor.readText(span, limit: 2)
     let raw = try cursor.readRaw(span, count: 2)
     try cursor.expectEnd(span)
     #expect(one == 1 && two == 0x0203 && four == 0x0405_0607 && eight == 0x0809_0a0b_0c0d_0e0f)
-    #expect(name == digest && identifier.high == 0x1112_1314_1516_1718)
+    #expect(decodedDigest == digest && identifier.high == 0x1112_1314_1516_1718)
     #expect(text == "é" && raw == [7, 8])
   }
 
-  @Test func `lengths beyond their limit are refused before the bytes are looked for`() {
+  @Test func `a length over its limit is rejected before the payload is read`() {
     #expect(throws: WireError.overLimit) {
-      try read(variable(.max)) { span, cursor throws(WireError) in
+      try read(varint(.max)) { span, cursor throws(WireError) in
         try cursor.readBytes(span, limit: 1 << 40)
       }
     }
@@ -142,23 +142,23 @@ private func variable(_ value: UInt64) -> [UInt8] {
     }
   }
 
-  @Test func `lengths within their limit but beyond the bytes are refused without allocating`() {
-    // 2^62 bytes could not be had: the process would stop if the length were believed.
+  @Test func `a length beyond the input is rejected without allocating`() {
+    // Allocating 2^62 bytes would trap if the decoder trusted the length.
     for length: UInt64 in [4, 1 << 32, 1 << 62, UInt64(Int.max)] {
       #expect(throws: WireError.truncated) {
-        try read(variable(length) + [1, 2, 3]) { span, cursor throws(WireError) in
+        try read(varint(length) + [1, 2, 3]) { span, cursor throws(WireError) in
           try cursor.readBytes(span, limit: .max)
         }
       }
       #expect(throws: WireError.truncated) {
-        try read(variable(length) + [1, 2, 3]) { span, cursor throws(WireError) in
+        try read(varint(length) + [1, 2, 3]) { span, cursor throws(WireError) in
           try cursor.readCount(span, limit: .max, bytesEach: 33)
         }
       }
     }
   }
 
-  @Test func `a count is accepted when its things can be present`() throws {
+  @Test func `a count is accepted only if its elements fit in the remaining input`() throws {
     let count = try read([2, 1, 2, 3, 4, 5, 6]) { span, cursor throws(WireError) in
       let count = try cursor.readCount(span, limit: 2, bytesEach: 3)
       _ = try cursor.readRaw(span, count: 6)
@@ -183,13 +183,13 @@ private func variable(_ value: UInt64) -> [UInt8] {
       [2, 0x61, 0xc3],
       [4, 0xf4, 0x90, 0x80, 0x80],
     ] as [[UInt8]])
-  func `bytes that are not UTF-8 are no text`(bytes: [UInt8]) {
+  func `invalid UTF-8 is rejected`(bytes: [UInt8]) {
     #expect(throws: WireError.notUTF8) {
       try read(bytes) { span, cursor throws(WireError) in try cursor.readText(span, limit: 10) }
     }
   }
 
-  @Test func `text keeps its bytes whatever Swift thinks equal`() throws {
+  @Test func `strings round-trip without Unicode normalization`() throws {
     for text in ["", "\u{e9}", "e\u{301}", "\u{0}", "\u{10ffff}", "\u{feff}a"] {
       var writer = WireWriter()
       writer.writeText(text)
@@ -200,7 +200,7 @@ private func variable(_ value: UInt64) -> [UInt8] {
     }
   }
 
-  @Test func `a cursor beyond the end finds nothing`() {
+  @Test func `reading beyond the end reports truncation`() {
     let bytes: [UInt8] = [1, 2, 3]
     #expect(throws: WireError.truncated) {
       var cursor = WireCursor(offset: 4)
@@ -212,7 +212,7 @@ private func variable(_ value: UInt64) -> [UInt8] {
     }
   }
 
-  @Test func `our own wrong arguments stop the process`() async {
+  @Test func `invalid arguments trap`() async {
     await #expect(processExitsWith: .failure) { _ = WireCursor(offset: -1) }
     await #expect(processExitsWith: .failure) {
       var cursor = WireCursor()

@@ -2,10 +2,11 @@ package import Primitives
 
 /// A position in bytes being decoded.
 ///
-/// Decoders take the span and the cursor apart, because a type of our own that holds a span would
-/// need lifetime annotations that the language does not offer yet. Every read checks its bounds
-/// and every length has a limit named by the caller; nothing is allocated before its length is
-/// known to be present. After an error the position is unspecified: the bytes are given up whole.
+/// Decoders receive the span and the cursor separately, because a type that holds a span would need
+/// lifetime annotations that the language does not offer yet. Every read is bounds-checked and
+/// every length has a caller-supplied limit; nothing is allocated until its bytes are known to be
+/// present. After an error the position is unspecified, and the caller must discard the whole
+/// input.
 package struct WireCursor: Sendable {
   /// The offset of the next byte.
   package private(set) var offset: Int
@@ -36,9 +37,9 @@ package struct WireCursor: Sendable {
     UInt64(littleEndian: try load(span, as: UInt64.self))
   }
 
-  /// Reads a number in base 128 (LEB128), refusing all but its shortest form.
+  /// Reads a LEB128 varint, accepting only its shortest form.
   ///
-  /// Throws `truncated`, `notCanonical` for a needless last zero digit, and `overLimit` for a
+  /// Throws `truncated`, `notCanonical` for a redundant trailing zero byte, and `overLimit` for a
   /// number above `limit` or beyond 64 bits.
   package mutating func readVariable(
     _ span: borrowing RawSpan, limit: UInt64 = .max
@@ -59,8 +60,8 @@ package struct WireCursor: Sendable {
     return value
   }
 
-  /// Reads a count of things that each take at least `bytesEach` bytes, so that a caller may
-  /// reserve room for them: a count whose things cannot all be present is `truncated`.
+  /// Reads a count of elements of at least `bytesEach` bytes each. Throws `truncated` if they
+  /// cannot all be present, so the caller can safely reserve capacity for them.
   package mutating func readCount(
     _ span: borrowing RawSpan, limit: Int, bytesEach: Int = 1
   ) throws(WireError) -> Int {
@@ -99,7 +100,7 @@ package struct WireCursor: Sendable {
     let text = span.withUnsafeBytes { bytes -> String? in
       let part = UnsafeRawBufferPointer(rebasing: bytes[start..<(start + count)])
       let units = part.assumingMemoryBound(to: UInt8.self)
-      // Its one error is that this is no UTF-8. `String(validating:)` looks up types each time.
+      // The only possible error is invalid UTF-8. `String(validating:)` looks up types each time.
       guard let valid = try? UTF8Span(validating: units.span) else { return nil }
       return String(copying: valid)
     }
@@ -125,7 +126,7 @@ package struct WireCursor: Sendable {
     return Identifier(high: high, low: low)
   }
 
-  /// Refuses bytes after the last field.
+  /// Throws if bytes remain after the last field.
   package func expectEnd(_ span: borrowing RawSpan) throws(WireError) {
     if offset != span.byteCount { throw .trailingBytes }
   }
@@ -145,7 +146,7 @@ package protocol WireCodable: Sendable {
   /// Appends the canonical form.
   func encode(into writer: inout WireWriter)
 
-  /// Reads the canonical form and refuses every other.
+  /// Reads the canonical form and rejects every other.
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError)
 }
 
@@ -157,7 +158,7 @@ extension WireCodable {
     return writer.bytes
   }
 
-  /// Decodes all of `bytes`, refusing trailing ones.
+  /// Decodes all of `bytes`, rejecting trailing ones.
   package init(decoding bytes: [UInt8]) throws(WireError) {
     var cursor = WireCursor()
     let span = bytes.span.bytes

@@ -2,15 +2,15 @@ package import Primitives
 
 /// The encoder of the canonical binary format: little-endian, into a growing buffer.
 package struct WireWriter: Sendable {
-  /// What was written so far.
+  /// The encoded output.
   package private(set) var bytes: [UInt8] = []
 
-  /// Makes an empty writer with room for `capacity` bytes.
+  /// Creates an empty writer that reserves `capacity` bytes.
   package init(capacity: Int = 0) {
     bytes.reserveCapacity(capacity)
   }
 
-  /// Forgets what was written and keeps the room.
+  /// Clears the output, keeping the capacity.
   package mutating func removeAll() {
     bytes.removeAll(keepingCapacity: true)
   }
@@ -35,7 +35,7 @@ package struct WireWriter: Sendable {
     withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
   }
 
-  /// Appends an unsigned number in base 128, low digits first, in the fewest bytes (LEB128).
+  /// Appends a LEB128 varint in its shortest form.
   package mutating func writeVariable(_ value: UInt64) {
     var rest = value
     while rest >= 0x80 {
@@ -45,12 +45,12 @@ package struct WireWriter: Sendable {
     bytes.append(UInt8(rest))
   }
 
-  /// How many bytes `writeVariable` takes for `value`: one for every started seven bits.
+  /// Returns the size that `writeVariable` produces: one byte per seven bits, rounded up.
   package static func byteCount(ofVariable value: UInt64) -> Int {
     max(1, (UInt64.bitWidth - value.leadingZeroBitCount + 6) / 7)
   }
 
-  /// How many bytes `writeBytes` takes for `count` bytes, their length included.
+  /// Returns the size that `writeBytes` produces for `count` bytes, including the length.
   package static func byteCount(ofBytes count: Int) -> Int {
     byteCount(ofVariable: UInt64(count)) + count
   }
@@ -81,8 +81,8 @@ package struct WireWriter: Sendable {
     bytes.append(contentsOf: value)
   }
 
-  /// Appends a length and the bytes; said apart because arrays are what is copied most, and a
-  /// generic function of another module copies them through a witness.
+  /// Appends a length and the bytes. Specialized for arrays, the most common case, because a
+  /// generic function of another module would copy them through a witness table.
   package mutating func writeBytes(_ value: [UInt8]) {
     writeVariable(UInt64(value.count))
     bytes.append(contentsOf: value)
