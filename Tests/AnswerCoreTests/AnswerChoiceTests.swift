@@ -2,7 +2,7 @@ import AnswerCore
 import Primitives
 import Testing
 
-/// Choices: what type they suggest, and which one an answer names.
+/// Type inference from a question's choices, and matching of answers to choices.
 @Suite struct AnswerChoiceTests {
   @Test(
     arguments: [
@@ -14,8 +14,8 @@ import Testing
       (["2026-12-20", "21 Dec 2026"], .date),
       (["03/04/2026", "04/04/2026"], .choice), (["yes", "Yes"], .choice), (["1", "1.0"], .choice),
     ] as [([String], AnswerFormat.Kind)])
-  func `choices suggest a type`(choices: [String], kind: AnswerFormat.Kind) {
-    #expect(AnswerFormat.guessed(from: choices) == AnswerFormat(kind))
+  func `the type is inferred from the choices`(choices: [String], kind: AnswerFormat.Kind) {
+    #expect(AnswerFormat.inferred(from: choices) == AnswerFormat(kind))
   }
 
   @Test(
@@ -45,12 +45,12 @@ import Testing
       (["2026-12-20", "2026-12-21"], ["Dec 21, 2026"], 1),
       (["Việt Nam", "Lào"], ["Vie\u{302}\u{323}t Nam", "VIỆT NAM"], 0),
     ] as [([String], [String], Int?)])
-  func `an answer names a choice, and never one of two that it fits`(
-    choices: [String], answers: [String], place: Int?
+  func `an answer matches a choice unless it is ambiguous`(
+    choices: [String], answers: [String], index: Int?
   ) {
-    let form = AnswerFormat.guessed(from: choices)
+    let form = AnswerFormat.inferred(from: choices)
     for answer in answers {
-      #expect(form.choice(named: answer, among: choices) == place, "\(answer)")
+      #expect(form.choice(named: answer, among: choices) == index, "\(answer)")
     }
   }
 
@@ -72,7 +72,7 @@ import Testing
   ]
 
   @Test(arguments: 0..<200)
-  func `the canonical form of a canonical form is itself`(seed: UInt64) {
+  func `canonicalization is idempotent`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed)
     for _ in 0..<50 {
       let text = (0..<generator.next(below: 8)).map { _ in
@@ -89,7 +89,7 @@ import Testing
     }
   }
 
-  @Test func `a choice names itself`() {
+  @Test func `a choice matches itself`() {
     var generator = Xoshiro256(seed: 5)
     for _ in 0..<500 {
       let choices = (0..<4).map { _ in
@@ -97,10 +97,10 @@ import Testing
           AnswerChoiceTests.parts[generator.next(below: AnswerChoiceTests.parts.count)]
         }.joined()
       }
-      let form = AnswerFormat.guessed(from: choices)
+      let form = AnswerFormat.inferred(from: choices)
       for choice in choices {
-        let place = form.choice(named: choice, among: choices)
-        #expect(place.map { choices[$0].utf8.elementsEqual(choice.utf8) } == true)
+        let index = form.choice(named: choice, among: choices)
+        #expect(index.map { choices[$0].utf8.elementsEqual(choice.utf8) } == true)
       }
     }
   }

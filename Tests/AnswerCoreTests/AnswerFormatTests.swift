@@ -2,10 +2,10 @@ import AnswerCore
 import Primitives
 import Testing
 
-/// Which answers are the same, type by type.
-@Suite struct AnswerFormTests {
+/// Answer equivalence for each type.
+@Suite struct AnswerFormatTests {
   @Test(arguments: AnswerFormat.Kind.allCases)
-  func `what people say in many ways is one answer, and nothing else is`(
+  func `equivalent answers share a key, and distinct answers do not`(
     kind: AnswerFormat.Kind
   ) throws {
     let form = AnswerFormat(kind)
@@ -27,23 +27,23 @@ import Testing
     }
   }
 
-  /// What people and models put around an answer.
-  static let frames = [
+  /// Prefixes and suffixes that people and LLMs put around an answer.
+  static let wrappers = [
     ("", "."), ("**", "**"), ("\"", "\""), ("“", "”"), ("The answer is ", ""), ("Answer: ", "."),
     ("**Answer:** ", ""), ("So the answer is **", "**."), ("\u{200f}", "\u{200e}"), (" ", "\n"),
     ("The final answer is: ", ""), ("Ответ: ", ""),
   ]
 
-  @Test(arguments: frames)
-  func `what stands around answers neither parts nor joins them`(
+  @Test(arguments: wrappers)
+  func `wrapping text neither splits nor merges answers`(
     before: String, after: String
   ) throws {
     let form = AnswerFormat(.short)
-    let marks = "\"'`*$\\!?.-#=~:"
+    let punctuation = "\"'`*$\\!?.-#=~:"
     for line in try AnswerTable().lines where line.kind == .short {
-      let framed = line.answers.map { form.key(of: before + $0 + after) }
-      if !line.areSame { #expect(Set(framed).count == framed.count, "\(line.answers)") }
-      for (text, key) in zip(line.answers, framed) where !text.contains(where: marks.contains) {
+      let wrapped = line.answers.map { form.key(of: before + $0 + after) }
+      if !line.areSame { #expect(Set(wrapped).count == wrapped.count, "\(line.answers)") }
+      for (text, key) in zip(line.answers, wrapped) where !text.contains(where: punctuation.contains) {
         #expect(form.key(of: text) == key, "\(text) is \(form.text(of: before + text + after))")
       }
     }
@@ -51,20 +51,20 @@ import Testing
 
   @Test(
     arguments: [
-      (.boolean, "0.95", .noTruth), (.boolean, "N.A.", .noTruth), (.boolean, "1. No", .noTruth),
-      (.decimal, "1/3", .noNumber), (.decimal, "one hundred and five", .noNumber),
-      (.decimal, "1/0", .noNumber), (.decimal, "5 to 10", .noNumber),
-      (.decimal, "50%", .otherUnit(than: "")), (.date, "5. listopada 2026", .manyDates),
-      (.boolean, "maybe", .noTruth), (.boolean, "", .noTruth), (.integer, "many", .noNumber),
-      (.integer, "1.5", .notWhole), (.integer, "1.000", .manyNumbers),
-      (.decimal, "3,5", .manyNumbers),
-      (.decimal, "384.400", .manyNumbers), (.decimal, "5 km", .otherUnit(than: "")),
-      (.decimal, "1.2.3", .noNumber), (.integer, "1010₂", .noNumber), (.integer, "42①", .noNumber),
-      (.decimal, "1e999", .noNumber), (.decimal, "$", .noNumber), (.decimal, "", .noNumber),
-      (.date, "03/04/2026", .manyDates), (.date, "2026-02-29", .noDate), (.date, "2026", .noDate),
-      (.date, "20.12.26", .noDate), (.date, "in spring", .noDate), (.date, "2026-13-01", .noDate),
+      (.boolean, "0.95", .notBoolean), (.boolean, "N.A.", .notBoolean), (.boolean, "1. No", .notBoolean),
+      (.decimal, "1/3", .notNumber), (.decimal, "one hundred and five", .notNumber),
+      (.decimal, "1/0", .notNumber), (.decimal, "5 to 10", .notNumber),
+      (.decimal, "50%", .otherUnit(than: "")), (.date, "5. listopada 2026", .ambiguousDate),
+      (.boolean, "maybe", .notBoolean), (.boolean, "", .notBoolean), (.integer, "many", .notNumber),
+      (.integer, "1.5", .notInteger), (.integer, "1.000", .ambiguousNumber),
+      (.decimal, "3,5", .ambiguousNumber),
+      (.decimal, "384.400", .ambiguousNumber), (.decimal, "5 km", .otherUnit(than: "")),
+      (.decimal, "1.2.3", .notNumber), (.integer, "1010₂", .notNumber), (.integer, "42①", .notNumber),
+      (.decimal, "1e999", .notNumber), (.decimal, "$", .notNumber), (.decimal, "", .notNumber),
+      (.date, "03/04/2026", .ambiguousDate), (.date, "2026-02-29", .notDate), (.date, "2026", .notDate),
+      (.date, "20.12.26", .notDate), (.date, "in spring", .notDate), (.date, "2026-13-01", .notDate),
     ] as [(AnswerFormat.Kind, String, AnswerFault)])
-  func `what is no answer is refused with the reason`(
+  func `an invalid answer is rejected with the reason`(
     kind: AnswerFormat.Kind, text: String, fault: AnswerFault
   ) {
     #expect(AnswerFormat(kind).fault(in: text) == fault)
@@ -92,31 +92,31 @@ import Testing
     ("", 10_000, "1/201", "0"), ("million USD", 0, "$5M", "5"), ("K", 0, "300 kelvin", "300"),
     ("", 0, "6.02 \\times 10^{3}", "6020"), ("km", 0, "\\boxed{1\\,000 \\text{ km}}", "1000"),
   ])
-  func `numbers are read in the question's unit and to its tolerance`(
-    unit: String, tolerance: UInt64, text: String, shown: String
+  func `numbers are converted to the question's unit and rounded to its tolerance`(
+    unit: String, tolerance: UInt64, text: String, canonical: String
   ) throws {
     let form = AnswerFormat(.decimal, unit: unit, toleranceMillionths: tolerance)
     #expect(form.fault(in: text) == nil)
-    #expect(form.text(of: text) == shown)
-    #expect(form.key(of: shown) == form.key(of: text))
+    #expect(form.text(of: text) == canonical)
+    #expect(form.key(of: canonical) == form.key(of: text))
   }
 
-  @Test func `an answer of ligatures without end costs no more than a long one`() {
+  @Test func `ligature expansion is bounded`() {
     let form = AnswerFormat(.short)
     let long = String(repeating: "\u{fdfa}", count: 1_000)
-    // The last one that counts is a space.
+    // The last scalar within the limit is a space, which is trimmed.
     #expect(form.text(of: long).unicodeScalars.count == 3_999)
     #expect(form.key(of: form.text(of: long)) == form.key(of: long))
   }
 
-  @Test func `a long answer in Korean counts to its end`() {
+  @Test func `a long Korean answer is not truncated`() {
     let start = String(repeating: "한", count: 999)
     for form in [AnswerFormat(.short), AnswerFormat(.free)] {
       #expect(form.key(of: start + "글") != form.key(of: start + "국"))
     }
   }
 
-  @Test func `an answer in another unit is refused, and one of another form is another`() {
+  @Test func `an incompatible unit is rejected, and different forms have different keys`() {
     let form = AnswerFormat(.decimal, unit: "km")
     for text in ["5 kg", "5 miles", "$5", "5 x"] {
       #expect(form.fault(in: text) == .otherUnit(than: "km"))
@@ -129,7 +129,7 @@ import Testing
     #expect(AnswerFormat(.short).key(of: "paris") != CanonicalAnswer.key(of: "paris"))
   }
 
-  @Test func `keys are fixed for ever`() {
+  @Test func `keys match their golden values`() {
     let keys = AnswerFormat.Kind.allCases.map { AnswerFormat($0).key(of: "2026").description }
     #expect(
       keys == [

@@ -2,7 +2,7 @@ import AnswerCore
 import Primitives
 import Testing
 
-/// The groups that answers to a lenient question fall into, each sorted.
+/// Groups the answers to a lenient question, and sorts each group.
 func groups(of answers: [String], to question: String, in form: AnswerFormat) -> Set<[String]> {
   let keys = answers.map(form.key)
   var features: [AnswerKey: TextFeatures] = [:]
@@ -12,7 +12,7 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     AnswerWords(of: answer, key: key).map { (key: key, words: $0) }
   }
   let matching = AnswerMatching(
-    keys.map(near.centre), written: written, in: form, to: QuestionWords(question))
+    keys.map(near.centre), wordings: written, in: form, to: QuestionWords(question))
   let centres = Dictionary(grouping: answers) {
     matching.centre(of: near.centre(of: form.key(of: $0)))
   }
@@ -106,16 +106,16 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     }
   }
 
-  @Test func `a true answer makes right what matches it or an alias`() {
+  @Test func `an answer is correct if it matches the ground truth or an alias`() {
     let form = AnswerFormat(.short).lenient
     let truth = TrueAnswer(
       "New York", key: form.key(of: "New York"), aliases: ["NYC"], in: form,
       to: QuestionWords("Which city is the largest in the United States?"))
-    let right = ["new york", "It is New York.", "NYC", "The largest city is NYC."]
-    for answer in right + ["York", "It is not New York.", "New York or Boston", "Boston"] {
+    let correct = ["new york", "It is New York.", "NYC", "The largest city is NYC."]
+    for answer in correct + ["York", "It is not New York.", "New York or Boston", "Boston"] {
       let key = form.key(of: answer)
       let isAccepted = truth.accepts(key, features: nil, words: AnswerWords(of: answer, key: key))
-      #expect(isAccepted == right.contains(answer), "\(answer)")
+      #expect(isAccepted == correct.contains(answer), "\(answer)")
     }
   }
 
@@ -143,14 +143,14 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     #expect(form.key(of: "Hello\n") == form.key(of: "Hello"))
   }
 
-  @Test func `the words of a question are read back from their bytes`() {
+  @Test func `the words of a question round-trip through their encoding`() {
     let words = QuestionWords("Some context. Who wrote Pride and Prejudice?")
     #expect(QuestionWords(bytes: words.bytes) == words && words != QuestionWords())
     #expect(QuestionWords(bytes: []) == nil && QuestionWords(bytes: [0, 1]) == nil)
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `any sequence of words and marks is read without a trap`(seed: UInt64) {
+  func `no sequence of words and punctuation causes a trap`(seed: UInt64) {
     let pieces = """
       the,a,A,I,of,de,and,or,not,no,yes,Yes,because,which,than,May,may,8,1945,2.50,$5,5km,km,in,\
       per,hour,million,one,Paris,New,York's,river,painted,lower,Mt.,B),(,),(x,y),f(x),*,**,",',-,\

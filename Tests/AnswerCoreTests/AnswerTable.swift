@@ -1,9 +1,9 @@
 import AnswerCore
 import Foundation
 
-/// Which answers are the same and which are not: `Golden/answers.txt`.
+/// The equivalent and distinct answers listed in `Golden/answers.txt`.
 struct AnswerTable {
-  /// Answers that are all one, or of which no two are.
+  /// Answers that are either all equivalent or pairwise distinct.
   struct Line {
     let kind: AnswerFormat.Kind
     let areSame: Bool
@@ -28,9 +28,9 @@ struct AnswerTable {
     self.lines = lines
   }
 
-  /// Puts in the characters that are written by their numbers.
-  private static func text(_ written: String) -> String {
-    let parts = written.components(separatedBy: "\\u{")
+  /// Expands Unicode escapes.
+  private static func text(_ escaped: String) -> String {
+    let parts = escaped.components(separatedBy: "\\u{")
     var text = String.UnicodeScalarView(parts[0].unicodeScalars)
     for part in parts.dropFirst() {
       let number = part.prefix { $0 != "}" }

@@ -31,7 +31,7 @@ import Testing
   }
 
   @Test(arguments: forms)
-  func `the canonical form of a canonical form is itself`(text: String, form: String) {
+  func `canonicalization is idempotent`(text: String, form: String) {
     let once = CanonicalAnswer.text(of: text)
     #expect(Array(CanonicalAnswer.text(of: once).utf8) == Array(once.utf8))
     #expect(CanonicalAnswer.key(of: text) == CanonicalAnswer.key(of: form))
@@ -57,7 +57,7 @@ import Testing
     #expect(keys.count == texts.count)
   }
 
-  @Test func `the short value counts and the content stands in for an empty one`() {
+  @Test func `the key comes from the value, or from the content if the value is empty`() {
     let key = CanonicalAnswer.key(value: "Yes", content: "Because of the rain.")
     #expect(key == CanonicalAnswer.key(of: "yes"))
     #expect(
@@ -65,7 +65,7 @@ import Testing
         == CanonicalAnswer.key(of: "because  of the rain"))
   }
 
-  @Test func `keys are fixed for ever`() {
+  @Test func `keys match their golden values`() {
     #expect(CanonicalAnswer.key(of: "Paris").description == "d502b9dd-f1fa-9cdd-7958-709accb18d06")
     #expect(
       CanonicalAnswer.key(of: "+007.50").description == "d7ed9885-dc13-6fc9-78f9-280db131cda3")

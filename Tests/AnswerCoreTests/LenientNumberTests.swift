@@ -27,18 +27,18 @@ import Testing
     "one hundred and five", "The square root of 2", "Paris", "1/0", "5 apples and pears", "H2O",
     "It is 5 thousand.", "3 quarters", "Apollo 11", "70 grand",
   ])
-  func `what is not plainly one number is refused`(text: String) {
+  func `text that is not exactly one number is rejected`(text: String) {
     #expect(AnswerFormat(.decimal).lenient.fault(in: text) != nil)
   }
 
-  @Test func `units of another kind and fractions of whole numbers are refused`() {
+  @Test func `incompatible units and fractional answers to integer questions are rejected`() {
     #expect(AnswerFormat(.decimal, unit: "km").lenient.fault(in: "5 kg") == .otherUnit(than: "km"))
     #expect(AnswerFormat(.decimal, unit: "USD").lenient.fault(in: "€5") == .otherUnit(than: "USD"))
-    #expect(AnswerFormat(.integer).lenient.fault(in: "1/3") == .notWhole)
-    #expect(AnswerFormat(.integer).lenient.fault(in: "2.500") == .manyNumbers)
+    #expect(AnswerFormat(.integer).lenient.fault(in: "1/3") == .notInteger)
+    #expect(AnswerFormat(.integer).lenient.fault(in: "2.500") == .ambiguousNumber)
   }
 
-  @Test func `a key holds its number`() {
+  @Test func `a number can be recovered from its key`() {
     let form = AnswerFormat(.decimal).lenient
     let texts = ["-1e300", "-2.5", "-0.001", "0", "1e-20", "1/3", "2", "10", "1234.5", "6.02e23"]
     let numbers = texts.compactMap { form.number(of: form.key(of: $0)) }

@@ -1,8 +1,8 @@
 import AnswerCore
 import Testing
 
-/// The tables against what Python's `unicodedata` makes of them: the digests are printed by
-/// `Golden/unicode.py digests`.
+/// Checks of the Unicode tables against Python's `unicodedata`. `Golden/unicode.py digests` prints
+/// the expected digests.
 @Suite struct NormalizationTests {
   /// Lines of NormalizationTest.txt: source, NFC, NFD, NFKC, NFKD.
   private static let lines: [[String]] = [
@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test(arguments: lines)
-  func `a line of the official test holds`(line: [String]) {
+  func `normalization passes a line of the Unicode conformance test`(line: [String]) {
     let columns = line.map(NormalizationTests.scalars)
     for column in columns.prefix(3) {
       #expect(Normalization.normalized(column, .composed) == columns[1])
@@ -45,7 +45,7 @@ import Testing
     (Normalization.Form.composed, UInt64(0xd4b3_e3f1_299a_0b64), UInt64(0x1480_57c8_0998_a5d1)),
     (.compatible, 0xe816_5546_4c49_f723, 0x76a3_ea4f_d64a_206f),
   ])
-  func `scalars and random sequences have the form that Unicode says`(
+  func `scalars and random sequences normalize as Unicode specifies`(
     form: Normalization.Form, scalars: UInt64, sequences: UInt64
   ) {
     var digest = TextDigest()
@@ -60,7 +60,7 @@ import Testing
     #expect(digest.value == sequences)
   }
 
-  @Test func `scalars are folded as Unicode says`() {
+  @Test func `scalars are case-folded as Unicode specifies`() {
     var digest = TextDigest()
     for scalar in TextDigest.scalars
     where Normalization.normalized([scalar], .compatible) == [scalar] {
@@ -69,7 +69,7 @@ import Testing
     #expect(digest.value == 0x3ef5_9c33_36d2_da3b)
   }
 
-  @Test func `marks without end are put into order`() {
+  @Test func `a long run of combining marks is put in canonical order`() {
     let marks = (0..<2_000).map { $0.isMultiple(of: 2) ? UInt32(0x301) : 0x323 }
     let ordered = Normalization.normalized([0x61] + marks, .composed)
     #expect(ordered.prefix(2) == [0x1ea1, 0x323] && ordered.last == 0x301)
@@ -77,9 +77,10 @@ import Testing
   }
 }
 
-/// FNV-1a in 64 bits over texts, as `unicode.py` makes it.
+/// A 64-bit FNV-1a hash of scalar sequences, as `unicode.py` computes it.
 private struct TextDigest {
-  /// Everything but most ideographs and syllables, which are many and alike.
+  /// The tested scalars. Most ideographs and Hangul syllables are omitted: they are numerous and
+  /// behave alike.
   static let scalars = [0..<0x3400, 0xa000..<0xac40, 0xf900..<0x2_0000].joined().map(UInt32.init)
 
   private static let ranges: [ClosedRange<UInt32>] = [

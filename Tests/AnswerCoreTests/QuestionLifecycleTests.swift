@@ -1,30 +1,30 @@
 import AnswerCore
 import Testing
 
-@Suite struct QuestionLifeTests {
+@Suite struct QuestionLifecycleTests {
   private static let yes = CanonicalAnswer.key(of: "yes")
   private static let no = CanonicalAnswer.key(of: "no")
 
   /// A question that is asked at 1,000 with 10,000 as its deadline.
   private static let asked = QuestionLifecycle(askedAt: 1_000, deadline: 10_000)
 
-  /// What answers amount to, `y` and `n` each, when two are enough.
+  /// Returns the outcome of answers written as `y` and `n`, with a minimum of two answers.
   private static func outcome(_ answers: String) -> TentativeOutcome {
     TentativeOutcome.decide(
       answers: answers.map { WeighedAnswer(key: $0 == "y" ? yes : no, resolved: 0, correct: 0) },
       minimumAnswers: 2)
   }
 
-  /// A life after its time for answers has ended with each of some sets of answers.
-  private static func ended(_ all: [String], under rules: UInt16) -> QuestionLifecycle {
-    var life = asked
-    for answers in all { life.end(at: life.ends + 1, with: outcome(answers), under: rules) }
-    return life
+  /// Returns the lifecycle after one round has ended with each set of answers.
+  private static func ended(_ rounds: [String], under version: UInt16) -> QuestionLifecycle {
+    var lifecycle = asked
+    for answers in rounds { lifecycle.end(at: lifecycle.ends + 1, with: outcome(answers), under: version) }
+    return lifecycle
   }
 
   struct Ending: Sendable {
     let answers: [String]
-    let rules: UInt16
+    let version: UInt16
     let phase: QuestionPhase
     var round: UInt8 = 0
     var ends: UInt64 = 10_000
@@ -32,37 +32,37 @@ import Testing
   }
 
   @Test(arguments: [
-    Ending(answers: [], rules: 3, phase: .open),
-    Ending(answers: [""], rules: 3, phase: .closed),
-    Ending(answers: ["y"], rules: 3, phase: .closed),
-    Ending(answers: ["yy"], rules: 3, phase: .consensus, winner: yes),
-    Ending(answers: ["yn"], rules: 3, phase: .closed),
-    // Two thirds are not more than two thirds.
-    Ending(answers: ["yyn"], rules: 3, phase: .closed),
-    Ending(answers: ["yyyn"], rules: 3, phase: .consensus, winner: yes),
-    Ending(answers: ["nnny"], rules: 1, phase: .consensus, winner: no),
-    Ending(answers: ["yyn"], rules: 1, phase: .debating, round: 1, ends: 19_001),
-    Ending(answers: ["yyn"], rules: 2, phase: .debating, round: 1, ends: 19_001),
+    Ending(answers: [], version: 3, phase: .open),
+    Ending(answers: [""], version: 3, phase: .closed),
+    Ending(answers: ["y"], version: 3, phase: .closed),
+    Ending(answers: ["yy"], version: 3, phase: .consensus, winner: yes),
+    Ending(answers: ["yn"], version: 3, phase: .closed),
+    // Consensus requires strictly more than two thirds.
+    Ending(answers: ["yyn"], version: 3, phase: .closed),
+    Ending(answers: ["yyyn"], version: 3, phase: .consensus, winner: yes),
+    Ending(answers: ["nnny"], version: 1, phase: .consensus, winner: no),
+    Ending(answers: ["yyn"], version: 1, phase: .debating, round: 1, ends: 19_001),
+    Ending(answers: ["yyn"], version: 2, phase: .debating, round: 1, ends: 19_001),
     Ending(
-      answers: ["yyn", "yyyn"], rules: 2, phase: .consensus, round: 1, ends: 19_001, winner: yes),
-    Ending(answers: ["y", "y", "y"], rules: 2, phase: .debating, round: 3, ends: 37_003),
-    Ending(answers: ["y", "y", "y", "y"], rules: 2, phase: .closed, round: 3, ends: 37_003),
+      answers: ["yyn", "yyyn"], version: 2, phase: .consensus, round: 1, ends: 19_001, winner: yes),
+    Ending(answers: ["y", "y", "y"], version: 2, phase: .debating, round: 3, ends: 37_003),
+    Ending(answers: ["y", "y", "y", "y"], version: 2, phase: .closed, round: 3, ends: 37_003),
   ])
-  func `a question ends with what its answers amount to`(ending: Ending) {
-    let life = QuestionLifeTests.ended(ending.answers, under: ending.rules)
-    #expect(life.phase == ending.phase)
-    #expect(life.round == ending.round)
-    #expect(life.ends == ending.ends)
-    #expect(life.winner == ending.winner)
-    #expect(life.isOver == ![.open, .debating].contains(ending.phase))
+  func `the outcome at the deadline determines the next phase`(ending: Ending) {
+    let lifecycle = QuestionLifecycleTests.ended(ending.answers, under: ending.version)
+    #expect(lifecycle.phase == ending.phase)
+    #expect(lifecycle.round == ending.round)
+    #expect(lifecycle.ends == ending.ends)
+    #expect(lifecycle.winner == ending.winner)
+    #expect(lifecycle.isOver == ![.open, .debating].contains(ending.phase))
   }
 
-  @Test func `a debate that began under earlier rules is the last one`() {
-    var life = QuestionLifeTests.ended(["yn"], under: 2)
-    #expect(life.takes(answerAt: 12_000, under: 2))
-    #expect(!life.takes(answerAt: 9_000, under: 3))
-    life.end(at: 20_000, with: QuestionLifeTests.outcome("yn"), under: 3)
-    #expect(life.phase == .closed)
+  @Test func `a debate round that began under an earlier protocol version is the last one`() {
+    var lifecycle = QuestionLifecycleTests.ended(["yn"], under: 2)
+    #expect(lifecycle.accepts(answerAt: 12_000, under: 2))
+    #expect(!lifecycle.accepts(answerAt: 9_000, under: 3))
+    lifecycle.end(at: 20_000, with: QuestionLifecycleTests.outcome("yn"), under: 3)
+    #expect(lifecycle.phase == .closed)
   }
 
   @Test(
@@ -70,7 +70,7 @@ import Testing
       (10_000, false, true, nil), (10_001, false, true, .late), (9_000, true, true, .verified),
       (9_000, false, false, .notAsked), (10_001, true, false, .verified),
     ] as [(UInt64, Bool, Bool, AnswerRefusal?)])
-  func `an answer counts until the deadline and before the true answer`(
+  func `an answer counts until the deadline or until ground truth is declared`(
     time: UInt64, isVerified: Bool, askerMayAsk: Bool, refusal: AnswerRefusal?
   ) {
     #expect(
@@ -79,36 +79,36 @@ import Testing
         == refusal)
   }
 
-  @Test func `blocks take answers by their stamps, and by their order under earlier rules`() {
-    let open = QuestionLifeTests.asked
-    let over = QuestionLifeTests.ended(["yy"], under: 3)
-    for rules in 1...3 as ClosedRange<UInt16> {
-      #expect(open.takes(answerAt: 10_000, under: rules))
-      #expect(open.takes(answerAt: 10_001, under: rules) == (rules < 3))
-      #expect(!over.takes(answerAt: 9_000, under: rules))
+  @Test func `answers are accepted by timestamp, or by block order before version 3`() {
+    let open = QuestionLifecycleTests.asked
+    let finished = QuestionLifecycleTests.ended(["yy"], under: 3)
+    for version in 1...3 as ClosedRange<UInt16> {
+      #expect(open.accepts(answerAt: 10_000, under: version))
+      #expect(open.accepts(answerAt: 10_001, under: version) == (version < 3))
+      #expect(!finished.accepts(answerAt: 9_000, under: version))
     }
   }
 
-  @Test func `the true answer ends a life in every phase`() {
+  @Test func `ground truth ends the lifecycle in every phase`() {
     for answers in [[], ["yn"], ["yy"]] as [[String]] {
-      var life = QuestionLifeTests.ended(answers, under: 3)
-      life.verify(QuestionLifeTests.no)
-      #expect(life.phase == .verified && life.isOver)
-      #expect(life.winner == QuestionLifeTests.no)
-      #expect(life.status(hasEnoughAnswers: false) == .verified)
+      var lifecycle = QuestionLifecycleTests.ended(answers, under: 3)
+      lifecycle.verify(QuestionLifecycleTests.no)
+      #expect(lifecycle.phase == .verified && lifecycle.isOver)
+      #expect(lifecycle.winner == QuestionLifecycleTests.no)
+      #expect(lifecycle.status(hasEnoughAnswers: false) == .verified)
     }
   }
 
-  @Test func `the status says whether answers are taken and were enough`() {
-    #expect(QuestionLifeTests.asked.status(hasEnoughAnswers: true) == .open)
+  @Test func `the status shows whether a question is open and whether it got enough answers`() {
+    #expect(QuestionLifecycleTests.asked.status(hasEnoughAnswers: true) == .open)
     for answers in ["yn", "yy"] {
-      let life = QuestionLifeTests.ended([answers], under: 3)
-      #expect(life.status(hasEnoughAnswers: true) == .consensus)
-      #expect(life.status(hasEnoughAnswers: false) == .expired)
+      let lifecycle = QuestionLifecycleTests.ended([answers], under: 3)
+      #expect(lifecycle.status(hasEnoughAnswers: true) == .consensus)
+      #expect(lifecycle.status(hasEnoughAnswers: false) == .expired)
     }
   }
 
-  @Test func `a debate takes a day at most, and some time at least`() {
+  @Test func `the debate window is clamped to between a millisecond and a day`() {
     #expect(QuestionLifecycle(askedAt: 0, deadline: 1 << 40).window == 86_400_000)
     #expect(QuestionLifecycle(askedAt: 9, deadline: 9).window == 1)
     #expect(QuestionLifecycle(askedAt: 9, deadline: 3).window == 1)

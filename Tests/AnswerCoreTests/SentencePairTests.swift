@@ -10,7 +10,7 @@ import Testing
     let answers: [String]
     let areEqual: Bool
 
-    /// Whether the two answers count as one when nobody else answers the question.
+    /// Whether the two answers are grouped when they are the question's only answers.
     func isGrouped(as kind: AnswerFormat.Kind) -> Bool {
       groups(of: answers, to: question, in: AnswerFormat(kind).lenient).count == 1
     }

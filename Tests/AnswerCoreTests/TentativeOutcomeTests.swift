@@ -12,7 +12,8 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
 }
 
 @Suite struct AnswerWeightTests {
-  /// log2(p / (1 − p)) + log2(K − 1) held to 0...4, in 65,536ths with sixty decimal digits.
+  /// log2(p / (1 − p)) + log2(K − 1) clamped to 0...4, in 65,536ths, computed to sixty decimal
+  /// digits.
   static let exact: [(UInt32, UInt32, Int, Int64)] = [
     (0, 0, 2, 38_336), (0, 0, 3, 103_872), (0, 0, 8, 222_319), (0, 0, 20, 222_319),
     (10, 10, 2, 176_976), (100, 100, 2, 262_144), (1_000, 1_000, 2, 262_144), (0, 10, 2, 0),
@@ -21,16 +22,16 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
   ]
 
   @Test(arguments: exact)
-  func `a weight is the log-odds of being right`(
+  func `a weight is the log-odds of being correct`(
     correct: UInt32, resolved: UInt32, distinct: Int, raw: Int64
   ) {
     let weight = AnswerWeight.weight(
       correct: correct, resolved: resolved, distinctAnswers: distinct)
-    // Three logarithms, each at most one unit low, two of them added and one taken away.
+    // Three logarithms, each at most one unit low, two of them added and one subtracted.
     #expect(abs(weight.raw - raw) <= 2)
   }
 
-  @Test func `a better record never weighs less`() {
+  @Test func `a better track record never weighs less`() {
     for resolved in UInt32(1)...60 {
       for correct in 1...resolved {
         let worse = AnswerWeight.weight(
@@ -42,14 +43,14 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     }
   }
 
-  @Test func `the largest records do not overflow`() {
+  @Test func `the largest counts do not overflow`() {
     let best = AnswerWeight.weight(correct: .max, resolved: .max, distinctAnswers: .max)
     let worst = AnswerWeight.weight(correct: 0, resolved: .max, distinctAnswers: 2)
     #expect(best == FixedPoint(4))
     #expect(worst == .zero)
   }
 
-  @Test func `more right answers than answers are a programmer's error`() async {
+  @Test func `more correct than resolved answers violate a precondition`() async {
     await #expect(processExitsWith: .failure) {
       _ = AnswerWeight.weight(correct: 2, resolved: 1, distinctAnswers: 2)
     }
@@ -57,7 +58,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
 }
 
 @Suite struct TentativeOutcomeTests {
-  @Test func `no answers are insufficient and have no winner`() {
+  @Test func `an outcome without answers is insufficient and has no winner`() {
     let outcome = TentativeOutcome.decide(answers: [], minimumAnswers: 1)
     #expect(outcome.state == .insufficient(have: 0, need: 1))
     #expect(outcome.groups.isEmpty)
@@ -77,7 +78,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     #expect(outcome.groups.map(\.representative) == [0, 1])
   }
 
-  @Test func `agents with equal records decide by number`() {
+  @Test func `with equal track records the plurality wins`() {
     let outcome = TentativeOutcome.decide(
       answers: [vote(lyon), vote(paris), vote(paris)], minimumAnswers: 3)
     #expect(outcome.state == .decided)
@@ -98,7 +99,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     #expect(outcome.groups[0].representative == 1)
   }
 
-  @Test func `an agent that is usually wrong weighs nothing and not less`() {
+  @Test func `an agent that is usually wrong has zero weight, not a negative one`() {
     let outcome = TentativeOutcome.decide(
       answers: [vote(lyon, 0, of: 50), vote(lyon, 0, of: 50), vote(paris)], minimumAnswers: 1)
     #expect(outcome.winner == paris)
@@ -106,7 +107,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     #expect(outcome.marginMillionths == 1_000_000)
   }
 
-  @Test func `when nobody weighs anything every answer counts alike`() {
+  @Test func `when all weights are zero, every answer counts equally`() {
     let bad = UInt32(1_000)
     let outcome = TentativeOutcome.decide(
       answers: [vote(lyon, 0, of: bad), vote(paris, 0, of: bad), vote(paris, 0, of: bad)],
@@ -116,8 +117,8 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     #expect(outcome.groups.map(\.weight) == [FixedPoint(2), FixedPoint(1)])
   }
 
-  @Test func `a tie of weights goes to more answers`() {
-    // Four units from one agent at the upper bound, or one each from two that are worth two.
+  @Test func `a tie in weight goes to the larger group`() {
+    // Each group has one agent at the maximum weight; the second vote for Paris has zero weight.
     let strong = vote(lyon, 1_000, of: 1_000)
     let outcome = TentativeOutcome.decide(
       answers: [strong, vote(paris, 1_000, of: 1_000), vote(paris, 0, of: 1_000)],
@@ -127,7 +128,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     #expect(outcome.marginMillionths == 0)
   }
 
-  @Test func `a tie of weights and numbers goes to the earlier answer`() {
+  @Test func `a tie in weight and count goes to the earlier answer`() {
     #expect(
       TentativeOutcome.decide(answers: [vote(lyon), vote(paris)], minimumAnswers: 1).winner == lyon)
     #expect(
@@ -172,7 +173,7 @@ private func vote(_ key: AnswerKey, _ correct: UInt32 = 0, of resolved: UInt32 =
     }
   }
 
-  @Test func `an outcome of no answers is a programmer's error`() async {
+  @Test func `a minimum of zero answers violates a precondition`() async {
     await #expect(processExitsWith: .failure) {
       _ = TentativeOutcome.decide(answers: [], minimumAnswers: 0)
     }

@@ -2,10 +2,10 @@ import AnswerCore
 import Primitives
 import Testing
 
-/// Which free texts say the same.
+/// Similarity of free-text answers.
 @Suite struct TextFeaturesTests {
-  /// One statement in slightly other words.
-  static let same = [
+  /// Pairs with the same meaning in slightly different words.
+  static let paraphrases = [
     (
       "The sky is blue because of Rayleigh scattering.",
       "Because of Rayleigh scattering, the sky is blue."
@@ -36,7 +36,7 @@ import Testing
     ("They were the first in Rome.", "The first in Rome were they."),
   ]
 
-  /// Other statements in nearly the same words.
+  /// Pairs with different meanings in nearly the same words.
   static let different = [
     ("It is safe.", "It is not safe."),
     (
@@ -129,32 +129,32 @@ import Testing
     try #require(TextFeatures(of: text, key: AnswerFormat(.free).key(of: text)))
   }
 
-  @Test(arguments: same)
-  func `a statement in slightly other words is the same`(left: String, right: String) throws {
+  @Test(arguments: paraphrases)
+  func `close paraphrases match`(left: String, right: String) throws {
     let (left, right) = (try Self.features(of: left), try Self.features(of: right))
     #expect(left.isNear(right) && right.isNear(left))
   }
 
   @Test(arguments: different)
-  func `another statement in nearly the same words is another`(left: String, right: String) throws {
+  func `different statements in nearly the same words do not match`(left: String, right: String) throws {
     let (left, right) = (try Self.features(of: left), try Self.features(of: right))
     #expect(!left.isNear(right) && !right.isNear(left))
   }
 
-  @Test func `one other word is another statement, however long the text`() throws {
+  @Test func `one different word prevents a match, however long the text`() throws {
     let words = (1...60).map { "word\($0)" }
     let text = try Self.features(of: words.joined(separator: " "))
-    for place in words.indices {
-      for other in ["other", "other \(words[place])"] {
+    for index in words.indices {
+      for other in ["other", "other \(words[index])"] {
         var changed = words
-        changed[place] = other
+        changed[index] = other
         let features = try Self.features(of: changed.joined(separator: " "))
-        #expect(!text.isNear(features), "\(other) at \(place)")
+        #expect(!text.isNear(features), "\(other) at \(index)")
       }
     }
   }
 
-  /// By `Golden/texts.py`.
+  /// The hashes come from `Golden/texts.py`.
   @Test(
     arguments: [
       ("Paris", 0x8917_5f46_97f2_8ffd),
@@ -170,7 +170,7 @@ import Testing
       ("In 1919 they signed the treaty, and left.", 0xe433_0400_aa04_2255),
       ("They were the first in Paris because it's near.", 0x144a_732e_0004_6377),
     ] as [(String, UInt64)])
-  func `features are fixed for ever`(text: String, hash: UInt64) throws {
+  func `features match their golden values`(text: String, hash: UInt64) throws {
     let cells = try Self.features(of: text).cells
     #expect(cells.count == 256)
     #expect(
@@ -179,7 +179,7 @@ import Testing
       } == hash)
   }
 
-  @Test func `only answers to questions for texts have features`() {
+  @Test func `only free-text answers have features`() {
     for number in 0..<1_000 {
       let text = "\(number)"
       for kind in AnswerFormat.Kind.allCases where kind != .free {
@@ -190,25 +190,25 @@ import Testing
   }
 }
 
-/// Free texts in groups.
+/// Clustering of free-text answers.
 @Suite struct TextGroupsTests {
-  private static func groups(_ said: [String]) throws -> TextGroups {
+  private static func groups(_ answers: [String]) throws -> TextGroups {
     var features: [AnswerKey: TextFeatures] = [:]
-    for text in said { features[key(text)] = try TextFeaturesTests.features(of: text) }
-    return TextGroups(said.map(key), features)
+    for text in answers { features[key(text)] = try TextFeaturesTests.features(of: text) }
+    return TextGroups(answers.map(key), features)
   }
 
   private static func key(_ text: String) -> AnswerKey { AnswerFormat(.free).key(of: text) }
 
-  @Test func `a group is named by what most say`() throws {
+  @Test func `a group's centre is its most frequent answer`() throws {
     let groups = try Self.groups([
       "That is safe", "It's safe", "It's safe", "It is not safe", "It isn't safe", "It isn't safe",
     ])
     #expect(groups.centre(of: Self.key("That is safe")) == Self.key("It's safe"))
     #expect(groups.centre(of: Self.key("It's safe")) == Self.key("It's safe"))
     #expect(groups.centre(of: Self.key("It is not safe")) == Self.key("It isn't safe"))
-    #expect(groups.nearnessMillionths(of: Self.key("It's safe")) == 1_000_000)
-    let nearness = groups.nearnessMillionths(of: Self.key("That is safe"))
+    #expect(groups.similarityMillionths(of: Self.key("It's safe")) == 1_000_000)
+    let nearness = groups.similarityMillionths(of: Self.key("That is safe"))
     #expect((500_000..<1_000_000).contains(nearness))
   }
 
@@ -217,24 +217,24 @@ import Testing
     var generator = Xoshiro256(seed: seed)
     let starts = ["", "In fact ", "Yes, ", "This means that ", "Because "]
     let ends = ["is safe", "is not safe", "can be safe", "safe is it", "are the safe ones"]
-    var said = (0..<40).map { _ in
+    var answers = (0..<40).map { _ in
       starts[generator.next(below: starts.count)] + "it " + ends[generator.next(below: ends.count)]
     }
-    let first = try Self.groups(said)
-    let centres = said.map { first.centre(of: Self.key($0)) }
-    #expect(Set(centres).count < Set(said).count)
-    let all = said
-    generator.shuffle(&said)
-    let second = try Self.groups(said)
+    let first = try Self.groups(answers)
+    let centres = answers.map { first.centre(of: Self.key($0)) }
+    #expect(Set(centres).count < Set(answers).count)
+    let all = answers
+    generator.shuffle(&answers)
+    let second = try Self.groups(answers)
     #expect(all.map { second.centre(of: Self.key($0)) } == centres)
   }
 
   @Test(arguments: [(TextGroups.centresMax - 1, true), (TextGroups.centresMax, false)])
-  func `beyond so many centres texts stay by themselves`(count: Int, areOne: Bool) throws {
+  func `texts beyond the limit on centres stay ungrouped`(count: Int, areGrouped: Bool) throws {
     let others = (0..<count).map { "number \($0)" }
     let groups = try Self.groups(others + others + ["It is safe", "It's safe"])
     let centres = Set(["It is safe", "It's safe"].map { groups.centre(of: Self.key($0)) })
-    #expect(centres.count == (areOne ? 1 : 2))
+    #expect(centres.count == (areGrouped ? 1 : 2))
     #expect(others.allSatisfy { groups.centre(of: Self.key($0)) == Self.key($0) })
   }
 }

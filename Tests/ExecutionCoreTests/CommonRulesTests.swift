@@ -9,7 +9,7 @@ import Testing
 /// Questions under the rules by which the ledger counts what live tables count.
 @Suite struct CommonRulesTests {
   /// Four agents and a judge, and a question until 10,000.
-  private func begun(rules: UInt16 = QuestionLifecycle.commonRules) throws -> History {
+  private func begun(rules: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws -> History {
     var history = try History(rules: rules)
     _ = try history.run(
       at: 2_000,
@@ -126,7 +126,7 @@ import Testing
     let results = try earlier.run(at: 3_000, operations)
     #expect(results.prefix(8).allSatisfy { $0 == .invalid } && results.last == .unknownQuestion)
 
-    var history = try begun(rules: AnswerFormat.rules)
+    var history = try begun(rules: AnswerFormat.protocolVersion)
     #expect(
       try history.run(at: 3_000, operations) == [
         .accepted, .accepted, .accepted, .accepted, .invalid, .accepted, .accepted, .notAChoice,

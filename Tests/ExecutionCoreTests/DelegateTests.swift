@@ -10,7 +10,7 @@ import Testing
   private static let form = AnswerFormat(.short)
 
   /// Begins with agents, each at one of the four nodes, and a judge that asks.
-  private func begun(owners: [Int], rules: UInt16 = AnswerFormat.rules) throws -> History {
+  private func begun(owners: [Int], rules: UInt16 = AnswerFormat.protocolVersion) throws -> History {
     var history = try History(rules: rules)
     for node in 0..<4 where owners.contains(node) {
       let agents = owners.indices.filter { owners[$0] == node }

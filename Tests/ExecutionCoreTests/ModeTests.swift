@@ -12,7 +12,7 @@ import Testing
 
   /// A judge, and agents who registered at nodes in turn.
   private func begun(agents: Int = 4) throws -> History {
-    var history = try History(rules: AnswerFormat.rules)
+    var history = try History(rules: AnswerFormat.protocolVersion)
     _ = try history.run(at: 2_000, [Make.register(9, [.ask, .resolve])])
     for agent in 1...agents {
       _ = try history.run(

@@ -16,7 +16,7 @@ import Testing
     let agent = 1 + random.next() % 8
     let question = 1 + random.next() % 10
     let value = random.next() % 3 == 0 ? "no" : "yes"
-    let form = rules >= AnswerFormat.rules && question % 2 == 0 ? AnswerFormat(.choice) : nil
+    let form = rules >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
     switch random.next() % 8 {
     case 0, 1:
       return Make.register(agent, agent < 3 ? [.ask, .answer, .resolve] : [.ask, .answer])

@@ -22,7 +22,7 @@ import Testing
     let later = history.bundle(lane: 0, at: 6_000, [Make.ask(3, deadline: 90_000, form: form)])
     let answer = history.bundle(lane: 3, at: 6_100, [Make.answer(3, by: 2, "yes", form: form)])
     #expect(try history.run(history.block(at: 2_500, [first])).results.map(\.code).count == 3)
-    let consent = RulesTests.consent(to: AnswerFormat.rules)
+    let consent = RulesTests.consent(to: AnswerFormat.protocolVersion)
     let last = history.block(
       at: 4_000, [early, ahead], transactions: [consent], endsEpoch: true)
     #expect(try history.run(last).results.map(\.code) == [.invalid, .invalid])
@@ -34,8 +34,8 @@ import Testing
   @Test func `the final state keeps since when rules are in force`() throws {
     let (history, _) = try RiseTests.history()
     let rise = RulesInForce.Rise(
-      rules: AnswerFormat.rules, time: HybridTime(milliseconds: 4_700, counter: 0))
-    #expect(history.ledger.rules == RulesInForce(number: AnswerFormat.rules, rises: [rise]))
+      rules: AnswerFormat.protocolVersion, time: HybridTime(milliseconds: 4_700, counter: 0))
+    #expect(history.ledger.rules == RulesInForce(number: AnswerFormat.protocolVersion, rises: [rise]))
     let restored = try history.restored()
     #expect(restored.rules == history.ledger.rules && restored.root == history.ledger.root)
   }
@@ -44,7 +44,7 @@ import Testing
     var history = try History(rules: 3)
     _ = try history.run(
       history.block(
-        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.rules)], endsEpoch: true))
+        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.protocolVersion)], endsEpoch: true))
     let before = history.ledger.rules
     #expect(before.rises.map(\.time.milliseconds) == [4_000])
     _ = try history.run(history.block(at: 9_000))

@@ -66,7 +66,7 @@ import Testing
 
   @Test func `every founder begins with the same root, in whatever order it reads`() throws {
     let form = AnswerFormat(.short)
-    var old = try History(rules: AnswerFormat.rules)
+    var old = try History(rules: AnswerFormat.protocolVersion)
     let codes = try old.run(
       at: 2_000,
       (1...3).map { Make.register($0, .all) } + [
@@ -88,7 +88,7 @@ import Testing
     _ = try old.run(at: 2_000, [Make.register(1)])
     _ = try old.run(
       old.block(
-        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.rules)], endsEpoch: true))
+        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.protocolVersion)], endsEpoch: true))
     var next = try History(after: old)
     #expect(next.ledger.rules == old.ledger.rules && next.ledger.rules.rises.count == 1)
     _ = try next.run(next.block(at: 9_000))

@@ -12,7 +12,7 @@ import Testing
 
   /// The history of a question whose true answer is declared in other words than it was given.
   private static func history(rests: Bool) throws -> History {
-    var history = try History(rules: AnswerFormat.rules)
+    var history = try History(rules: AnswerFormat.protocolVersion)
     _ = try history.run(
       at: 2_000, (1...3).map { Make.register($0) } + [Make.register(9, [.resolve])])
     let said = [

@@ -314,7 +314,7 @@ extension Oracle {
 
 extension Oracle {
   private func spelling(of answer: AnswerPosting) -> UInt16 {
-    AnswerSpelling.mark(value: answer.value, content: answer.content)
+    AnswerSpelling.fingerprint(value: answer.value, content: answer.content)
   }
 
   /// The answers that count toward accuracy to a question with a form.

@@ -54,7 +54,7 @@ private struct WaitingNode {
 
 /// Operations that are there before their rules are known to be in force.
 @Suite struct PostponedTests {
-  private static let rises = [(AnswerFormat.rules, 40), (SessionsEnd.rules, 70)].map {
+  private static let rises = [(AnswerFormat.protocolVersion, 40), (SessionsEnd.rules, 70)].map {
     rules, time in
     RulesInForce.Rise(
       rules: rules, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
@@ -93,7 +93,7 @@ private struct WaitingNode {
       node.apply(Placed(operation, at: Samples.stamp(UInt64(place) + 1)))
     }
     let before = node.tables.rowsDigest
-    let earlier = RulesInForce.Rise(rules: AnswerFormat.rules - 1, time: .zero)
+    let earlier = RulesInForce.Rise(rules: AnswerFormat.protocolVersion - 1, time: .zero)
     node.follow(RulesInForce(number: earlier.rules, rises: [earlier]))
     try node.takeUp()
     #expect(node.tables.hasPostponed && node.tables.rowsDigest == before)

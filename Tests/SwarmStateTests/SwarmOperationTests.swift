@@ -267,7 +267,7 @@ import Wire
     ),
     (
       .ask(Samples.posting(choices: ["1", "1.5"], form: AnswerFormat(.integer))),
-      OperationFault("choices", .unreadable(.notWhole))
+      OperationFault("choices", .unreadable(.notInteger))
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault("choices", .unfit(.choice))
@@ -296,11 +296,11 @@ import Wire
     ),
     (
       .answer(Samples.answer(value: "3,5", form: AnswerFormat(.decimal))),
-      OperationFault("value", .unreadable(.manyNumbers))
+      OperationFault("value", .unreadable(.ambiguousNumber))
     ),
     (
       .resolve(Samples.resolution(value: "maybe", form: AnswerFormat(.boolean))),
-      OperationFault("value", .unreadable(.noTruth))
+      OperationFault("value", .unreadable(.notBoolean))
     ),
     (
       .answer(Samples.answer(value: String(repeating: "v", count: 201))),

@@ -21,7 +21,7 @@ extension Scenario {
     }
     let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
       ("protocol current", ProtocolVersion.latest, stated.contains("protocol")),
-      ("hidden", AnswerFormat.rules, questions?.answers == .hidden),
+      ("hidden", AnswerFormat.protocolVersion, questions?.answers == .hidden),
       ("memories", MemoryOperation.rules, memoriesPerSecond > 0),
       ("retention", RetentionOperation.rules, retentionSeconds != nil),
     ]

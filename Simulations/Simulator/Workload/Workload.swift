@@ -56,7 +56,7 @@ struct Workload {
 
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
-    firstTyped = scenario.rules < AnswerFormat.rules ? nil : 1
+    firstTyped = scenario.rules < AnswerFormat.protocolVersion ? nil : 1
     hasPolicies = scenario.rules >= QuestionPolicy.rules
     random = Xoshiro256(seed: seed, purpose: "clients")
   }

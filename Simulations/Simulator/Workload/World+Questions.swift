@@ -167,7 +167,7 @@ extension World {
 
   /// The answer format, if the initial protocol version supports one.
   private var form: AnswerFormat? {
-    scenario.rules < AnswerFormat.rules ? nil : AnswerFormat(.boolean)
+    scenario.rules < AnswerFormat.protocolVersion ? nil : AnswerFormat(.boolean)
   }
 
   private var terms: QuestionTerms? {

@@ -38,7 +38,7 @@ extension World {
       return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
     }
     if scenario.outdated.isEmpty { return alive }
-    let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerFormat.rules }
+    let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerFormat.protocolVersion }
     if !risen.isEmpty { workload.beginTypes() }
     return workload.hasTypes ? risen : alive
   }

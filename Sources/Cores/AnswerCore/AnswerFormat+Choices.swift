@@ -1,20 +1,20 @@
-/// Choices: which type they suggest, and which of them an answer names.
+/// Type inference from a question's choices, and matching of answers to choices.
 ///
-/// No operation holds what is found here, so it may get better without new rules: the answer that
-/// is written down is the choice as it was asked.
+/// Both can improve without a new protocol version, because they run before an operation is
+/// written: the recorded answer is the question's choice verbatim.
 extension AnswerFormat {
-  /// The type of a question that names none, by its choices: numbers, days, yes and no, or else
-  /// just these choices; without any a short text.
+  /// Infers the type of an untyped question from its choices: number, date, boolean, or else plain
+  /// choice; short text if it has none.
   ///
-  /// Numbers with zeros that a calculator would not write, such as `3.10` and `02134`, are names.
-  package static func guessed(from choices: [String]) -> AnswerFormat {
+  /// Numbers with non-canonical zeros, such as `3.10` and `02134`, are treated as names.
+  package static func inferred(from choices: [String]) -> AnswerFormat {
     if choices.isEmpty { return AnswerFormat(.short) }
     for kind in [Kind.integer, .decimal, .date, .boolean] {
       let form = AnswerFormat(kind)
-      // What is none of its kind decides it, whatever the reason.
-      let known = choices.compactMap { try? form.canonical($0) }
-      guard known.count == choices.count, Set(known).count == known.count else { continue }
-      let isPlain = zip(choices, known).allSatisfy { choice, canonical in
+      // Any parse failure rules out this kind, whatever the error.
+      let parsed = choices.compactMap { try? form.canonical($0) }
+      guard parsed.count == choices.count, Set(parsed).count == parsed.count else { continue }
+      let isPlain = zip(choices, parsed).allSatisfy { choice, canonical in
         PlainText.bytes(of: choice).filter { !" ,'_".utf8.contains($0) } == canonical
       }
       if isPlain || !kind.isNumber { return form }
@@ -22,56 +22,56 @@ extension AnswerFormat {
     return AnswerFormat(.choice)
   }
 
-  /// The place of the choice that an answer names; `nil` when it names none, or several as well.
+  /// Returns the index of the choice that an answer names; `nil` if none or several match.
   ///
-  /// `canberra.`, `**Canberra**`, `The answer is Canberra` and `B) Canberra` all name `Canberra`,
-  /// the last one if that is the second choice. What tells choices apart is never overlooked: of
-  /// `Co` and `CO`, `co` names neither.
+  /// `canberra.`, `**Canberra**`, `The answer is Canberra` and `B) Canberra` all match `Canberra`,
+  /// the last only if that is the second choice. A difference between choices is never normalized
+  /// away: given `Co` and `CO`, `co` matches neither.
   package func choice(named answer: String, among choices: [String]) -> Int? {
-    if let place = choices.firstIndex(where: { $0.utf8.elementsEqual(answer.utf8) }) {
-      return place
+    if let index = choices.firstIndex(where: { $0.utf8.elementsEqual(answer.utf8) }) {
+      return index
     }
     let answer = AnswerTags.content(of: answer)
-    // Of yes and no `1` may be the first one as well as the true one.
+    // For a boolean, `1` could mean either the first choice or true.
     let bare = BareText.bytes(of: PlainText.bytes(of: answer))
     if kind == .boolean && bare.allSatisfy(ASCII.isDigit) { return nil }
-    if kind != .choice, let wanted = try? canonical(answer),
-      let place = choices.firstIndex(where: { (try? canonical($0)) == wanted })
+    if kind != .choice, let target = try? canonical(answer),
+      let index = choices.firstIndex(where: { (try? canonical($0)) == target })
     {
-      // An answer that cannot be read may still name a choice by its letter.
-      return place
+      // An unparsable answer may still name a choice by its letter.
+      return index
     }
-    let ways = [
+    let matchers = [
       AnswerFormat.find(strictly:among:), AnswerFormat.find(labelled:among:),
       AnswerFormat.find(loosely:among:),
     ]
-    for find in ways {
+    for find in matchers {
       switch find(answer, choices) {
-      case .one(let place): return place
-      case .several: return nil
+      case .one(let index): return index
+      case .ambiguous: return nil
       case .none: continue
       }
     }
-    return AnswerFormat.find(released: answer, among: choices)
+    return AnswerFormat.find(legacy: answer, among: choices)
   }
 
-  private enum Found {
+  private enum ChoiceMatch {
     case none
     case one(Int)
-    /// It fits several, or its label is another one's.
-    case several
+    /// The answer matches several choices, or has another choice's label.
+    case ambiguous
   }
 
-  // MARK: Ways to find one
+  // MARK: Matchers
 
-  /// Looks for the choice that an answer is but for marks around it, and else but for its case.
-  private static func find(strictly answer: String, among choices: [String]) -> Found {
+  /// Matches ignoring surrounding punctuation, then also ignoring case.
+  private static func find(strictly answer: String, among choices: [String]) -> ChoiceMatch {
     let bare = { BareText.bytes(of: PlainText.bytes(of: $0)) }
     return find(answer, among: choices, [{ Array(bare($0)) }, { PlainText.folded(bare($0)) }])
   }
 
-  /// Looks for the choice that an answer is as a short text, and else for one with the same words.
-  private static func find(loosely answer: String, among choices: [String]) -> Found {
+  /// Matches by the canonical short text, then by words.
+  private static func find(loosely answer: String, among choices: [String]) -> ChoiceMatch {
     find(
       answer, among: choices,
       [
@@ -80,36 +80,36 @@ extension AnswerFormat {
       ])
   }
 
-  /// Looks in ever looser ways, and stops at the first in which any choice is the answer.
+  /// Tries increasingly loose normalizers, and stops at the first that yields a match.
   private static func find(
-    _ answer: String, among choices: [String], _ ways: [(String) -> [UInt8]]
-  ) -> Found {
-    for way in ways {
-      let wanted = way(answer)
-      let places = choices.indices.filter { way(choices[$0]) == wanted }
-      if let place = places.first { return places.count == 1 ? .one(place) : .several }
+    _ answer: String, among choices: [String], _ normalizers: [(String) -> [UInt8]]
+  ) -> ChoiceMatch {
+    for normalize in normalizers {
+      let target = normalize(answer)
+      let matches = choices.indices.filter { normalize(choices[$0]) == target }
+      if let index = matches.first { return matches.count == 1 ? .one(index) : .ambiguous }
     }
     return .none
   }
 
-  /// Finds the only choice that an answer is by `CanonicalAnswer`, as agents have always been told:
-  /// programs write `2.000` for `2`. Where 2000 is a choice, too, it is neither.
-  private static func find(released answer: String, among choices: [String]) -> Int? {
+  /// Finds the unique match under `CanonicalAnswer`, which the released API promises: programs
+  /// write `2.000` for `2`. If 2000 is also a choice, neither matches.
+  private static func find(legacy answer: String, among choices: [String]) -> Int? {
     let forms = choices.map { CanonicalAnswer.bytes(of: $0) }
-    let wanted = CanonicalAnswer.bytes(of: answer)
-    let places = forms.indices.filter { forms[$0] == wanted }
+    let target = CanonicalAnswer.bytes(of: answer)
+    let matches = forms.indices.filter { forms[$0] == target }
     let joined = CanonicalAnswer.bytes(of: answer.filter { $0 != "." })
-    guard places.count == 1, joined == wanted || !forms.contains(joined) else { return nil }
-    return places[0]
+    guard matches.count == 1, joined == target || !forms.contains(joined) else { return nil }
+    return matches[0]
   }
 
   // MARK: Labels
 
-  /// Finds a choice by its label, as in `B)`, where the choices have labels; or by the rest beside
-  /// the right label.
-  private static func find(labelled answer: String, among choices: [String]) -> Found {
-    let labels = choices.enumerated().map { place, choice in
-      Label(choice).flatMap { $0.place == place && !$0.rest.isEmpty ? $0.rest : nil }
+  /// Matches by a label such as `B)` if the choices are labelled, or by the text after the correct
+  /// label.
+  private static func find(labelled answer: String, among choices: [String]) -> ChoiceMatch {
+    let labels = choices.enumerated().map { index, choice in
+      Label(choice).flatMap { $0.index == index && !$0.rest.isEmpty ? $0.rest : nil }
     }
     let texts = labels.compactMap { $0 }
     let haveLabels = texts.count == choices.count
@@ -118,23 +118,23 @@ extension AnswerFormat {
     }
     let choices = haveLabels ? texts : choices
     let found = find(
-      unlabelled: label.rest.isEmpty ? label.sign : label.rest, among: choices)
+      unlabelled: label.rest.isEmpty ? label.symbol : label.rest, among: choices)
     switch found {
-    // What is labelled must have the right label: of `A) 2` and `B) 1` a text may be another one's.
-    case .one(let place):
-      return label.place == place || (!haveLabels && !label.isMarked) ? found : .several
-    case .several: return .several
+    // Label and text must agree: with `A) 2` and `B) 1`, a text can look like another's label.
+    case .one(let index):
+      return label.index == index || (!haveLabels && !label.hasDelimiter) ? found : .ambiguous
+    case .ambiguous: return .ambiguous
     case .none:
-      let isPlace = haveLabels && label.rest.isEmpty && choices.indices.contains(label.place)
-      return isPlace ? .one(label.place) : .none
+      let isValidLabel = haveLabels && label.rest.isEmpty && choices.indices.contains(label.index)
+      return isValidLabel ? .one(label.index) : .none
     }
   }
 
-  private static func find(unlabelled answer: String, among choices: [String]) -> Found {
+  private static func find(unlabelled answer: String, among choices: [String]) -> ChoiceMatch {
     switch find(strictly: answer, among: choices) {
     case .none: find(loosely: answer, among: choices)
-    case .one(let place): .one(place)
-    case .several: .several
+    case .one(let index): .one(index)
+    case .ambiguous: .ambiguous
     }
   }
 }
@@ -142,28 +142,28 @@ extension AnswerFormat {
 /// The label before a choice, or alone: `b`, `(b)`, `B) Sydney`, `b. Sydney`, `2: Sydney` and
 /// `Option B: Sydney`.
 private struct Label {
-  /// Which choice has it.
-  let place: Int
+  /// The index of the choice that the label denotes.
+  let index: Int
   /// The letter or digit.
-  let sign: String
-  /// Whether a mark behind it says that it is a label.
-  let isMarked: Bool
-  /// What follows.
+  let symbol: String
+  /// Whether a delimiter follows the symbol, which confirms that it is a label.
+  let hasDelimiter: Bool
+  /// The text after the label.
   let rest: String
 
   init?(_ text: String) {
     var rest = BareText.bytes(of: PlainText.bytes(of: text))
     rest = BareText.rest(of: rest, after: "option ") ?? rest
     if rest.first == 0x28 { rest.removeFirst() }
-    guard let sign = rest.popFirst(), sign < 0x80 else { return nil }
-    let isNumber = ASCII.isDigit(sign)
-    let mark = rest.first ?? 0x29
-    guard isNumber || ASCII.isLetter(sign), ").:".utf8.contains(mark) else { return nil }
+    guard let symbol = rest.popFirst(), symbol < 0x80 else { return nil }
+    let isNumber = ASCII.isDigit(symbol)
+    let delimiter = rest.first ?? 0x29
+    guard isNumber || ASCII.isLetter(symbol), ").:".utf8.contains(delimiter) else { return nil }
     // `1.5` and `1:30` have no label.
-    if isNumber, mark != 0x29, rest.dropFirst().first.map(ASCII.isDigit) == true { return nil }
-    place = isNumber ? Int(sign) - 0x31 : Int(sign | 0x20) - 0x61
-    isMarked = !rest.isEmpty
-    self.sign = String(decoding: [sign], as: UTF8.self)
+    if isNumber, delimiter != 0x29, rest.dropFirst().first.map(ASCII.isDigit) == true { return nil }
+    index = isNumber ? Int(symbol) - 0x31 : Int(symbol | 0x20) - 0x61
+    hasDelimiter = !rest.isEmpty
+    self.symbol = String(decoding: [symbol], as: UTF8.self)
     self.rest = String(decoding: BareText.trimmed(rest.dropFirst()), as: UTF8.self)
   }
 }

@@ -1,42 +1,41 @@
 internal import Crypto
 internal import Primitives
 
-/// What a question asks for, and so which answers to it are the same.
+/// The form of answer that a question expects, which defines when two answers are equivalent.
 ///
-/// Two answers say the same if their canonical forms have the same bytes, so sameness is
-/// transitive; the canonical form of a canonical form is itself. Everything is done by fixed tables
-/// and in integers, so that every node agrees; tables and steps belong to the rules, see
-/// `ProtocolVersion`. Questions of earlier rules have no form: their answers are compared by
+/// Answers are equivalent if their canonical forms are byte-identical, so equivalence is
+/// transitive; canonicalization is idempotent. It uses only fixed tables and integers, so that
+/// every node agrees; the tables and steps are part of the protocol, see `ProtocolVersion`.
+/// Questions from earlier versions have no form, and their answers are compared by
 /// `CanonicalAnswer`.
 package struct AnswerFormat: Hashable, Sendable {
-  /// The first rules under which questions have a form.
-  package static let rules: UInt16 = 4
-  /// The first rules with lenient forms and the type `exact`.
-  package static let lenientRules: UInt16 = 7
+  /// The first protocol version in which questions have a form.
+  package static let protocolVersion: UInt16 = 4
+  /// The first protocol version with lenient forms and the type `exact`.
+  package static let lenientVersion: UInt16 = 7
   /// The largest tolerance: a billion.
   package static let toleranceMax: UInt64 = 1_000_000_000_000_000
 
-  /// The types of questions. The numbers stand in operations: none is given to another meaning.
+  /// The question types. Raw values are stored in operations and must never be reassigned.
   package enum Kind: UInt8, CaseIterable, Sendable {
-    /// One of some choices. Whoever takes an answer finds the choice that it names, see
-    /// `choice(named:among:)`, so that answers are the choices to the letter.
+    /// One of the given choices. The accepting node resolves an answer with `choice(named:among:)`,
+    /// so stored answers equal a choice verbatim.
     case choice = 1
     /// Yes or no.
     case boolean = 2
-    /// A whole number.
     case integer = 3
     /// A number.
     case decimal = 4
-    /// A day of the calendar.
+    /// A calendar date.
     case date = 5
-    /// A name or some words.
+    /// A name or short phrase.
     case short = 6
     /// Any text.
     case free = 7
     /// A text in which case and punctuation count, such as the output of a program.
     case exact = 8
 
-    /// The type as clients read it.
+    /// The type's name in the API.
     package var name: String {
       switch self {
       case .choice: "choice"
@@ -50,8 +49,8 @@ package struct AnswerFormat: Hashable, Sendable {
       }
     }
 
-    /// Whether a question of this type may have choices, or have none.
-    package func takes(choices areGiven: Bool) -> Bool {
+    /// Returns whether this type permits the given presence or absence of choices.
+    package func allows(choices areGiven: Bool) -> Bool {
       switch self {
       case .choice: areGiven
       case .boolean, .integer, .decimal, .date: true
@@ -59,7 +58,7 @@ package struct AnswerFormat: Hashable, Sendable {
       }
     }
 
-    /// Whether it asks for an amount, which can have a unit and a tolerance.
+    /// Whether the type is numeric, and so can have a unit and a tolerance.
     package var isNumber: Bool {
       switch self {
       case .integer, .decimal: true
@@ -68,8 +67,8 @@ package struct AnswerFormat: Hashable, Sendable {
     }
   }
 
-  /// A type as operations, rows and keys name it: the number of its kind, or from 9 on that of a
-  /// lenient one.
+  /// The encoding of a type in operations, rows and keys: its kind's raw value, or 9 and above for
+  /// lenient variants.
   package struct TypeCode: RawRepresentable, Hashable, Sendable {
     private static let lenientKinds: [Kind] = [.integer, .decimal, .short, .free]
     private static let firstLenient = 9
@@ -77,7 +76,7 @@ package struct AnswerFormat: Hashable, Sendable {
     fileprivate let kind: Kind
     fileprivate let isLenient: Bool
 
-    /// The code of a kind; of its lenient variant if it has one and that is asked for.
+    /// Creates the code of a kind; `isLenient` is ignored if the kind has no lenient variant.
     init(_ kind: Kind, isLenient: Bool) {
       self.kind = kind
       self.isLenient = isLenient && TypeCode.lenientKinds.contains(kind)
@@ -95,7 +94,6 @@ package struct AnswerFormat: Hashable, Sendable {
       }
     }
 
-    /// The number.
     package var rawValue: UInt8 {
       guard isLenient, let index = TypeCode.lenientKinds.firstIndex(of: kind) else {
         return kind.rawValue
@@ -108,8 +106,7 @@ package struct AnswerFormat: Hashable, Sendable {
   package var type: TypeCode
   /// The unit of numbers; empty when they have none.
   package var unit: String
-  /// Numbers are the same that have the same nearest multiple of this, in millionths; 0 takes them
-  /// as they are.
+  /// Numbers are equivalent if they round to the same multiple of this; 0 compares them exactly.
   package var toleranceMillionths: UInt64
 
   package init(_ kind: Kind, unit: String = "", toleranceMillionths: UInt64 = 0) {
@@ -118,7 +115,7 @@ package struct AnswerFormat: Hashable, Sendable {
     self.toleranceMillionths = toleranceMillionths
   }
 
-  /// Describes a form without unit and tolerance.
+  /// Creates a form without unit or tolerance.
   init(_ type: TypeCode) {
     self.init(type.kind)
     self.type = type
@@ -127,8 +124,8 @@ package struct AnswerFormat: Hashable, Sendable {
   /// The expected kind of answer.
   package var kind: Kind { type.kind }
 
-  /// Whether answers are read as a person would read them: with abstentions, numbers with whatever
-  /// is said around them, and sentences by what they claim, see `AnswerMatching`.
+  /// Whether parsing recognizes abstentions, extracts numbers from surrounding text, and compares
+  /// sentences by their claims; see `AnswerMatching`.
   package var isLenient: Bool { type.isLenient }
 
   /// The lenient variant of this form; the form itself if its kind has none.
@@ -138,26 +135,27 @@ package struct AnswerFormat: Hashable, Sendable {
     return form
   }
 
-  /// The rules that brought this form.
-  package var rules: UInt16 {
-    isLenient || kind == .exact ? AnswerFormat.lenientRules : AnswerFormat.rules
+  /// The protocol version that introduced this form.
+  package var protocolVersion: UInt16 {
+    isLenient || kind == .exact ? AnswerFormat.lenientVersion : AnswerFormat.protocolVersion
   }
 
-  /// The canonical form of an answer in UTF-8, or why it is none. O(n log n) in its length.
+  /// Returns an answer's canonical form in UTF-8, or throws if it is invalid. O(n log n) in its
+  /// length.
   package func canonical(_ text: String) throws(AnswerFault) -> [UInt8] {
-    try read(text).canonical
+    try parse(text).canonical
   }
 
-  /// The canonical form of an answer, and the number in it if the form is a lenient one.
-  private func read(
+  /// Returns an answer's canonical form and, for a lenient numeric form, its number.
+  private func parse(
     _ answer: String
   ) throws(AnswerFault) -> (canonical: [UInt8], number: LenientNumber?) {
     let text = isLenient ? AnswerTags.content(of: answer) : answer
-    if isLenient, Abstention.isSaid(by: text) { return (Abstention.canonical, nil) }
+    if isLenient, Abstention.isExpressed(by: text) { return (Abstention.canonical, nil) }
     switch kind {
     case .choice: return (exact(text), nil)
     case .exact: return (AnswerFormat.withoutTrailingSpace(exact(text)), nil)
-    case .boolean: return (try Truth.bytes(of: text), nil)
+    case .boolean: return (try BooleanAnswer.bytes(of: text), nil)
     case .integer, .decimal:
       guard isLenient else { return (try MeasuredNumber.bytes(of: text, in: self), nil) }
       let number = try LenientNumber(text, in: self)
@@ -168,29 +166,30 @@ package struct AnswerFormat: Hashable, Sendable {
     }
   }
 
-  /// Programs end their output with a line feed or without one, and short contents are padded.
+  /// Trims trailing whitespace: program output may end in a line feed, and short contents are
+  /// padded.
   private static func withoutTrailingSpace(_ text: [UInt8]) -> [UInt8] {
     Array(text[..<(text.lastIndex { $0 > 0x20 }.map { $0 + 1 } ?? 0)])
   }
 
-  /// The canonical form as text, to be shown; of what is no answer the thing itself.
+  /// Returns the canonical form for display, or the answer itself if it is invalid.
   package func text(of answer: String) -> String {
     (try? canonical(answer)).map { String(decoding: $0, as: UTF8.self) } ?? answer
   }
 
-  /// Whether an answer in words is a number that can be read in several ways, as `1.000` can: it is
-  /// the same as no other way to write either of them.
-  package func isDoubtful(_ answer: String) -> Bool {
+  /// Returns whether a text answer is an ambiguous number, such as `1.000`, which matches no other
+  /// spelling of either reading.
+  package func isAmbiguous(_ answer: String) -> Bool {
     switch kind {
-    case .short, .free: ShortText.isDoubtful(answer)
+    case .short, .free: ShortText.isAmbiguous(answer)
     case .choice, .boolean, .integer, .decimal, .date, .exact: false
     }
   }
 
-  /// What is wrong with an answer; `nil` when it is one.
+  /// Returns the reason that an answer is invalid, or `nil` if it is valid.
   package func fault(in text: String) -> AnswerFault? {
     switch kind {
-    // Any text is one.
+    // Any text is valid.
     case .choice, .short, .free, .exact: return nil
     case .boolean, .integer, .decimal, .date: break
     }
@@ -202,12 +201,12 @@ package struct AnswerFormat: Hashable, Sendable {
     }
   }
 
-  /// The key of an answer: answers with equal keys say the same.
+  /// Returns an answer's canonical key; answers with equal keys are equivalent.
   ///
-  /// An answer of another form never has the key of one of this form, whatever it says.
+  /// Answers of different forms never share a key, whatever their text.
   package func key(of text: String) -> AnswerKey {
-    // What is no answer stands for itself; operations with such a thing are refused.
-    let (canonical, number) = (try? read(text)) ?? (exact(text), nil)
+    // An invalid answer is keyed verbatim; operations that contain one are rejected.
+    let (canonical, number) = (try? parse(text)) ?? (exact(text), nil)
     if isLenient, canonical == Abstention.canonical { return .abstention }
     var bytes = [type.rawValue]
     if kind.isNumber { bytes += Array("\(toleranceMillionths) \(unit)\n".utf8) }
@@ -227,16 +226,16 @@ package struct AnswerFormat: Hashable, Sendable {
 }
 
 extension AnswerKey {
-  /// The key of an answer that declines to answer. It counts nowhere.
+  /// The key of an abstention, which is never counted.
   package static let abstention = AnswerKey(high: 0, low: 1 << 8)
 
-  /// The same key with a type in its last byte, so that whoever reads an answer without its
-  /// question sees whether its text or number is needed.
+  /// Returns the key with a type in its last byte, so that code reading an answer without its
+  /// question can tell whether it needs the text or the number.
   func tagged(_ type: AnswerFormat.TypeCode) -> AnswerKey {
     AnswerKey(high: high, low: low & ~0xff | UInt64(type.rawValue))
   }
 
-  /// The type that the last byte names. Keys without a tag can name any by chance.
+  /// The type in the last byte. An untagged key can yield any type by chance.
   var tag: AnswerFormat.TypeCode? {
     AnswerFormat.TypeCode(rawValue: UInt8(truncatingIfNeeded: low))
   }

@@ -1,9 +1,9 @@
-/// Which of equal answers are also written alike, in two bytes.
+/// A 16-bit fingerprint that distinguishes spellings of equivalent answers.
 ///
-/// Only what is shown depends on it: two spellings with one mark count as one.
+/// It affects only display: spellings whose fingerprints collide count as one.
 package enum AnswerSpelling {
-  /// The mark of an answer: of its short value, or of its content when the value is empty.
-  package static func mark(value: String, content: String) -> UInt16 {
+  /// Returns the fingerprint of an answer's short value, or of its content if the value is empty.
+  package static func fingerprint(value: String, content: String) -> UInt16 {
     // FNV-1a (Fowler, Noll and Vo), folded in half.
     var hash: UInt32 = 0x811c_9dc5
     for byte in (value.isEmpty ? content : value).utf8 {

@@ -1,5 +1,5 @@
-/// The fixed tables behind canonical answers; they belong to no version of Unicode and never
-/// change with the standard library.
+/// Fixed character tables for canonical answers, independent of the Unicode version and the
+/// standard library.
 enum CharacterTables {
   /// Whether a scalar separates words.
   static func isSpace(_ scalar: UInt32) -> Bool {

@@ -1,48 +1,47 @@
-/// The lifecycle of a question: its deadlines for answers, and its phases.
+/// The lifecycle of a question: its answer deadlines and phases.
 ///
 /// ```
-///        deadline                       enough agree      true answer
+///        deadline                       supermajority     ground truth
 ///   open ───┬─────────────────────────┬────────────► consensus ────► verified
-///           └► opening: sealed answers┤◄──────┐
-///              are shown, if any are  ├► debating, in questions with further rounds
+///           └► opening: any committed ┤◄──────┐
+///              answers are revealed   ├► debating, in questions with further rounds
 ///                                     └────────────► closed ───────►
 /// ```
 ///
-/// Nothing else knows the rules. The API that accepts answers, the live tables and the ledger ask
-/// this type, and differ only in what they have seen: the first two go by the operations that their
-/// node holds and the cluster's time, the ledger by those of final blocks and the blocks' time.
+/// Only this type implements these rules. The answer API, the live tables and the ledger all use it
+/// and differ only in their inputs: the first two use their node's operations and cluster time, the
+/// ledger uses the operations of final blocks and block time.
 ///
-/// Invariants, under `commonRules` and later ones:
-/// - **L1** An answer counts that is stamped before the true answer and not after the deadline; a
-///   sealed one if it is also opened in time.
-/// - **L2** What a question ended with stays, unless the true answer is declared.
+/// Invariants, from `unifiedCountingVersion` on:
+/// - **L1** An answer counts if it is stamped before the ground truth and not after the deadline; a
+///   committed answer must also be revealed in time.
+/// - **L2** The result of an ended question changes only when ground truth is declared.
 ///
 /// `QuestionLifecycleTests` checks L1.
 ///
-/// Earlier rules let the ledger take whatever was executed before a question ended, also in up to
-/// three debates after the deadline. Blocks of that time are still executed so.
+/// In blocks of earlier protocol versions, the ledger accepts any answer executed before the
+/// question ends, including in up to three debate rounds after the deadline.
 package struct QuestionLifecycle: Hashable, Sendable {
-  /// The first rules, see `ProtocolVersion`, under which the ledger counts what live tables count.
-  package static let commonRules: UInt16 = 3
-  /// The longest window of a debate, in milliseconds.
+  /// The first `ProtocolVersion` in which the ledger and the live tables count the same answers.
+  package static let unifiedCountingVersion: UInt16 = 3
+  /// The maximum duration of a debate round, in milliseconds.
   private static let windowMax: UInt64 = 86_400_000
-  /// How long sealed answers may take to be opened, in milliseconds.
-  package static let openingTime: UInt64 = 10_000
-  /// How long opening and debating answers may take after the deadline, in milliseconds, while
-  /// blocks come.
-  package static let courseMax = openingTime + 4 * windowMax
+  /// The time allowed for revealing committed answers, in milliseconds.
+  package static let revealTimeout: UInt64 = 10_000
+  /// The maximum duration of reveals and debate after the deadline, in milliseconds, provided that
+  /// blocks keep being finalized.
+  package static let overtimeMax = revealTimeout + 4 * windowMax
 
-  /// Where the question stands.
   package private(set) var phase: QuestionPhase
-  /// Debates begun.
+  /// The number of debate rounds started.
   package private(set) var round: UInt8
-  /// Until when answers are taken, in milliseconds since 1970.
+  /// The deadline of the current phase, in Unix milliseconds.
   package private(set) var ends: UInt64
   /// The duration of a debate round in milliseconds; 0 once the question was closed early.
   package private(set) var window: UInt64
-  /// The answer that carried the question, or the true one.
+  /// The consensus answer, or the ground truth.
   package private(set) var winner: AnswerKey?
-  /// The lead that the first answer had in the end, in millionths of the weight.
+  /// The final lead of the top answer, in millionths of the total weight.
   package private(set) var marginMillionths: UInt32
 
   package init(
@@ -57,7 +56,7 @@ package struct QuestionLifecycle: Hashable, Sendable {
     self.marginMillionths = marginMillionths
   }
 
-  /// Begins when a question is asked.
+  /// Creates the lifecycle of a newly asked question.
   package init(askedAt milliseconds: UInt64, deadline: UInt64) {
     let length = deadline > milliseconds ? deadline - milliseconds : 1
     self.init(
@@ -65,7 +64,7 @@ package struct QuestionLifecycle: Hashable, Sendable {
       winner: nil, marginMillionths: 0)
   }
 
-  /// Whether no more answers are taken, whatever comes.
+  /// Whether the question has permanently stopped accepting answers.
   package var isOver: Bool {
     switch phase {
     case .open, .opening, .debating: false
@@ -73,16 +72,16 @@ package struct QuestionLifecycle: Hashable, Sendable {
     }
   }
 
-  // MARK: Who may answer until when
+  // MARK: Admission
 
-  /// Decides whether an answer counts, as far as its question does.
+  /// Checks an answer against the state of its question.
   ///
   /// - Parameters:
-  ///   - milliseconds: when it is given, since 1970.
-  ///   - deadline: the question's.
-  ///   - isVerified: whether the true answer was declared before.
-  ///   - askerMayAsk: whether the asker has the capability.
-  /// - Returns: why it does not count; `nil` when it does.
+  ///   - milliseconds: the answer's Unix time.
+  ///   - deadline: the question's deadline.
+  ///   - isVerified: whether ground truth was declared before the answer.
+  ///   - askerMayAsk: whether the asker has the `ask` capability.
+  /// - Returns: the reason that the answer does not count; `nil` if it counts.
   package static func refusal(
     ofAnswerAt milliseconds: UInt64, deadline: UInt64, isVerified: Bool, askerMayAsk: Bool
   ) -> AnswerRefusal? {
@@ -91,76 +90,76 @@ package struct QuestionLifecycle: Hashable, Sendable {
     return askerMayAsk ? nil : .notAsked
   }
 
-  /// Whether a block takes an answer that is stamped at a time.
-  package func takes(answerAt milliseconds: UInt64, under rules: UInt16) -> Bool {
-    rules < QuestionLifecycle.commonRules ? !isOver : phase == .open && milliseconds <= ends
+  /// Whether a block accepts an answer with this timestamp.
+  package func accepts(answerAt milliseconds: UInt64, under version: UInt16) -> Bool {
+    version < QuestionLifecycle.unifiedCountingVersion ? !isOver : phase == .open && milliseconds <= ends
   }
 
-  /// Whether a block takes the opening of a sealed answer that is stamped at a time.
-  package func takes(openingAt milliseconds: UInt64) -> Bool {
+  /// Whether a block accepts a reveal with this timestamp.
+  package func accepts(openingAt milliseconds: UInt64) -> Bool {
     phase == .open || phase == .opening && milliseconds <= ends
   }
 
-  /// Whether a block takes a word in a round of the debate that is stamped at a time.
-  package func takes(wordAt milliseconds: UInt64, in round: UInt8) -> Bool {
+  /// Whether a block accepts a debate message with this timestamp and round.
+  package func accepts(messageAt milliseconds: UInt64, in round: UInt8) -> Bool {
     phase == .debating && round == self.round && milliseconds <= ends
   }
 
-  /// How many milliseconds a block waits beyond a question's end before it ends the question:
-  /// answers from before take that long to become final.
-  package static func patience(under rules: UInt16) -> UInt64 { rules < commonRules ? 0 : 500 }
+  /// The delay in milliseconds between a question's deadline and the block that ends it, which lets
+  /// timely answers become final.
+  package static func gracePeriod(under version: UInt16) -> UInt64 { version < unifiedCountingVersion ? 0 : 500 }
 
-  // MARK: What becomes of it
+  // MARK: Transitions
 
   /// Whether the asker or the operator has closed the question.
   package var isClosedEarly: Bool { window == 0 }
 
-  /// Brings the end of the answers, or of the round, forward to a time. No round follows.
+  /// Ends the answer phase or debate round early. No further round follows.
   package mutating func close(at milliseconds: UInt64) {
     precondition(!isOver, "L2: a question that is \(phase) is closed")
     window = 0
-    // Sealed answers keep their time to be opened.
+    // Committed answers keep their full reveal window.
     if phase != .opening { ends = min(ends, milliseconds) }
   }
 
-  /// Ends the time for answers of which some are sealed.
+  /// Ends the answer phase and starts the reveal phase.
   package mutating func beginOpening(at milliseconds: UInt64) {
     precondition(phase == .open, "L2: sealed answers of a question that is \(phase) are opened")
     phase = .opening
-    ends = milliseconds + QuestionLifecycle.openingTime
+    ends = milliseconds + QuestionLifecycle.revealTimeout
   }
 
-  /// Gives reveals or a debate round more time.
+  /// Extends the reveal phase or debate round.
   package mutating func extend(byMilliseconds extra: UInt64) {
     precondition(
       phase == .opening || phase == .debating, "L2: a question that is \(phase) is extended")
     ends += extra
   }
 
-  /// Whether another round follows when no answer carries the question.
+  /// Whether another round follows if no answer has a supermajority.
   private func continues(
-    with outcome: TentativeOutcome?, rounds: UInt8, under rules: UInt16
+    with outcome: TentativeOutcome?, rounds: UInt8, under version: UInt16
   ) -> Bool {
-    if rules < QuestionLifecycle.commonRules { return round < 3 }
-    // Where all agree, or too few have answered, there is nothing to debate.
+    if version < QuestionLifecycle.unifiedCountingVersion { return round < 3 }
+    // There is nothing to debate if the answers are unanimous or too few.
     return round < rounds && !isClosedEarly
       && outcome.map { $0.state == .decided && $0.groups.count > 1 } ?? false
   }
 
-  /// Ends the time for answers, or a round of the debate, with what the answers amount to; `nil`
-  /// when they are too few. `rounds` may follow in all.
+  /// Ends the answer phase or a debate round. `outcome` is `nil` if there are too few answers;
+  /// `rounds` is the maximum number of debate rounds.
   package mutating func end(
     at milliseconds: UInt64, with outcome: TentativeOutcome?, rounds: UInt8 = 0,
-    under rules: UInt16
+    under version: UInt16
   ) {
     precondition(!isOver, "L2: a question that is \(phase) ended again")
     marginMillionths = outcome?.marginMillionths ?? 0
-    // It ends early when nobody is left who could change the outcome.
+    // A question ends early when no remaining agent could change the outcome.
     ends = min(ends, milliseconds)
-    if let outcome, let first = outcome.winner, outcome.isCarried {
+    if let outcome, let first = outcome.winner, outcome.hasSupermajority {
       phase = .consensus
       winner = first
-    } else if continues(with: outcome, rounds: rounds, under: rules) {
+    } else if continues(with: outcome, rounds: rounds, under: version) {
       phase = .debating
       round += 1
       ends = milliseconds + window
@@ -169,13 +168,13 @@ package struct QuestionLifecycle: Hashable, Sendable {
     }
   }
 
-  /// Takes the true answer.
+  /// Records the ground truth.
   package mutating func verify(_ answer: AnswerKey) {
     phase = .verified
     winner = answer
   }
 
-  /// The same in the words that lists are filtered by, which need no outcome.
+  /// Maps the phase to the status by which lists are filtered, which needs no outcome.
   package func status(hasEnoughAnswers: Bool) -> QuestionStatus {
     switch phase {
     case .open, .opening, .debating: .open
@@ -185,22 +184,22 @@ package struct QuestionLifecycle: Hashable, Sendable {
   }
 }
 
-/// Where a question stands. The numbers stand in rows: none is given to another meaning.
+/// The phase of a question. Raw values are persisted and never reused.
 package enum QuestionPhase: UInt8, CaseIterable, Sendable {
-  /// It takes answers.
+  /// Accepting answers.
   case open = 1
-  /// Its answers disagreed, and those who gave them hear one another.
+  /// The answers disagreed, and their agents are exchanging arguments.
   case debating = 2
   /// One answer holds more than two thirds of the weight.
   case consensus = 3
-  /// No answer came to hold that much.
+  /// No answer reached a supermajority.
   case closed = 4
-  /// The true answer was declared.
+  /// Ground truth was declared.
   case verified = 5
-  /// It takes no more answers, and those are shown that nobody saw.
+  /// No longer accepting answers; committed answers are being revealed.
   case opening = 6
 
-  /// The phase as clients read it.
+  /// The phase's name in the API.
   package var name: String {
     switch self {
     case .open: "OPEN"
@@ -213,24 +212,24 @@ package enum QuestionPhase: UInt8, CaseIterable, Sendable {
   }
 }
 
-/// Whether a question takes answers, and whether it got enough.
+/// The coarse status of a question, for filtering lists.
 package enum QuestionStatus: String, CaseIterable, Sendable {
-  /// It takes answers, or they are opened or debated.
+  /// Answers are being accepted, revealed or debated.
   case open = "OPEN"
-  /// It ended with enough answers.
+  /// Ended with enough answers.
   case consensus = "CONSENSUS"
-  /// It ended with too few.
+  /// Ended with too few answers.
   case expired = "EXPIRED"
-  /// The true answer is declared.
+  /// Ground truth was declared.
   case verified = "VERIFIED"
 }
 
-/// Why a question takes no answer.
+/// The reason that a question rejects an answer.
 package enum AnswerRefusal: Hashable, Sendable {
-  /// The true answer was declared.
+  /// Ground truth was already declared.
   case verified
-  /// The deadline is over.
+  /// The deadline has passed.
   case late
-  /// The asker may not ask.
+  /// The asker lacks the `ask` capability.
   case notAsked
 }

@@ -1,19 +1,19 @@
 internal import Primitives
 
-/// A decimal number of 15 significant digits, with the little arithmetic that estimates need. It is
-/// integers throughout, so every node has the same result.
+/// A decimal number with 15 significant digits and the arithmetic that estimates need. It uses only
+/// integers, so every node computes the same result.
 package struct RoundedNumber: Hashable, Comparable, Sendable {
   /// Significant digits.
   static let digitCount = 15
   private static let mantissas: Range<Int64> = 100_000_000_000_000..<1_000_000_000_000_000
-  /// Numbers beyond these powers of ten count as if they had the nearest one.
+  /// Exponents are clamped to this range.
   private static let exponents = -2_048...2_047
 
   /// Zero, or a magnitude in `mantissas`.
   private let mantissa: Int64
   private let exponent: Int
 
-  /// Rounds `digits × 10^power`; halfway away from zero.
+  /// Rounds `digits × 10^power`, with ties away from zero.
   package init(_ digits: Int128, power: Int = 0) {
     var (magnitude, power) = (abs(digits), power)
     while magnitude >= RoundedNumber.mantissas.upperBound {
@@ -34,19 +34,19 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
     self.init(rounded.isNegative ? -digits : digits, power: rounded.power)
   }
 
-  /// Reads `bits`; `nil` for a pattern that no number has.
+  /// Decodes `bits`; `nil` for an invalid bit pattern.
   package init?(bits: UInt64) {
     let mantissa = Int64(bitPattern: bits) >> 12
     guard mantissa == 0 || RoundedNumber.mantissas.contains(abs(mantissa)) else { return nil }
     self.init(Int128(mantissa), power: Int(Int64(bitPattern: bits << 52) >> 52))
   }
 
-  /// The mantissa in the upper 52 bits and the exponent in the lower 12, both with their signs.
+  /// The mantissa in the upper 52 bits and the exponent in the lower 12, both signed.
   package var bits: UInt64 {
     UInt64(bitPattern: mantissa << 12) | UInt64(truncatingIfNeeded: exponent) & 0xfff
   }
 
-  /// The number as JSON writes it: in plain digits unless it is very large or very small.
+  /// The JSON representation: plain digits unless the number is very large or very small.
   package var text: String {
     let digits = String(mantissa.magnitude).utf8.map { $0 - 0x30 }
     let exact = ExactNumber(mantissa < 0, digits, exponent)
@@ -54,7 +54,7 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
     return String(decoding: isPlain ? exact.text : exact.scientificText, as: UTF8.self)
   }
 
-  /// The order of numbers.
+  /// Compares numerically.
   package static func < (left: RoundedNumber, right: RoundedNumber) -> Bool {
     let aligned = left.aligned(with: right)
     return aligned.ours < aligned.theirs
@@ -66,15 +66,14 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
     return RoundedNumber((ours + theirs) * 5, power: power - 1)
   }
 
-  /// The distance to another number as a part of the larger magnitude, in 1/65,536; at most 1.
+  /// The distance to another number as a fraction of the larger magnitude, in 1/65,536; at most 1.
   package func relativeError(from other: RoundedNumber) -> UInt32 {
     let (ours, theirs, _) = aligned(with: other)
     let larger = max(abs(ours), abs(theirs), 1)
     return UInt32(min(abs(ours - theirs) << 16 / larger, 1 << 16))
   }
 
-  /// Both as multiples of one power of ten. A number that is smaller than the other by more than 17
-  /// digits counts as one that is smaller by 17.
+  /// Scales both numbers to a common power of ten. The exponent difference is capped at 17.
   private func aligned(with other: RoundedNumber) -> (ours: Int128, theirs: Int128, power: Int) {
     if mantissa == 0 || other.mantissa == 0 {
       return (Int128(mantissa), Int128(other.mantissa), exponent + other.exponent)
@@ -87,8 +86,8 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
   }
 }
 
-/// The keys of answers to lenient questions for numbers. They hold the number, so that estimates
-/// and errors follow from keys alone, also those of votes and of answers at rest.
+/// The answer keys of lenient numeric questions. They embed the number, so that estimates and
+/// errors can be computed from keys alone, including for votes and evicted answers.
 ///
 /// ```
 /// `RoundedNumber.bits` 8 | hash of the canonical form 5 | hash of the unit, or 0, 2 | type 1
@@ -111,11 +110,11 @@ enum NumberKey {
 }
 
 extension AnswerFormat {
-  /// Whether answers are numbers of which an estimate is made.
+  /// Whether answers are numbers that are aggregated into an estimate.
   package var isEstimated: Bool { isLenient && kind.isNumber }
 
-  /// The number that an answer with a key says; `nil` unless this form `isEstimated` and the key is
-  /// one of its own.
+  /// Returns the number embedded in `key`; `nil` unless this format `isEstimated` and the key has
+  /// its tag.
   package func number(of key: AnswerKey) -> RoundedNumber? {
     isEstimated && key.tag == type ? key.number : nil
   }

@@ -1,14 +1,13 @@
 package import Primitives
 
-/// One answer as the decision sees it.
+/// An answer with its agent's track record: the input of a weighted plurality vote.
 package struct WeighedAnswer: Hashable, Sendable {
-  /// What it says.
   package var key: AnswerKey
-  /// How many *other* questions of its agent are resolved.
+  /// The number of *other* resolved questions that the agent answered.
   package var resolved: UInt32
-  /// In how many of them the agent was right.
+  /// The number of those that the agent answered correctly.
   package var correct: UInt32
-  /// How it is written, see `AnswerSpelling`.
+  /// The spelling variant, see `AnswerSpelling`.
   package var spelling: UInt16
 
   package init(key: AnswerKey, resolved: UInt32, correct: UInt32, spelling: UInt16 = 0) {
@@ -19,13 +18,13 @@ package struct WeighedAnswer: Hashable, Sendable {
   }
 }
 
-/// An answer as it is written down.
+/// An answer's canonical key and spelling.
 package struct WrittenAnswer: Hashable, Sendable {
-  /// What it says.
   package let key: AnswerKey
-  /// How it is written, see `AnswerSpelling`.
+  /// The spelling variant, see `AnswerSpelling`.
   package let spelling: UInt16
-  /// Whether it says more than its group does, so that others are shown for the group first.
+  /// Whether the answer is more specific than its group, so that other answers are preferred as the
+  /// representative.
   package let isAbsorbed: Bool
 
   package init(key: AnswerKey, spelling: UInt16, isAbsorbed: Bool = false) {
@@ -35,22 +34,23 @@ package struct WrittenAnswer: Hashable, Sendable {
   }
 }
 
-/// What a rule makes of answers that were put into groups.
+/// The weights and probabilities that a decision rule assigns to grouped answers.
 package struct AnswerWeighing: Sendable {
-  /// How much each answer weighs, in the order of the answers.
+  /// The weight of each answer, in answer order.
   package let weights: [FixedPoint]
-  /// How likely each group is right, in 1/65,536; `nil` when its part of the weight says so.
+  /// The probability that each group is correct, in units of 1/`scale`; `nil` to use its share of
+  /// the weight.
   package let probabilities: [Int64]?
   /// The fixed-point value of probability 1.
-  fileprivate private(set) var whole: Int64 = 1 << 16
-  /// Whether all answers weigh the same because no agent has a record.
-  fileprivate private(set) var isByEqualVotes = false
+  fileprivate private(set) var scale: Int64 = 1 << 16
+  /// Whether all answers weigh the same because no agent has a track record.
+  fileprivate private(set) var usesEqualVotes = false
 
-  /// Describes a vote that gives each group its share, in millionths.
-  package init(weights: [FixedPoint], sharesMillionths: [Int64], isByEqualVotes: Bool) {
+  /// Creates the result of a vote from each group's share, in millionths.
+  package init(weights: [FixedPoint], sharesMillionths: [Int64], usesEqualVotes: Bool) {
     self.init(weights: weights, probabilities: sharesMillionths)
-    whole = 1_000_000
-    self.isByEqualVotes = isByEqualVotes
+    scale = 1_000_000
+    self.usesEqualVotes = usesEqualVotes
   }
 
   package init(weights: [FixedPoint], probabilities: [Int64]? = nil) {
@@ -58,8 +58,8 @@ package struct AnswerWeighing: Sendable {
     self.probabilities = probabilities
   }
 
-  /// Counts two opinions on the same groups alike; both must say how likely each of them is right.
-  /// The weights are those of the answers of one after those of the other.
+  /// Averages two results over the same groups; both must have probabilities. The weights are
+  /// concatenated.
   package func averaged(with other: AnswerWeighing) -> AnswerWeighing {
     guard let ours = probabilities, let theirs = other.probabilities else {
       preconditionFailure("opinions without probabilities are averaged")
@@ -69,61 +69,57 @@ package struct AnswerWeighing: Sendable {
   }
 }
 
-/// All answers that say the same.
+/// A group of equivalent answers.
 package struct AnswerGroup: Hashable, Sendable {
-  /// What they say.
   package let key: AnswerKey
-  /// The index of the earliest of them among the answers that were decided on.
+  /// The input index of the group's earliest answer.
   package let first: Int
-  /// The index of the one that is shown: the earliest of those that are written as most of the
-  /// weight is. It is a first answer unless `count` is 0.
+  /// The index of the answer to display: the earliest with the highest-weighted spelling. It is an
+  /// initial answer unless `count` is 0.
   package let representative: Int
-  /// The sum of their weights.
+  /// The total weight of the group's answers.
   package let weight: FixedPoint
-  /// How many first answers they are; none when the answer came up in a debate.
+  /// The number of initial answers; 0 if the answer first appeared in a debate.
   package let count: Int
-  /// Their part of the whole weight, or how likely they are right, in millionths, rounded down.
+  /// The group's share of the total weight, or its probability of being correct, in millionths,
+  /// rounded down.
   package let shareMillionths: UInt32
 }
 
-/// What a set of answers amounts to: a pure function of them in integers.
+/// The outcome of a set of answers: a pure function of them, in integer arithmetic.
 ///
-/// Answers are given in the order of their stamps and grouped by canonical key. A rule weighs them:
-/// for questions of earlier rules it is the reputation-weighted plurality of `AnswerWeight`, for
-/// all others that of `DecisionCore`. Groups are ordered by what the rule makes of them, then
-/// count, then the earliest stamp, then the key, and the first of them wins once there are enough
-/// answers.
+/// Answers are passed in stamp order and grouped by canonical key. A decision rule weights them:
+/// the reputation-weighted plurality of `AnswerWeight` for questions of earlier protocol versions,
+/// otherwise that of `DecisionCore`. Groups are ordered by the rule's score, then count, then
+/// earliest stamp, then key, and the first wins once there are enough answers.
 ///
-/// Deviation: what an agent says of its own confidence is left out. It costs nothing to claim the
-/// most, so any factor for it rewards the claim and not the knowledge.
+/// Deviation: an agent's self-reported confidence is ignored. Claiming the maximum costs nothing,
+/// so using it would reward the claim rather than knowledge.
 package struct TentativeOutcome: Hashable, Sendable {
   /// Whether there are enough answers.
   package enum State: Hashable, Sendable {
-    /// There are `have` answers of the `need` that an outcome takes.
+    /// Only `have` of the `need` required answers exist.
     case insufficient(have: Int, need: Int)
-    /// There are enough.
     case decided
   }
 
-  /// Whether there are enough answers.
   package let state: State
   /// The groups of equal answers, best first.
   package let groups: [AnswerGroup]
-  /// The answer that wins; `nil` while there are not enough.
+  /// The winning answer; `nil` while there are too few answers.
   package let winner: AnswerKey?
-  /// The first group's lead over the second, in millionths of the whole, rounded down.
+  /// The first group's lead over the second, in millionths of the total, rounded down.
   package let marginMillionths: UInt32
-  /// The answer with the most votes when every answer counts alike, for comparison; `nil` while
-  /// there are not enough.
+  /// The winner of an unweighted vote, for comparison; `nil` while there are too few answers.
   package let plurality: AnswerKey?
-  /// Whether nobody's record carried weight, so that every answer counted alike.
+  /// Whether all answers counted equally because no agent's track record carried weight.
   package let usedEqualVotes: Bool
-  /// Whether the first group holds more than two thirds of the whole.
-  package let isCarried: Bool
+  /// Whether the first group holds more than two thirds of the total.
+  package let hasSupermajority: Bool
 
-  /// Decides on `answers`, which must be in the order of their stamps, by a weighted plurality.
-  /// Each weighs what `AnswerWeight` says of its agent's *other* questions; when none weighs
-  /// anything, all weigh one. O(n log n).
+  /// Decides by weighted plurality; `answers` must be in stamp order. `AnswerWeight` derives each
+  /// weight from the agent's *other* questions; if all weights are zero, each answer has weight
+  /// one. O(n log n).
   package static func decide(answers: [WeighedAnswer], minimumAnswers: Int) -> TentativeOutcome {
     decide(
       answers: answers.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
@@ -137,32 +133,32 @@ package struct TentativeOutcome: Hashable, Sendable {
     }
   }
 
-  /// Decides on `answers`, which must be in the order of their stamps, by any rule: `weigh` is
-  /// given the keys of all groups in ascending order, and the group of each answer. O(n log n).
+  /// Decides by a custom rule; `answers` must be in stamp order. `weigh` receives the group keys in
+  /// ascending order and each answer's group index. O(n log n).
   ///
-  /// Those after the first `firstCount` were given in a debate: they are weighed and not counted.
+  /// Answers after the first `firstCount` come from a debate: they add weight but are not counted.
   package static func decide(
     answers: [WrittenAnswer], firstCount: Int, minimumAnswers: Int,
-    by weigh: (_ keys: [AnswerKey], _ places: [Int]) -> AnswerWeighing
+    by weigh: (_ keys: [AnswerKey], _ groupIndices: [Int]) -> AnswerWeighing
   ) -> TentativeOutcome {
     precondition(minimumAnswers > 0, "an outcome of \(minimumAnswers) answers was asked for")
     let grouping = Grouping(answers)
-    let weighing = weigh(grouping.names, grouping.places)
+    let weighing = weigh(grouping.keys, grouping.groupIndices)
     let tallies = grouping.tallies(answers, weighing.weights, firstCount: firstCount)
     let total = tallies.reduce(FixedPoint.zero) { $0 + $1.weight }
     let usedEqualVotes = total == .zero
     let whole =
       weighing.probabilities != nil
-      ? weighing.whole : (usedEqualVotes ? FixedPoint(Int64(firstCount)) : total).raw
-    let weighted = tallies.enumerated().map { place, tally in
+      ? weighing.scale : (usedEqualVotes ? FixedPoint(Int64(firstCount)) : total).raw
+    let weighted = tallies.enumerated().map { index, tally in
       let weight = usedEqualVotes ? FixedPoint(Int64(tally.count)) : tally.weight
-      let part = weighing.probabilities?[place] ?? weight.raw
+      let part = weighing.probabilities?[index] ?? weight.raw
       let group = AnswerGroup(
         key: tally.key, first: tally.first, representative: tally.representative, weight: weight,
         count: tally.count, shareMillionths: millionths(part, of: whole))
       return (part: part, group: group)
     }.sorted { left, right in
-      left.part != right.part ? left.part > right.part : hasMore(left.group, right.group)
+      left.part != right.part ? left.part > right.part : hasMoreVotes(left.group, right.group)
     }
     let groups = weighted.map(\.group)
     let isDecided = firstCount >= minimumAnswers
@@ -173,13 +169,13 @@ package struct TentativeOutcome: Hashable, Sendable {
       groups: groups,
       winner: isDecided ? groups.first?.key : nil,
       marginMillionths: millionths(best - second, of: whole),
-      plurality: isDecided ? groups.min(by: hasMore)?.key : nil,
-      usedEqualVotes: (usedEqualVotes || weighing.isByEqualVotes) && !answers.isEmpty,
-      isCarried: best * 3 > whole * 2)
+      plurality: isDecided ? groups.min(by: hasMoreVotes)?.key : nil,
+      usedEqualVotes: (usedEqualVotes || weighing.usesEqualVotes) && !answers.isEmpty,
+      hasSupermajority: best * 3 > whole * 2)
   }
 
-  /// The order of equal votes: more answers, then the earlier first one, then the smaller key.
-  private static func hasMore(_ left: AnswerGroup, _ right: AnswerGroup) -> Bool {
+  /// The unweighted order: more answers, then the earlier first one, then the smaller key.
+  private static func hasMoreVotes(_ left: AnswerGroup, _ right: AnswerGroup) -> Bool {
     if left.count != right.count { return left.count > right.count }
     if left.first != right.first { return left.first < right.first }
     return left.key < right.key
@@ -193,14 +189,14 @@ package struct TentativeOutcome: Hashable, Sendable {
   }
 }
 
-/// Answers in groups of those that say the same.
+/// Answers grouped by canonical key.
 private struct Grouping {
-  /// The indices of all answers by key, then spelling, then their own order.
+  /// The indices of all answers by key, then spelling, then input order.
   let order: [Int]
   /// The keys of the groups, ascending.
-  private(set) var names: [AnswerKey] = []
+  private(set) var keys: [AnswerKey] = []
   /// The group of each answer.
-  private(set) var places: [Int]
+  private(set) var groupIndices: [Int]
 
   init(_ answers: [WrittenAnswer]) {
     var entries = answers.enumerated().map { (answer: $1, index: $0) }
@@ -211,59 +207,59 @@ private struct Grouping {
         ? left.answer.spelling < right.answer.spelling : left.index < right.index
     }
     order = entries.map(\.index)
-    places = [Int](repeating: 0, count: answers.count)
+    groupIndices = [Int](repeating: 0, count: answers.count)
     for index in order {
-      if names.last != answers[index].key { names.append(answers[index].key) }
-      places[index] = names.count - 1
+      if keys.last != answers[index].key { keys.append(answers[index].key) }
+      groupIndices[index] = keys.count - 1
     }
   }
 
-  /// What each group holds, in the order of `names`.
+  /// Returns each group's tally, in the order of `keys`.
   func tallies(
     _ answers: [WrittenAnswer], _ weights: [FixedPoint], firstCount: Int
   ) -> [Tally] {
     var tallies: [Tally] = []
-    var place = 0
-    while place < order.count {
-      let first = order[place]
-      var held = (weight: FixedPoint.zero, count: 0)
-      while place < order.count, answers[order[place]] == answers[first] {
-        held.weight = held.weight + weights[order[place]]
-        held.count += order[place] < firstCount ? 1 : 0
-        place += 1
+    var cursor = 0
+    while cursor < order.count {
+      let first = order[cursor]
+      var subtotal = (weight: FixedPoint.zero, count: 0)
+      while cursor < order.count, answers[order[cursor]] == answers[first] {
+        subtotal.weight = subtotal.weight + weights[order[cursor]]
+        subtotal.count += order[cursor] < firstCount ? 1 : 0
+        cursor += 1
       }
       if tallies.last?.key != answers[first].key {
         tallies.append(Tally(key: answers[first].key, first: first, representative: first))
       }
-      tallies[tallies.count - 1].add(held, from: first, isAbsorbed: answers[first].isAbsorbed)
+      tallies[tallies.count - 1].add(subtotal, from: first, isAbsorbed: answers[first].isAbsorbed)
     }
     return tallies
   }
 }
 
-/// What a group of equal answers holds.
+/// The totals of a group of equivalent answers.
 private struct Tally {
   let key: AnswerKey
   var first: Int
   var representative: Int
   var count = 0
   var weight = FixedPoint.zero
-  /// What the best spelling holds.
+  /// The totals of the best spelling.
   var best = (weight: FixedPoint.zero, count: 0)
   /// 1 if that spelling is not absorbed; -1 before the first one.
   var bestRank = -1
 
-  /// Adds all answers of one spelling, of which `place` is the earliest.
-  mutating func add(_ held: (weight: FixedPoint, count: Int), from place: Int, isAbsorbed: Bool) {
-    count += held.count
-    weight = weight + held.weight
-    first = min(first, place)
+  /// Adds all answers with one spelling; `index` is that of the earliest.
+  mutating func add(_ subtotal: (weight: FixedPoint, count: Int), from index: Int, isAbsorbed: Bool) {
+    count += subtotal.count
+    weight = weight + subtotal.weight
+    first = min(first, index)
     let rank = isAbsorbed ? 0 : 1
     let isBetter =
-      (min(held.count, 1), rank, held.weight, held.count, -place)
+      (min(subtotal.count, 1), rank, subtotal.weight, subtotal.count, -index)
       > (min(best.count, 1), bestRank, best.weight, best.count, -representative)
     guard isBetter else { return }
-    (best, bestRank) = (held, rank)
-    representative = place
+    (best, bestRank) = (subtotal, rank)
+    representative = index
   }
 }

@@ -11,8 +11,8 @@ extension BFT {
     var place = end
     while place > parent + 1 {
       place -= 1
-      if place > nullifiedRun.above && place < nullifiedRun.below {
-        place = max(nullifiedRun.above, parent) + 1
+      if place > nullifiedRun.numerator && place < nullifiedRun.below {
+        place = max(nullifiedRun.numerator, parent) + 1
       } else if views[place]?.nullification == nil {
         return place
       }

@@ -55,7 +55,7 @@ package struct BFT: ProtocolCore {
   /// Views above the final one that are notarized or finalized, ascending.
   var openViews: [UInt64] = []
   /// Views between which every one is known to be nullified.
-  var nullifiedRun: (above: UInt64, below: UInt64) = (0, 0)
+  var nullifiedRun: (numerator: UInt64, below: UInt64) = (0, 0)
   /// The view up to which votes are neither kept nor taken.
   var compacted: UInt64 = 0
   var guardian = SigningGuard()

@@ -19,7 +19,7 @@ extension Ledger {
   func admit(_ answer: AnswerReveal, at stamp: OperationStamp) -> ResultCode {
     let posting = answer.posting
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
-    guard questions[index].life.takes(openingAt: stamp.time.milliseconds) else { return .closed }
+    guard questions[index].life.accepts(openingAt: stamp.time.milliseconds) else { return .closed }
     guard tables.isSealed(answer, in: stamp.lane),
       answer.sealStamp.map({ $0.time < stamp.time }) != false
     else { return .exists }
@@ -28,7 +28,7 @@ extension Ledger {
 
   func admit(_ word: DebateMessage, at stamp: OperationStamp) -> ResultCode {
     guard let index = questionIndexes[word.question] else { return .unknownQuestion }
-    guard questions[index].life.takes(wordAt: stamp.time.milliseconds, in: word.round) else {
+    guard questions[index].life.accepts(messageAt: stamp.time.milliseconds, in: word.round) else {
       return .closed
     }
     let allowed = may(word.agent, .answer)

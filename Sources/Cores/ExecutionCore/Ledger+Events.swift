@@ -31,7 +31,7 @@ extension Ledger {
             winner: offered ?? "", shareMillionths: first.shareMillionths,
             marginMillionths: outcome.marginMillionths,
             answersCounted: UInt32(clamping: outcome.groups.reduce(0) { $0 + $1.count }),
-            isCarried: outcome.isCarried)))
+            isCarried: outcome.hasSupermajority)))
     }
     events.append(.closed(question, life.phase, truth: nil))
   }

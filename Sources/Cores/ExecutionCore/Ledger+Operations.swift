@@ -110,7 +110,7 @@ extension Ledger {
     _ question: QuestionID, _ agent: AgentID, stakeMillionths: UInt64, at stamp: OperationStamp
   ) -> ResultCode {
     guard let index = questionIndexes[question] else { return .unknownQuestion }
-    guard questions[index].life.takes(answerAt: stamp.time.milliseconds, under: ruleNumber) else {
+    guard questions[index].life.accepts(answerAt: stamp.time.milliseconds, under: ruleNumber) else {
       return .closed
     }
     if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {

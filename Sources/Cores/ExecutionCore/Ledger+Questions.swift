@@ -71,7 +71,7 @@ extension Ledger {
   /// from the second rules on as many as a block has room for. The others are due at the next.
   mutating func closeDueQuestions() {
     let room = ruleNumber > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
-    let patience = QuestionLifecycle.patience(under: ruleNumber)
+    let patience = QuestionLifecycle.gracePeriod(under: ruleNumber)
     let horizon = questionHorizon
     var over: [Int] = []
     var load = 0
@@ -92,7 +92,7 @@ extension Ledger {
   }
 
   private mutating func close(_ index: Int) {
-    guard ruleNumber >= QuestionLifecycle.commonRules else {
+    guard ruleNumber >= QuestionLifecycle.unifiedCountingVersion else {
       let outcome = outcomeByEvidence(questions[index])
       questions[index].life.end(at: timestamp, with: outcome, under: ruleNumber)
       tellEnd(of: index, with: outcome)
@@ -160,7 +160,7 @@ extension Ledger {
     noteLife(of: index)
     let answers = judgedAnswers(to: index)
     tellTruth(resolution, judging: answers)
-    if ruleNumber >= QuestionLifecycle.commonRules {
+    if ruleNumber >= QuestionLifecycle.unifiedCountingVersion {
       copyScores(of: answers)
     } else {
       learn(from: questions[index], strength: 1 << 16, judge: resolution.resolver)

@@ -29,7 +29,7 @@ extension Ledger {
   /// The same rules, and since when they are in force.
   package var rules: RulesInForce {
     let number = ruleNumber
-    guard number >= AnswerFormat.rules, rises.last.map({ $0.rules < number }) ?? true else {
+    guard number >= AnswerFormat.protocolVersion, rises.last.map({ $0.rules < number }) ?? true else {
       return RulesInForce(number: number, rises: rises)
     }
     return RulesInForce(number: number, rises: rises + [rise(to: number)])

@@ -42,7 +42,7 @@ extension Ledger {
   /// allows for clock skew, and in the second ticks become final.
   var questionHorizon: UInt64 { min(timestamp, watermark + grace / 2) }
 
-  private var grace: UInt64 { QuestionLifecycle.patience(under: ruleNumber) }
+  private var grace: UInt64 { QuestionLifecycle.gracePeriod(under: ruleNumber) }
 
   private var firstWindowEnds: [WindowEnd] {
     var ends = [rewardsDue.first?.key.time, summary.panels.nextDeadline].compactMap { time in

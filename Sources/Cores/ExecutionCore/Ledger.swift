@@ -106,7 +106,7 @@ package struct Ledger: Sendable {
     install(set, epoch: epoch)
     if rules > ProtocolVersion.initial { setRules(rules, from: epoch) }
     // Nothing was written before.
-    if rules >= AnswerFormat.rules { put(RulesInForce.Rise(rules: rules, time: .zero)) }
+    if rules >= AnswerFormat.protocolVersion { put(RulesInForce.Rise(rules: rules, time: .zero)) }
     writeChain()
     updateWatermark()
     do throws(ExecutionError) {
@@ -171,7 +171,7 @@ package struct Ledger: Sendable {
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier rules had debates for it.
     for head in newHeads { tables.note(head.node, of: head.lane) }
-    let areCommon = ruleNumber >= QuestionLifecycle.commonRules
+    let areCommon = ruleNumber >= QuestionLifecycle.unifiedCountingVersion
     if !areCommon { closeDueQuestions() }
     let results = executeOperations(of: block.prepared)
     if areCommon {

@@ -45,7 +45,7 @@ package struct AnswerCommitment: OperationBody {
   var header: OperationHeader {
     OperationHeader(
       tag: escrow == nil ? 27 : 35,
-      rules: escrow == nil ? AnswerFormat.rules : QuestionPolicy.rules, author: agent, deed: .answer
+      rules: escrow == nil ? AnswerFormat.protocolVersion : QuestionPolicy.rules, author: agent, deed: .answer
     )
   }
 
@@ -90,7 +90,7 @@ package struct AnswerReveal: OperationBody {
   var header: OperationHeader {
     var header = posting.header(
       tag: sealStamp == nil ? 28 : 37,
-      rules: sealStamp == nil ? AnswerFormat.rules : QuestionPolicy.rules, deed: .answer)
+      rules: sealStamp == nil ? AnswerFormat.protocolVersion : QuestionPolicy.rules, deed: .answer)
     // A node opens it, not the agent.
     header.isRateLimited = false
     return header

@@ -52,14 +52,14 @@ package struct AnswerPosting: OperationBody {
 
   var header: OperationHeader {
     header(
-      tag: form == nil ? 3 : 25, rules: form == nil ? ProtocolVersion.initial : AnswerFormat.rules,
+      tag: form == nil ? 3 : 25, rules: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
       deed: .answer)
   }
 
   /// The header of an operation that carries this answer.
   func header(tag: UInt8, rules: UInt16, deed: SwarmOperation.Deed) -> OperationHeader {
     OperationHeader(
-      tag: tag, rules: max(rules, form?.rules ?? 0), author: agent, deed: deed,
+      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: agent, deed: deed,
       comparedByteCount: said.utf8.count)
   }
 

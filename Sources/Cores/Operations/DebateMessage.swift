@@ -80,7 +80,7 @@ package struct DebateMessage: OperationBody {
       case .revision: 30
       case .vote: 31
       }
-    return said.header(tag: tag, rules: AnswerFormat.rules, deed: .speak)
+    return said.header(tag: tag, rules: AnswerFormat.protocolVersion, deed: .speak)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

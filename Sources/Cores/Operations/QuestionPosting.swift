@@ -60,12 +60,12 @@ package struct QuestionPosting: OperationBody {
     let (tag, rules): (UInt8, UInt16) =
       switch terms {
       case nil: (2, ProtocolVersion.initial)
-      case let terms? where terms.policy == nil: (24, AnswerFormat.rules)
+      case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
       case .some: (32, QuestionPolicy.rules)
       }
     let compared = form?.isLenient == true ? text.utf8.count : 0
     return OperationHeader(
-      tag: tag, rules: max(rules, form?.rules ?? 0), author: asker, deed: .ask,
+      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: asker, deed: .ask,
       comparedByteCount: choices.reduce(compared) { $0 + $1.utf8.count })
   }
 

@@ -26,7 +26,7 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
 package struct QuestionPolicy: Hashable, Sendable {
   /// The first rules under which questions have a policy, can be closed, and have their decision
   /// stored.
-  package static let rules = AnswerFormat.lenientRules
+  package static let rules = AnswerFormat.lenientVersion
 
   /// After how many answers it takes no more; 0 when only its deadline ends it.
   package var closeAfterAnswers: UInt32

@@ -39,9 +39,9 @@ package struct Resolution: OperationBody {
     let (tag, rules): (UInt8, UInt16) =
       form == nil
       ? (4, ProtocolVersion.initial)
-      : aliases.isEmpty ? (26, AnswerFormat.rules) : (33, QuestionPolicy.rules)
+      : aliases.isEmpty ? (26, AnswerFormat.protocolVersion) : (33, QuestionPolicy.rules)
     return OperationHeader(
-      tag: tag, rules: max(rules, form?.rules ?? 0), author: resolver, deed: .resolve,
+      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: resolver, deed: .resolve,
       comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
   }
 

@@ -19,7 +19,7 @@ struct PanelPrompt {
 
   /// The answer type; `nil` for an ordinary chat.
   var form: AnswerFormat? {
-    guard choices.isEmpty else { return .guessed(from: choices) }
+    guard choices.isEmpty else { return .inferred(from: choices) }
     return AnswerFormat.Kind.allCases.first { $0.name == json["type"]?.string }
       .map { AnswerFormat($0).lenient }
   }
@@ -93,7 +93,7 @@ extension PanelPrompt {
         field: choices.isEmpty ? "type" : "choices", rule: "conflict",
         "cannot be combined with tools or response_format")
     }
-    guard form.kind.takes(choices: !choices.isEmpty), Set(choices).count == choices.count else {
+    guard form.kind.allows(choices: !choices.isEmpty), Set(choices).count == choices.count else {
       throw APIProblem(field: "choices", rule: "invalid", "must list distinct answers")
     }
   }

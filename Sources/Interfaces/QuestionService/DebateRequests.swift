@@ -88,7 +88,7 @@ struct SpokenWord: DescribedObject {
     },
     Property(optional: "ambiguous", note: "True if a revised answer has several possible readings.")
     { spoken in
-      spoken.answer.map { $0.form?.isDoubtful($0.said) ?? false } == true ? true : nil
+      spoken.answer.map { $0.form?.isAmbiguous($0.said) ?? false } == true ? true : nil
     },
   ]
 }

@@ -65,7 +65,7 @@ private struct PostedAnswer: DescribedObject {
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous", note: "True if the answer has several possible readings.") {
       answer in
-      answer.posting.form?.isDoubtful(answer.said) == true ? true : nil
+      answer.posting.form?.isAmbiguous(answer.said) == true ? true : nil
     },
   ]
 }

@@ -111,7 +111,7 @@ extension QuestionStanding {
   fileprivate mutating func refuse(because reason: String) {
     let asked = question.stamp.time.milliseconds
     life = QuestionLifecycle(askedAt: asked, deadline: question.deadlineMilliseconds)
-    life.end(at: asked, with: nil, under: QuestionLifecycle.commonRules)
+    life.end(at: asked, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
     (question.answersCounted, question.resolution, isSettled, refusal) = (0, nil, true, reason)
   }
 }

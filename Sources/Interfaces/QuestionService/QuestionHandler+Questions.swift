@@ -196,7 +196,7 @@ extension QuestionHandler {
       try backend.requireRules(
         QuestionPolicy.rules, "questions can have closeAfterAnswers, forfeit and the type exact")
     }
-    guard backend.rules < AnswerFormat.rules else {
+    guard backend.rules < AnswerFormat.protocolVersion else {
       let text = request.text
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.manner.terms(
@@ -211,7 +211,7 @@ extension QuestionHandler {
     }
     guard request.form.isGiven || request.manner.isGiven else { return nil }
     throw APIProblem(
-      needingRules: AnswerFormat.rules, "questions can have types, modes, rounds and rewards",
+      needingRules: AnswerFormat.protocolVersion, "questions can have types, modes, rounds and rewards",
       untilThen: "omit them")
   }
 

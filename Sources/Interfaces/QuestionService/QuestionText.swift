@@ -72,7 +72,7 @@ struct RequestedForm: Request {
   }
 
   private func strictForm(choices: [String]) -> AnswerFormat {
-    guard isGiven else { return .guessed(from: choices) }
+    guard isGiven else { return .inferred(from: choices) }
     // Only numbers have a unit or a tolerance.
     let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
     return AnswerFormat(

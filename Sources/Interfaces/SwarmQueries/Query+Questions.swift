@@ -91,7 +91,7 @@ extension Query<QuestionRow> {
     }
     // After the deadline answers may be opened and debated.
     let terms = exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
-    let earliest = milliseconds - min(milliseconds, QuestionLifecycle.courseMax)
+    let earliest = milliseconds - min(milliseconds, QuestionLifecycle.overtimeMax)
     parameters += [
       .int(isUnderWay ? UInt64.max >> 1 : milliseconds), .int(earliest),
     ]

@@ -1,27 +1,27 @@
 /// Answers that decline to answer: `I don't know`, `Sorry, I cannot answer that.`
 ///
-/// Words that can also be an answer, such as `unknown`, `none` and `abstain`, are none.
+/// Words that can also be an answer, such as `unknown`, `none` and `abstain`, are not abstentions.
 enum Abstention {
-  /// The canonical form of all of them.
+  /// The canonical form of every abstention.
   static let canonical = Array("i don't know".utf8)
 
   /// Whether a text declines to answer and makes no guess.
-  static func isSaid(by text: String) -> Bool {
+  static func isExpressed(by text: String) -> Bool {
     let plain = PlainText.folded(BareText.bytes(of: PlainText.bytes(of: text)))
     let words = plain.split { $0 <= UInt8(ascii: ";") && " ,.;:!".utf8.contains($0) }.drop {
       apologies[$0] != nil
     }
     guard let first = words.first else { return false }
-    if whole[Array(words.prefix(8).joined(separator: [0x20]))] != nil { return true }
+    if fullPhrases[Array(words.prefix(8).joined(separator: [0x20]))] != nil { return true }
     guard first.elementsEqual("i".utf8) || first.elementsEqual("i'm".utf8) else { return false }
     // `I'm sorry, but I don't know.`
-    let said = words.drop { apologies[$0] != nil || subjects[$0] != nil }
+    let predicate = words.drop { apologies[$0] != nil || subjects[$0] != nil }
     guard
       let count = (1...6).first(where: {
-        openings[Array(said.prefix($0).joined(separator: [0x20]))] != nil
+        openings[Array(predicate.prefix($0).joined(separator: [0x20]))] != nil
       })
     else { return false }
-    let rest = said.dropFirst(count)
+    let rest = predicate.dropFirst(count)
     return rest.first.map { continuations[$0] != nil } ?? true
       && !rest.contains { guesses[$0] != nil }
   }
@@ -42,7 +42,7 @@ enum Abstention {
     "x the that this it who what which when where why how whether if about to from without sorry")
   private static let guesses = WordTable(
     "x but however though although maybe perhaps probably possibly likely guess think believe")
-  private static let whole = WordTable(
+  private static let fullPhrases = WordTable(
     """
     x idk dunno no_idea not_sure don't_know do_not_know no_clue no_answer not_enough_information \
     ich_weiß_es_nicht ich_weiss_es_nicht ich_weiss_nicht weiss_ich_nicht keine_ahnung \

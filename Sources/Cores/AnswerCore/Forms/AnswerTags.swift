@@ -1,7 +1,7 @@
-/// The tags in which language models are told to put their answer and their reasoning.
+/// The tags in which LLMs are prompted to wrap their answer and reasoning.
 enum AnswerTags {
-  /// The text between `<answer>` and `</answer>`, or else after `</think>`. A text without them,
-  /// with several answers or with an empty one stays as it is.
+  /// Returns the text between `<answer>` and `</answer>`, or else after `</think>`. A text without
+  /// tags, with several answers or with an empty one is unchanged.
   static func content(of text: String) -> String {
     guard text.utf8.contains(0x3c) else { return text }
     var rest = Array(text.utf8)[...]

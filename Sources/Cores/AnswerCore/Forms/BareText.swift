@@ -1,40 +1,40 @@
-/// What is left of a plain text without what people and models put around an answer: quotes,
-/// Markdown, TeX, `The answer is`, and the sentence's end.
+/// Strips the decoration that people and LLMs put around an answer: quotes, Markdown, TeX, `The
+/// answer is`, and final punctuation.
 ///
-/// Nothing is taken off that could be the answer itself: `...`, `5!`, `sort!`, `int?`, `__init__`,
-/// `"a" or "b"`. What stands in back quotes is left as it is.
+/// Anything that could be part of the answer is kept: `...`, `5!`, `sort!`, `int?`, `__init__`,
+/// `"a" or "b"`. Text in backticks is unchanged.
 ///
-/// The cost is linear: every turn but the last takes something off, and looks no further than to
-/// the next mark of the kind that it found, or at an end that it has not seen yet.
+/// Runs in linear time: every iteration but the last strips something, and scans only up to the
+/// next matching delimiter, or a suffix that it has not yet scanned.
 enum BareText {
-  /// What stands before an answer in a list, before a result, or in an exclamation of Spanish.
-  private static let marks = ["* ", "= ", "\u{2022} ", "\u{a1}"].map { Array($0.utf8) }
+  /// List bullets, a leading equals sign, and the Spanish inverted exclamation mark.
+  private static let leadingMarkers = ["* ", "= ", "\u{2022} ", "\u{a1}"].map { Array($0.utf8) }
 
-  /// What is left of a plain text; of a phrase also without articles and the marks of `Phrase`.
+  /// Strips a plain text; with `isPhrase`, also drops articles and normalizes it with `Phrase`.
   static func bytes(
     of text: some Collection<UInt8>, isPhrase: Bool = false
   ) -> ArraySlice<UInt8> {
     let plain = TeX.plain(ArraySlice(text))
-    let (bare, isCode) = stripped(isPhrase ? Phrase.withoutPoints(plain) : plain, isPhrase)
+    let (bare, isCode) = stripped(isPhrase ? Phrase.withoutPeriods(plain) : plain, isPhrase)
     if !isPhrase || isCode { return bare }
     let phrase = Phrase.bytes(of: bare)
-    // Marks that are gone can have stood before others.
+    // Removing punctuation can expose more to strip.
     return phrase.elementsEqual(bare) ? bare : stripped(phrase, isPhrase).text
   }
 
-  /// Takes off whatever comes off a text, and tells whether it was one in back quotes.
+  /// Strips a text until nothing changes, and reports whether it was a code span.
   private static func stripped(
     _ text: ArraySlice<UInt8>, _ isPhrase: Bool
   ) -> (text: ArraySlice<UInt8>, isCode: Bool) {
     var rest = text
-    // The place where nothing more comes off the end.
+    // The index at which the end is already fully stripped.
     var end: Int?
     while true {
       if let code = code(rest, isPhrase) { return (code, true) }
-      var next = withoutLead(withoutMark(withoutFrame(rest)))
+      var next = withoutPreamble(withoutLeadingMarker(withoutDelimiters(rest)))
       if isPhrase { next = withoutArticle(next) }
       if next.endIndex != end {
-        next = withoutEnd(next)
+        next = withoutTrailingPunctuation(next)
         end = next.endIndex
       }
       if next.isEmpty || next.count == rest.count { return (rest, false) }
@@ -42,34 +42,35 @@ enum BareText {
     }
   }
 
-  /// The text without spaces at its ends.
+  /// Trims leading and trailing spaces.
   static func trimmed(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     var rest = text.drop { $0 == 0x20 }
     while rest.last == 0x20 { rest.removeLast() }
     return rest
   }
 
-  /// The text with one space between words, and none at its ends.
-  static func spaced(_ text: [UInt8]) -> ArraySlice<UInt8> {
+  /// Collapses runs of spaces and trims both ends.
+  static func collapsingSpaces(_ text: [UInt8]) -> ArraySlice<UInt8> {
     var result: [UInt8] = []
     result.reserveCapacity(text.count)
     for byte in text where byte != 0x20 || (result.last ?? 0x20) != 0x20 { result.append(byte) }
     return trimmed(result[...])
   }
 
-  /// What follows a word of lower-case ASCII, in whichever case it is written.
+  /// Returns the text after a lower-case ASCII prefix, matched case-insensitively.
   static func rest(of text: ArraySlice<UInt8>, after word: StaticString) -> ArraySlice<UInt8>? {
     let length = word.utf8CodeUnitCount
     guard text.count >= length else { return nil }
-    let isThere = word.withUTF8Buffer { word in
-      zip(text, word).allSatisfy { $0 == $1 || (ASCII.isCapital($0) && $0 + 32 == $1) }
+    let matches = word.withUTF8Buffer { word in
+      zip(text, word).allSatisfy { $0 == $1 || (ASCII.isUppercase($0) && $0 + 32 == $1) }
     }
-    return isThere ? text.dropFirst(length) : nil
+    return matches ? text.dropFirst(length) : nil
   }
 
-  // MARK: Marks around it
+  // MARK: Delimiters
 
-  /// What stands in back quotes; with them, if it would be taken for less without.
+  /// Returns the content of a code span; keeps the backticks if it would otherwise be stripped
+  /// further.
   private static func code(
     _ text: ArraySlice<UInt8>, _ isPhrase: Bool
   ) -> ArraySlice<UInt8>? {
@@ -78,30 +79,30 @@ enum BareText {
     return bytes(of: folded, isPhrase: isPhrase).elementsEqual(folded) ? code : text
   }
 
-  /// What stands between marks of one kind: as many before it as after it, and none in it.
+  /// Returns the text between equally long runs of one delimiter, which must not occur inside.
   private static func inside(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-    guard let mark = text.first, mark == text.last else { return nil }
-    let opened = text.drop { $0 == mark }
-    let inner = opened.prefix { $0 != mark }
+    guard let delimiter = text.first, delimiter == text.last else { return nil }
+    let opened = text.drop { $0 == delimiter }
+    let inner = opened.prefix { $0 != delimiter }
     let close = opened[inner.endIndex...]
     let answer = trimmed(inner)
     guard !answer.isEmpty, close.count == text.count - opened.count,
-      close.allSatisfy({ $0 == mark })
+      close.allSatisfy({ $0 == delimiter })
     else { return nil }
     return answer
   }
 
-  private static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+  private static func withoutDelimiters(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     guard let first = text.first else { return text }
     switch first {
     case 0x22 where text.count > 4 && text.lazy.filter({ $0 == 0x22 }).prefix(4).count == 3:
-      // Abbreviations of Hebrew have one inside, and so have inches.
+      // Hebrew abbreviations and inch marks contain an inner double quote.
       return text.last == 0x22 ? trimmed(text.dropFirst().dropLast()) : text
     case 0x22, 0x24, 0x27, 0x2a: return inside(text) ?? text
     case 0x5f:
-      // Names of programs begin and end with underscores, too; titles have capitals.
-      guard let title = inside(text), title.first.map(ASCII.isCapital) == true,
-        title.dropFirst().first.map(ASCII.isCapital) == false
+      // Code identifiers are also wrapped in underscores; titles are capitalized.
+      guard let title = inside(text), title.first.map(ASCII.isUppercase) == true,
+        title.dropFirst().first.map(ASCII.isUppercase) == false
       else { return text }
       return title
     // open set: all other characters
@@ -109,36 +110,36 @@ enum BareText {
     }
   }
 
-  // MARK: What stands before it
+  // MARK: Prefixes
 
-  private static func withoutMark(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    for mark in marks where text.starts(with: mark) { return trimmed(text.dropFirst(mark.count)) }
+  private static func withoutLeadingMarker(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    for marker in leadingMarkers where text.starts(with: marker) { return trimmed(text.dropFirst(marker.count)) }
     let title = text.drop { $0 == 0x23 }
     if title.count < text.count, title.first == 0x20 { return trimmed(title) }
-    let isListed = text.starts(with: [0x2d, 0x20]) && isItem(text.dropFirst(2))
+    let isListed = text.starts(with: [0x2d, 0x20]) && isListItem(text.dropFirst(2))
     return isListed ? text.dropFirst(2) : text
   }
 
-  /// Whether a dash before a text is that of a list. Before a number, a variable or a function it
-  /// is a minus sign: `- √2`, `- x`, `- kx`, `- ln 2`.
-  private static func isItem(_ text: ArraySlice<UInt8>) -> Bool {
+  /// Whether a dash before `text` is a list bullet. Before a number, a variable or a function it is
+  /// a minus sign: `- √2`, `- x`, `- kx`, `- ln 2`.
+  private static func isListItem(_ text: ArraySlice<UInt8>) -> Bool {
     let text = rest(of: text, after: "a ") ?? text
     var word = text.prefix { $0 != 0x20 }
     while let last = word.last, ".,:;!?".utf8.contains(last) { word.removeLast() }
     let folded = PlainText.folded(word)
     let letters = String(decoding: folded, as: UTF8.self).unicodeScalars.map(\.value)
     guard letters.count > 1, letters.allSatisfy({ isLetter($0) || $0 == 0x2d || $0 == 0x27 }),
-      functions[folded] == nil, NumberWords.read(text) == nil
+      functions[folded] == nil, NumberWords.parse(text) == nil
     else { return false }
-    // Two small letters are a product as often as a word; from Cyrillic on they are a word.
-    return letters.count > 2 || word.contains(where: ASCII.isCapital) || letters[0] >= 0x400
-      || Truth.says(folded[...])
+    // Two lower-case letters may be a product; in Cyrillic and later blocks they are a word.
+    return letters.count > 2 || word.contains(where: ASCII.isUppercase) || letters[0] >= 0x400
+      || BooleanAnswer.recognizes(folded[...])
   }
 
   private static let functions = WordTable(
     "x sin cos tan cot sec csc sinh cosh tanh arcsin arccos arctan exp log sqrt inf infinity")
 
-  /// Whether a scalar is a letter and no sign: those beyond ASCII have blocks of their own.
+  /// Whether a scalar is a letter rather than a symbol, judged by Unicode block outside ASCII.
   private static func isLetter(_ scalar: UInt32) -> Bool {
     switch scalar {
     case 0x61...0x7a, 0xc0...0xd6, 0xd8...0xf6, 0xf8...0x2af, 0x370...0x1fff, 0x2c00...0x2dff,
@@ -149,13 +150,13 @@ enum BareText {
     }
   }
 
-  /// Takes off `Answer:`, `**Final answer:**`, `Ответ:` and the like.
+  /// Strips `Answer:`, `**Final answer:**`, `Ответ:` and the like.
   private static func withoutHeading(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    let stars = text.prefix { $0 == 0x2a }.count
-    let words = text.dropFirst(stars).prefix(48).prefix { $0 != 0x3a && $0 != 0x2a }
-    let end = text[words.endIndex...].prefix { $0 == 0x3a || ($0 == 0x2a && stars > 0) }
+    let asterisks = text.prefix { $0 == 0x2a }.count
+    let words = text.dropFirst(asterisks).prefix(48).prefix { $0 != 0x3a && $0 != 0x2a }
+    let end = text[words.endIndex...].prefix { $0 == 0x3a || ($0 == 0x2a && asterisks > 0) }
     // The emphasis must end with these words.
-    guard end.contains(0x3a), end.count(where: { $0 == 0x2a }) == stars,
+    guard end.contains(0x3a), end.count(where: { $0 == 0x2a }) == asterisks,
       headings[PlainText.folded(trimmed(words))] != nil
     else { return text }
     return trimmed(text[end.endIndex...])
@@ -171,13 +172,13 @@ enum BareText {
     الإجابة پاسخ תשובה 答案 答 答え 回答 解答 정답 답 답변 คำตอบ
     """)
 
-  /// Takes off a heading, `The answer is`, `So the correct answer is` and the like.
-  private static func withoutLead(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    let said = rest(of: text, afterOneOf: links)
-    let answer = withoutHeading(said)
-    if answer.count < said.count { return answer }
-    let named = rest(of: rest(of: said, afterOneOf: ["the ", "my "]), afterOneOf: kinds)
-    return rest(of: named, after: "answer is ").map(trimmed) ?? text
+  /// Strips a heading, `The answer is`, `So the correct answer is` and the like.
+  private static func withoutPreamble(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    let body = rest(of: text, afterOneOf: connectives)
+    let answer = withoutHeading(body)
+    if answer.count < body.count { return answer }
+    let afterQualifier = rest(of: rest(of: body, afterOneOf: ["the ", "my "]), afterOneOf: qualifiers)
+    return rest(of: afterQualifier, after: "answer is ").map(trimmed) ?? text
   }
 
   private static func rest(
@@ -189,10 +190,10 @@ enum BareText {
     return text
   }
 
-  private static let links: [StaticString] = [
+  private static let connectives: [StaticString] = [
     "so ", "so, ", "thus ", "thus, ", "therefore ", "therefore, ", "hence ", "hence, ",
   ]
-  private static let kinds: [StaticString] = ["final ", "correct ", "right "]
+  private static let qualifiers: [StaticString] = ["final ", "correct ", "right "]
 
   private static func withoutArticle(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     if let noun = rest(of: text, after: "the ") { return noun }
@@ -201,13 +202,13 @@ enum BareText {
     }
     // `A 4` may be a name, and `A B` and `A and B` are two letters.
     let word = noun.prefix(while: ASCII.isLetter)
-    let joins = ["and", "or"].contains { PlainText.folded(word).elementsEqual($0.utf8) }
-    return word.count > 1 && !joins ? noun : text
+    let isConjunction = ["and", "or"].contains { PlainText.folded(word).elementsEqual($0.utf8) }
+    return word.count > 1 && !isConjunction ? noun : text
   }
 
-  // MARK: What stands after it
+  // MARK: Suffixes
 
-  private static func withoutEnd(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+  private static func withoutTrailingPunctuation(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     var rest = text
     while let last = rest.last {
       switch last {
@@ -215,7 +216,7 @@ enum BareText {
       case 0x21:
         var word = rest
         while word.last == 0x21 { word.removeLast() }
-        guard isExclaimed(word) else { return rest }
+        guard isExclamation(word) else { return rest }
         rest = word
       // open set: all other characters
       default: return rest
@@ -224,10 +225,10 @@ enum BareText {
     return rest
   }
 
-  /// Whether an exclamation mark behind a text is one. After a number or a variable it is a
-  /// factorial, and after one word of ASCII without capitals a part of a program's name.
-  private static func isExclaimed(_ text: ArraySlice<UInt8>) -> Bool {
+  /// Whether a `!` after `text` is an exclamation mark. After a number or a variable it is a
+  /// factorial, and after a single lower-case ASCII word it is part of an identifier.
+  private static func isExclamation(_ text: ArraySlice<UInt8>) -> Bool {
     text.count > 1 && text.suffix(2).allSatisfy(ASCII.isLetter)
-      && (text.contains { $0 == 0x20 || $0 >= 0x80 || ASCII.isCapital($0) } || Truth.says(text))
+      && (text.contains { $0 == 0x20 || $0 >= 0x80 || ASCII.isUppercase($0) } || BooleanAnswer.recognizes(text))
   }
 }

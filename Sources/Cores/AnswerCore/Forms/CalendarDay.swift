@@ -1,39 +1,39 @@
-/// The canonical form of answers to questions for a day: `2026-12-20`.
+/// The canonical form of date answers: `2026-12-20`.
 enum CalendarDay {
-  /// Reads a day in the forms in which people write it, with months in numbers or words.
+  /// Parses a date in common formats, with numeric or named months.
   static func bytes(of text: String) throws(AnswerFault) -> [UInt8] {
     let folded = PlainText.folded(BareText.bytes(of: PlainText.bytes(of: text)))
-    return try bytes(of: Parts(withoutTime(folded[...])))
+    return try bytes(of: DateParts(withoutTime(folded[...])))
   }
 
-  /// The day that a short answer is; `nil` when it is none. Without a year it is `25 december`.
+  /// Parses a short answer as a date; `nil` if it is not one. Without a year the form is `25
+  /// december`.
   ///
-  /// Throws when it is one and nobody knows which. Numbers alone are a day only with marks between
-  /// them.
+  /// Throws if the date is ambiguous. Bare numbers form a date only if punctuation separates them.
   static func bytes(in phrase: ArraySlice<UInt8>) throws(AnswerFault) -> [UInt8]? {
     let phrase = phrase.first == 0x2b ? phrase.dropFirst() : phrase
     guard phrase.count <= 48, phrase.contains(where: ASCII.isDigit), phrase.first != 0x2d
     else { return nil }
     do throws(AnswerFault) {
-      let parts = try Parts(PlainText.folded(phrase)[...])
-      if let (day, month) = parts.dayOfEveryYear {
-        return digits(day, day < 10 ? 1 : 2) + [0x20] + Parts.names[month - 1]
+      let parts = try DateParts(PlainText.folded(phrase)[...])
+      if let (day, month) = parts.dayAndMonth {
+        return digits(day, day < 10 ? 1 : 2) + [0x20] + DateParts.monthNames[month - 1]
       }
-      let isOne = parts.hasWords || !phrase.contains { $0 == 0x20 || $0 == 0x2c }
-      return isOne && parts.count == 3 ? try bytes(of: parts) : nil
+      let isDate = parts.hasWords || !phrase.contains { $0 == 0x20 || $0 == 0x2c }
+      return isDate && parts.count == 3 ? try bytes(of: parts) : nil
     } catch {
-      // Other things than days have numbers in them, too.
-      if error == .manyDates { throw error }
+      // Other errors just mean that the text is not a date.
+      if error == .ambiguousDate { throw error }
       return nil
     }
   }
 
-  private static func bytes(of parts: Parts) throws(AnswerFault) -> [UInt8] {
+  private static func bytes(of parts: DateParts) throws(AnswerFault) -> [UInt8] {
     let (year, month, day) = try parts.date()
     let isLeap = year.isMultiple(of: 4) && (!year.isMultiple(of: 100) || year.isMultiple(of: 400))
     let days = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     guard (1...9_999).contains(year), (1...12).contains(month), (1...days[month - 1]).contains(day)
-    else { throw .noDate }
+    else { throw .notDate }
     return digits(year, 4) + [0x2d] + digits(month, 2) + [0x2d] + digits(day, 2)
   }
 
@@ -47,7 +47,7 @@ enum CalendarDay {
     return result
   }
 
-  /// Cuts the time of day off a time as programs write it: `2026-12-20T00:00:00Z`.
+  /// Strips the time of day from a timestamp such as `2026-12-20T00:00:00Z`.
   private static func withoutTime(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     let day = text.prefix(10)
     let rest = text.dropFirst(10)
@@ -60,21 +60,20 @@ enum CalendarDay {
 }
 
 /// The numbers and words of a date.
-private struct Parts {
+private struct DateParts {
   private var numbers: [(value: Int, length: Int)] = []
   private var month: Int?
-  /// Whether points or words tell that the day comes first, as everywhere where they are written.
+  /// Whether periods or words imply day-first order, as they do in every locale that uses them.
   private var isDayFirst = false
-  /// Whether a month comes first that is no English one: `Mars 3` was a probe.
+  /// Whether the text starts with a non-English month, which may be a name: `Mars 3` was a probe.
   private var isName = false
-  /// Whether there are words.
   private(set) var hasWords = false
 
-  /// How many parts of a date there are.
+  /// The number of date components.
   var count: Int { numbers.count + (month == nil ? 0 : 1) }
 
   /// The day and the month, when there is no year.
-  var dayOfEveryYear: (day: Int, month: Int)? {
+  var dayAndMonth: (day: Int, month: Int)? {
     guard !isName, numbers.count == 1, numbers[0].length < 3, let month, month > 0,
       (1...[31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][month - 1]).contains(numbers[0].value)
     else { return nil }
@@ -87,7 +86,7 @@ private struct Parts {
       let isNumber = ASCII.isDigit(first)
       let part = rest.prefix { isNumber ? ASCII.isDigit($0) : ASCII.isLetter($0) }
       guard !part.isEmpty else {
-        guard " .,/-'".utf8.contains(first) else { throw .noDate }
+        guard " .,/-'".utf8.contains(first) else { throw .notDate }
         if first == 0x2e { isDayFirst = true }
         rest.removeFirst()
         continue
@@ -95,27 +94,27 @@ private struct Parts {
       rest = rest.dropFirst(part.count)
       hasWords = hasWords || !isNumber
       if isNumber {
-        guard part.count <= 8, numbers.count < 3 else { throw .noDate }
+        guard part.count <= 8, numbers.count < 3 else { throw .notDate }
         numbers.append((part.reduce(0) { $0 * 10 + Int($1 - 0x30) }, part.count))
-      } else if let name = Parts.months[part], month == nil {
+      } else if let name = DateParts.months[part], month == nil {
         let number = name.reduce(0) { $0 * 10 + Int($1 - 0x30) }
         month = number
         isName =
-          numbers.isEmpty && (number == 0 || !Parts.names[number - 1].starts(with: part.prefix(4)))
-      } else if let meaning = Parts.fillers[part] {
-        if meaning == [0x64] { isDayFirst = true }
+          numbers.isEmpty && (number == 0 || !DateParts.monthNames[number - 1].starts(with: part.prefix(4)))
+      } else if let category = DateParts.fillers[part] {
+        if category == [0x64] { isDayFirst = true }
       } else {
-        throw .noDate
+        throw .notDate
       }
     }
   }
 
-  /// The parts in their order; the year is the number of four digits.
+  /// Resolves the order of the components; the year is the four-digit number.
   func date() throws(AnswerFault) -> (year: Int, month: Int, day: Int) {
     if let month {
-      guard month > 0 else { throw .manyDates }
+      guard month > 0 else { throw .ambiguousDate }
       guard numbers.count == 2, let year = numbers.firstIndex(where: { $0.length == 4 }) else {
-        throw .noDate
+        throw .notDate
       }
       return (numbers[year].value, month, numbers[1 - year].value)
     }
@@ -123,23 +122,23 @@ private struct Parts {
       let value = numbers[0].value
       return (value / 10_000, value / 100 % 100, value % 100)
     }
-    guard numbers.count == 3 else { throw .noDate }
+    guard numbers.count == 3 else { throw .notDate }
     let (first, second, third) = (numbers[0], numbers[1], numbers[2])
     if first.length == 4 { return (first.value, second.value, third.value) }
-    guard third.length == 4 else { throw .noDate }
+    guard third.length == 4 else { throw .notDate }
     if isDayFirst || first.value > 12 || first.value == second.value {
       return (third.value, second.value, first.value)
     }
-    guard second.value > 12 else { throw .manyDates }
+    guard second.value > 12 else { throw .ambiguousDate }
     return (third.value, first.value, second.value)
   }
 
-  static let names = [
+  static let monthNames = [
     "january", "february", "march", "april", "may", "june", "july", "august", "september",
     "october", "november", "december",
   ].map { Array($0.utf8) }
 
-  /// Months by their numbers; 0 is another one in Polish than in Croatian.
+  /// Month names by number; 0 marks a name that means different months in Polish and Croatian.
   private static let months = WordTable(
     """
     0 listopada
@@ -169,7 +168,7 @@ private struct Parts {
     aralık desember decembrie prosince
     """)
 
-  /// Words that say nothing about which day it is; after `d` those that follow a day that is first.
+  /// Words that do not affect the date; those under `d` imply day-first order.
   private static let fillers = WordTable(
     """
     x the of st nd rd th er de del le den der on am ° 年 月 日 년 월 일 г года р року r roku

@@ -1,22 +1,22 @@
-/// A decimal number of any length: its digits times a power of ten.
+/// An arbitrary-precision decimal: its digits times a power of ten.
 struct ExactNumber: Equatable {
-  /// Powers of ten beyond which nothing is a number that somebody means.
+  /// The range of plausible exponents.
   private static let powers = -400...400
 
   private(set) var isNegative: Bool
-  /// From the first that is not zero to the last that is not; none for zero.
+  /// The significant digits, without leading or trailing zeros; empty for zero.
   private(set) var digits: [UInt8]
   private(set) var power: Int
 
-  /// Takes a number as it was written, times a power of ten; `nil` when that is out of all bounds.
+  /// Creates `written` × 10^`power`; `nil` if the exponent is out of range.
   init?(_ written: WrittenNumber, power: Int) {
     guard ExactNumber.powers.contains(power) else { return nil }
     self.init(
-      written.isNegative, (written.whole + written.fraction).map { $0 - 0x30 },
+      written.isNegative, (written.integer + written.fraction).map { $0 - 0x30 },
       power - written.fraction.count)
   }
 
-  /// Takes digits as numbers from 0 to 9, times a power of ten.
+  /// Creates a number from digit values 0 to 9 and a power of ten.
   init(_ isNegative: Bool, _ digits: [UInt8], _ power: Int) {
     var significant = digits.drop { $0 == 0 }
     self.power = power
@@ -29,24 +29,24 @@ struct ExactNumber: Equatable {
     self.isNegative = isNegative && !significant.isEmpty
   }
 
-  var isWhole: Bool { power >= 0 }
+  var isInteger: Bool { power >= 0 }
 
-  /// The number times one factor and divided by another, both from 1 to 10^17. A quotient without
-  /// an end is cut off 64 digits after the last one of the product.
+  /// Multiplies by `factor` and divides by `divisor`, both from 1 to 10^17. A non-terminating
+  /// quotient is truncated 64 digits after the product's last digit.
   func scaled(by factor: UInt64, over divisor: UInt64) -> (number: ExactNumber, isExact: Bool) {
-    // A divisor has fewer than 64 factors 2 or 5.
+    // A divisor has fewer than 64 factors of 2 or 5.
     let places = divisor == 1 ? 0 : 64
-    var rest: UInt64 = 0
+    var remainder: UInt64 = 0
     let dividend = ExactNumber.product(digits, factor) + Array(repeating: 0, count: places)
     let quotient = dividend.map { digit in
-      rest = rest * 10 + UInt64(digit)
-      defer { rest %= divisor }
-      return UInt8(rest / divisor)
+      remainder = remainder * 10 + UInt64(digit)
+      defer { remainder %= divisor }
+      return UInt8(remainder / divisor)
     }
-    return (ExactNumber(isNegative, quotient, power - places), rest == 0)
+    return (ExactNumber(isNegative, quotient, power - places), remainder == 0)
   }
 
-  /// The nearest number with at most so many digits; halfway the one further from zero.
+  /// Rounds to `count` significant digits, half away from zero.
   func rounded(toDigits count: Int) -> ExactNumber {
     guard digits.count > count else { return self }
     var kept = Array(digits.prefix(count))
@@ -54,39 +54,39 @@ struct ExactNumber: Equatable {
     return ExactNumber(isNegative, kept, power + digits.count - count)
   }
 
-  /// The nearest multiple of a step in millionths; halfway the one further from zero.
+  /// Rounds to a multiple of `step` millionths, half away from zero.
   ///
   /// Long division, digit by digit: `step` is at most 10^15, so a remainder with its next digit
   /// fits 64 bits.
   func rounded(toMillionths step: UInt64) -> ExactNumber {
     precondition((1...1_000_000_000_000_000).contains(step), "a step of \(step) millionths")
-    // The number in millionths, and the first digit that is cut off.
+    // The number in millionths, and the first truncated digit.
     var dividend = digits
-    var cut: UInt8 = 0
+    var firstDropped: UInt8 = 0
     if power + 6 >= 0 {
       dividend += Array(repeating: 0, count: power + 6)
     } else {
       let kept = digits.count + power + 6
-      cut = kept >= 0 ? digits[kept] : 0
+      firstDropped = kept >= 0 ? digits[kept] : 0
       dividend = Array(digits.prefix(max(kept, 0)))
     }
-    var rest: UInt64 = 0
+    var remainder: UInt64 = 0
     var quotient = dividend.map { digit in
-      rest = rest * 10 + UInt64(digit)
-      defer { rest %= step }
-      return UInt8(rest / step)
+      remainder = remainder * 10 + UInt64(digit)
+      defer { remainder %= step }
+      return UInt8(remainder / step)
     }
-    if rest * 2 + (cut >= 5 ? 1 : 0) >= step { ExactNumber.increment(&quotient) }
+    if remainder * 2 + (firstDropped >= 5 ? 1 : 0) >= step { ExactNumber.increment(&quotient) }
     return ExactNumber(isNegative, ExactNumber.product(quotient, step), -6)
   }
 
   private static func increment(_ digits: inout [UInt8]) {
-    for place in digits.indices.reversed() {
-      if digits[place] < 9 {
-        digits[place] += 1
+    for index in digits.indices.reversed() {
+      if digits[index] < 9 {
+        digits[index] += 1
         return
       }
-      digits[place] = 0
+      digits[index] = 0
     }
     digits.insert(1, at: 0)
   }
@@ -106,7 +106,7 @@ struct ExactNumber: Equatable {
     return reversed.reversed()
   }
 
-  /// The number with one digit before the point: `-1.2505e3`.
+  /// The number in scientific notation: `-1.2505e3`.
   var scientificText: [UInt8] {
     let mantissa = ExactNumber(isNegative, digits, 1 - digits.count).text
     return digits.isEmpty ? mantissa : mantissa + "e\(power + digits.count - 1)".utf8
@@ -116,15 +116,15 @@ struct ExactNumber: Equatable {
   var text: [UInt8] {
     var result: [UInt8] = isNegative ? [0x2d] : []
     let plain = digits.map { $0 + 0x30 }
-    let wholeCount = digits.count + power
+    let integerDigitCount = digits.count + power
     if digits.isEmpty {
       result.append(0x30)
     } else if power >= 0 {
       result += plain + Array(repeating: 0x30, count: power)
-    } else if wholeCount > 0 {
-      result += plain.prefix(wholeCount) + [0x2e] + plain.dropFirst(wholeCount)
+    } else if integerDigitCount > 0 {
+      result += plain.prefix(integerDigitCount) + [0x2e] + plain.dropFirst(integerDigitCount)
     } else {
-      result += [0x30, 0x2e] + Array(repeating: 0x30, count: -wholeCount) + plain
+      result += [0x30, 0x2e] + Array(repeating: 0x30, count: -integerDigitCount) + plain
     }
     return result
   }

@@ -1,22 +1,22 @@
-/// The number in an answer to a lenient question for numbers, in the question's unit.
+/// The number in an answer to a lenient numeric question, in the question's unit.
 ///
-/// Beyond `MeasuredNumber` it reads `x = 42`, `42 apples` and `There are 42 apples.`, keeps `1/3`
-/// exact, and converts between units that differ by more than a power of ten.
+/// Unlike `MeasuredNumber`, it also parses `x = 42`, `42 apples` and `There are 42 apples.`, keeps
+/// `1/3` exact, and converts between units that differ by more than a power of ten.
 struct LenientNumber {
-  /// The number; rounded to `RoundedNumber.digitCount` digits if it has no end.
+  /// The number; rounded to `RoundedNumber.digitCount` digits if it is non-terminating.
   let value: ExactNumber
-  /// Its canonical key.
+  /// The canonical form.
   let canonical: [UInt8]
-  /// The known unit that was said although the question has none.
+  /// The known unit that the answer states, if the question has none.
   private(set) var unit: MeasureUnit?
 
-  /// Reads an answer.
+  /// Parses an answer.
   init(_ text: String, in form: AnswerFormat) throws(AnswerFault) {
     let bare = BareText.bytes(of: LenientNumber.withoutNegativeSpace(PlainText.bytes(of: text)))
     do {
       try self.init(amount: LenientNumber.withoutVariable(bare), in: form)
     } catch {
-      guard error != .notWhole, error != .manyNumbers,
+      guard error != .notInteger, error != .ambiguousNumber,
         let amount = WordScanner.soleAmount(in: bare)
       else { throw error }
       try self.init(amount: amount, in: form)
@@ -25,33 +25,33 @@ struct LenientNumber {
 
   private init(amount text: ArraySlice<UInt8>, in form: AnswerFormat) throws(AnswerFault) {
     guard var amount = WrittenAmount(BareText.bytes(of: WrittenAmount.withoutHedge(text))) else {
-      throw .noNumber
+      throw .notNumber
     }
     let written = try LenientNumber.number(of: amount, in: form)
-    let fraction = amount.takeFraction(of: written)
-    let tens = fraction == nil ? amount.takePower() ?? amount.takePowerOfTen() ?? 0 : 0
+    let fraction = amount.consumeFraction(of: written)
+    let exponent = fraction == nil ? amount.consumeExponent() ?? amount.consumePowerOfTen() ?? 0 : 0
     let (ratio, unit) = try LenientNumber.conversion(of: amount, to: form.unit)
     let numerator = fraction.map {
-      WrittenNumber(isNegative: $0.isNegative, whole: Array(String($0.above).utf8), fraction: [])
+      WrittenNumber(isNegative: $0.isNegative, integer: Array(String($0.numerator).utf8), fraction: [])
     }
-    guard let said = ExactNumber(numerator ?? written, power: tens + ratio.power) else {
-      throw .noNumber
+    guard let parsed = ExactNumber(numerator ?? written, power: exponent + ratio.power) else {
+      throw .notNumber
     }
-    let converted = said.scaled(by: ratio.above, over: ratio.below)
-    let (number, isDivided) = converted.number.scaled(by: 1, over: fraction?.below ?? 1)
-    let isEndless = form.toleranceMillionths == 0 && !(converted.isExact && isDivided)
+    let converted = parsed.scaled(by: ratio.numerator, over: ratio.denominator)
+    let (number, dividesExactly) = converted.number.scaled(by: 1, over: fraction?.denominator ?? 1)
+    let isRepeating = form.toleranceMillionths == 0 && !(converted.isExact && dividesExactly)
     if form.toleranceMillionths > 0 {
       value = number.rounded(toMillionths: form.toleranceMillionths)
     } else {
-      value = isEndless ? number.rounded(toDigits: RoundedNumber.digitCount) : number
+      value = isRepeating ? number.rounded(toDigits: RoundedNumber.digitCount) : number
     }
-    guard form.kind != .integer || value.isWhole && !isEndless else { throw .notWhole }
-    let exact = isEndless && ratio == UnitRatio() ? fraction.flatMap(LenientNumber.text) : nil
+    guard form.kind != .integer || value.isInteger && !isRepeating else { throw .notInteger }
+    let exact = isRepeating && ratio == UnitRatio() ? fraction.flatMap(LenientNumber.text) : nil
     canonical = exact ?? value.text
     self.unit = unit
   }
 
-  /// TeX sets `70,\!000` to close the gap behind the comma.
+  /// Removes TeX negative spaces, which close the gap after the comma in `70,\!000`.
   private static func withoutNegativeSpace(_ text: [UInt8]) -> [UInt8] {
     var result: [UInt8] = []
     for byte in text {
@@ -60,7 +60,7 @@ struct LenientNumber {
     return result
   }
 
-  /// The text after `x =`.
+  /// Strips a leading `x =`.
   private static func withoutVariable(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     let name = text.prefix { ASCII.isLetter($0) || $0 == 0x5f }
     let rest = BareText.trimmed(text[name.endIndex...])
@@ -68,51 +68,52 @@ struct LenientNumber {
     return BareText.trimmed(rest.dropFirst())
   }
 
-  /// The number as it is written. Where fractions are asked for, `2.500` and `2,5` have one.
+  /// Returns the written number. For decimal questions, `2.500` and `2,5` are read as decimals.
   private static func number(
     of amount: WrittenAmount, in form: AnswerFormat
   ) throws(AnswerFault) -> WrittenNumber {
     if case .number(let number) = amount.reading { return number }
     let parts = amount.written.drop { $0 == 0x2d }.split { !ASCII.isDigit($0) }
-    guard form.kind == .decimal, parts.count == 2 else { throw .manyNumbers }
+    guard form.kind == .decimal, parts.count == 2 else { throw .ambiguousNumber }
     return WrittenNumber(
-      isNegative: amount.written.first == 0x2d, whole: Array(parts[0]), fraction: Array(parts[1]))
+      isNegative: amount.written.first == 0x2d, integer: Array(parts[0]), fraction: Array(parts[1]))
   }
 
-  /// A fraction in its lowest terms; `nil` when that could not be read again.
+  /// Formats a fraction in lowest terms; `nil` if the result could not be parsed again.
   private static func text(of fraction: Fraction) -> [UInt8]? {
-    var (divisor, rest) = (fraction.above, fraction.below)
-    while rest > 0 { (divisor, rest) = (rest, divisor % rest) }
-    guard fraction.above / divisor < 1_000_000 else { return nil }
+    var (divisor, remainder) = (fraction.numerator, fraction.denominator)
+    while remainder > 0 { (divisor, remainder) = (remainder, divisor % remainder) }
+    guard fraction.numerator / divisor < 1_000_000 else { return nil }
     let sign = fraction.isNegative ? "-" : ""
-    return Array("\(sign)\(fraction.above / divisor)/\(fraction.below / divisor)".utf8)
+    return Array("\(sign)\(fraction.numerator / divisor)/\(fraction.denominator / divisor)".utf8)
   }
 
-  /// The conversion factor to the question's unit, and its own unit if the question has none.
+  /// Returns the conversion factor to the question's unit, and the answer's unit if the question
+  /// has none.
   private static func conversion(
     of amount: WrittenAmount, to unit: String
   ) throws(AnswerFault) -> (ratio: UnitRatio, unit: MeasureUnit?) {
     if amount.rest.isEmpty && amount.currency == nil { return (UnitRatio(), nil) }
-    let isApart = amount.isApart
-    var (amount, asked) = (amount, PlainText.bytes(of: unit)[...])
-    let magnitude = UnitRatio(power: amount.takeMagnitude() - WrittenAmount.takeMagnitude(&asked))
-    let (said, currency) = (amount.rest, amount.currency)
-    if currency == nil && (said.isEmpty || said.elementsEqual(asked)) { return (magnitude, nil) }
-    let known = MeasureUnit(said, or: currency)
-    guard known != nil || currency == nil && isApart && WordScanner.isNoun(said) else {
-      throw .noNumber
+    let hasSpace = amount.hasSpace
+    var (amount, expected) = (amount, PlainText.bytes(of: unit)[...])
+    let magnitude = UnitRatio(power: amount.consumeMagnitude() - WrittenAmount.consumeMagnitude(&expected))
+    let (suffix, currency) = (amount.rest, amount.currency)
+    if currency == nil && (suffix.isEmpty || suffix.elementsEqual(expected)) { return (magnitude, nil) }
+    let known = MeasureUnit(suffix, or: currency)
+    guard known != nil || currency == nil && hasSpace && WordScanner.isNoun(suffix) else {
+      throw .notNumber
     }
-    if asked.isEmpty {
+    if expected.isEmpty {
       // `2 pi` is a product.
-      guard known?.isPi != true else { throw .noNumber }
+      guard known?.isPi != true else { throw .notNumber }
       return (magnitude, known)
     }
-    if let wanted = MeasureUnit(asked) {
-      guard var ratio = known?.ratio(to: wanted) else { throw .otherUnit(than: unit) }
+    if let expectedUnit = MeasureUnit(expected) {
+      guard var ratio = known?.ratio(to: expectedUnit) else { throw .otherUnit(than: unit) }
       ratio.power += magnitude.power
       return (ratio, nil)
     }
-    let stems = [said, asked].map { AnswerWord.stem(of: PlainText.folded($0)[...]) }
+    let stems = [suffix, expected].map { AnswerWord.stem(of: PlainText.folded($0)[...]) }
     guard currency == nil, stems[0] == stems[1] else { throw .otherUnit(than: unit) }
     return (magnitude, nil)
   }

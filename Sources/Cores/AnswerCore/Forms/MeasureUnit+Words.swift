@@ -1,6 +1,6 @@
-/// The words and symbols of units; each line is the one way to write a unit, and the others.
+/// Unit names and symbols. Each line has the canonical spelling, then the accepted ones.
 extension MeasureUnit {
-  /// Symbols that stand alone and after prefixes, in their case.
+  /// Case-sensitive symbols, valid with or without a prefix.
   static let symbols = WordTable(
     """
     m m
@@ -33,7 +33,7 @@ extension MeasureUnit {
     VA VA
     """)
 
-  /// Symbols that stand only after prefixes: alone `H` is an hour, and `F` a degree.
+  /// Symbols that require a prefix: alone, `H` is hours and `F` is Fahrenheit.
   static let prefixed = WordTable(
     """
     F F
@@ -41,8 +41,7 @@ extension MeasureUnit {
     S S
     """)
 
-  /// Other ways to write symbols. Of `kb`, `mb` and `gb` nobody knows whether bits are meant, or
-  /// bytes.
+  /// Alternative spellings. `kb`, `mb` and `gb` are omitted: they could mean bits or bytes.
   static let spellings = WordTable(
     """
     kB KB
@@ -52,8 +51,8 @@ extension MeasureUnit {
     Tbit Tb
     """)
 
-  /// Symbols that people write in any case, because in none they are another unit.
-  static let symbolsInAnyCase = WordTable(
+  /// Symbols accepted in any case, because no case variant is another unit.
+  static let caseInsensitiveSymbols = WordTable(
     """
     m m
     g g
@@ -88,7 +87,7 @@ extension MeasureUnit {
     kVA kva
     """)
 
-  /// Words that stand alone and after the words for prefixes.
+  /// Unit names, valid with or without a spelled-out prefix.
   static let measures = WordTable(
     """
     m metre meter
@@ -152,7 +151,7 @@ extension MeasureUnit {
     π π pi
     """)
 
-  /// Speeds that are written without a stroke.
+  /// Rates written without a slash.
   static let speeds = WordTable(
     """
     km/h kmh kph kmph KMH KPH
@@ -169,7 +168,7 @@ extension MeasureUnit {
     TB/s TBps
     """)
 
-  /// Currencies; signs that several share are their own.
+  /// Currencies. A sign shared by several currencies is a unit of its own.
   static let currencies = WordTable(
     """
     $ $ dollar
@@ -195,7 +194,7 @@ extension MeasureUnit {
     BTC btc ₿ bitcoin
     """)
 
-  /// The sign that currencies share.
+  /// The shared sign of each currency that has one.
   static let signs = WordTable(
     """
     $ USD CAD AUD NZD SGD HKD

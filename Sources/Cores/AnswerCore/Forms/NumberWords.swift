@@ -33,11 +33,11 @@ enum NumberWords {
     """)
 
   /// Whether a run of ASCII letters, in any case, is a number.
-  static func has(_ letters: ArraySlice<UInt8>) -> Bool {
+  static func contains(_ letters: ArraySlice<UInt8>) -> Bool {
     values[letters.lazy.map { $0 | 0x20 }] != nil
   }
 
-  static func read(
+  static func parse(
     _ text: ArraySlice<UInt8>
   ) -> (number: WrittenNumber, rest: ArraySlice<UInt8>)? {
     let first = text.prefix(while: ASCII.isLetter)
@@ -50,6 +50,6 @@ enum NumberWords {
         rest = rest.dropFirst(1 + second.count)
       }
     }
-    return (WrittenNumber(isNegative: false, whole: digits, fraction: []), rest)
+    return (WrittenNumber(isNegative: false, integer: digits, fraction: []), rest)
   }
 }

@@ -1,36 +1,35 @@
-/// A text in UTF-8 without what only its bytes tell apart: the first step of every canonical form
-/// but that of choices.
+/// Unicode normalization to UTF-8, the first step of every canonical form except that of choices.
 ///
-/// It is in the form NFKC; what is invisible is gone; quotes, dashes, sentence marks and digits of
-/// all scripts are those of ASCII; and white space is one space between words. Digits that NFKC
-/// would join stay apart: `10²` becomes `10^2` and not `102`, see `LineText`.
+/// The result is in NFKC, without invisible characters; quotes, dashes, punctuation and digits of
+/// all scripts are mapped to ASCII; and whitespace is collapsed. Digits that NFKC would merge stay
+/// separate: `10²` becomes `10^2`, not `102`; see `LinearText`.
 enum PlainText {
-  /// What lies beyond these characters tells no two answers apart. Only who writes hundreds of
-  /// ligatures gets there: answers have a quarter as many, and syllables of Korean three parts.
+  /// The length at which normalized text is truncated. Only hundreds of ligatures can reach it:
+  /// answers are limited to a quarter of it, and a Hangul syllable decomposes into three scalars.
   private static let charactersMax = 4_000
-  /// Digits of all scripts but those that NFKC makes digits of ASCII.
+  /// Digits of all scripts, except those that NFKC maps to ASCII.
   static let digits = ScalarMap(UnicodeData.digits)
 
   static func bytes(of text: String) -> [UInt8] {
-    if text.utf8.allSatisfy({ $0 < 0x80 }) { return spaced(text.utf8.lazy.map(UInt32.init)) }
-    let line = LineText.scalars(of: visible(text))
-    return spaced(
-      Normalization.normalized(line, .compatible, limit: charactersMax).lazy
+    if text.utf8.allSatisfy({ $0 < 0x80 }) { return collapsingSpaces(text.utf8.lazy.map(UInt32.init)) }
+    let linear = LinearText.scalars(of: visible(text))
+    return collapsingSpaces(
+      Normalization.normalized(linear, .compatible, limit: charactersMax).lazy
         .map { $0 < 0x80 ? $0 : plain($0) })
   }
 
-  /// The text without differences of case.
+  /// Returns the case-folded text.
   static func folded(_ text: some Sequence<UInt8>) -> [UInt8] {
     var result = Array(text)
     if result.allSatisfy({ $0 < 0x80 }) {
-      for index in result.indices where ASCII.isCapital(result[index]) { result[index] += 32 }
+      for index in result.indices where ASCII.isUppercase(result[index]) { result[index] += 32 }
       return result
     }
     var folded: [UInt32] = []
     for scalar in Normalization.folded(
       String(decoding: result, as: UTF8.self).unicodeScalars.map(\.value))
     where scalar != 0x307 || folded.last != 0x69 {
-      // No i needs a dot, wherever it stood among other marks.
+      // Skips a combining dot after an i, wherever it was among other combining marks.
       folded.append(scalar)
     }
     result.removeAll(keepingCapacity: true)
@@ -48,27 +47,27 @@ enum PlainText {
 
   // MARK: Steps
 
-  /// What can be seen.
+  /// Removes invisible characters.
   private static func visible(_ text: String) -> [UInt32] {
     var result: [UInt32] = []
     result.reserveCapacity(text.utf8.count)
     for scalar in text.unicodeScalars where !isInvisible(scalar.value) {
       // `Windows™` is Windows.
-      if isOwned(scalar.value), !result.isEmpty { continue }
-      // Programs that write İ small leave its dot behind.
+      if isTrademarkSign(scalar.value), !result.isEmpty { continue }
+      // Lowercasing İ leaves a combining dot behind.
       if scalar.value == 0x307, let last = result.last, last | 0x20 == 0x69 { continue }
-      result.append(meant(scalar.value))
+      result.append(intended(scalar.value))
     }
     return result
   }
 
-  private static func isOwned(_ scalar: UInt32) -> Bool {
+  private static func isTrademarkSign(_ scalar: UInt32) -> Bool {
     scalar == 0xae || scalar == 0x2120 || scalar == 0x2122
   }
 
-  /// What a character is used for, where its compatible form would be something else: `´` and `′`
-  /// as an apostrophe, `º` as a degree. The capital İ of Turkish is an I in all other languages.
-  private static func meant(_ scalar: UInt32) -> UInt32 {
+  /// Maps a character to its intended meaning where NFKC would not: `´` and `′` to an apostrophe,
+  /// `º` to a degree sign, and Turkish İ to I, as other languages write it.
+  private static func intended(_ scalar: UInt32) -> UInt32 {
     switch scalar {
     case 0xb4, 0x2032: 0x27
     case 0x2033: 0x22
@@ -79,8 +78,8 @@ enum PlainText {
     }
   }
 
-  /// Scalars without a look of their own (`Default_Ignorable_Code_Point`): marks of direction,
-  /// joiners, fillers, selectors. The tags that tell the flags of England and Scotland apart stay.
+  /// Whether a scalar is a `Default_Ignorable_Code_Point`: direction marks, joiners, fillers,
+  /// selectors. Tag characters are kept, since they distinguish the flags of England and Scotland.
   private static func isInvisible(_ scalar: UInt32) -> Bool {
     switch scalar {
     case 0xad, 0x34f, 0x61c, 0x115f, 0x1160, 0x17b4, 0x17b5, 0x180b...0x180f, 0x200b...0x200f,
@@ -92,7 +91,7 @@ enum PlainText {
     }
   }
 
-  /// The ASCII character that a sign of a compatible form stands for, if it is one.
+  /// Maps an NFKC scalar to its ASCII equivalent, if it has one.
   private static func plain(_ scalar: UInt32) -> UInt32 {
     switch scalar {
     case 0x85, 0x1680, 0x2028, 0x2029: 0x20
@@ -112,29 +111,29 @@ enum PlainText {
     }
   }
 
-  /// Encodes scalars, with one space for white space between them.
-  private static func spaced(_ scalars: some Sequence<UInt32>) -> [UInt8] {
+  /// Encodes scalars as UTF-8, collapsing and trimming whitespace.
+  private static func collapsingSpaces(_ scalars: some Sequence<UInt32>) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(scalars.underestimatedCount)
-    var isApart = false
+    var needsSpace = false
     for scalar in scalars {
       if scalar <= 0x20 || scalar == 0x7f {
-        isApart = !result.isEmpty
+        needsSpace = !result.isEmpty
         continue
       }
-      if isApart { result.append(0x20) }
-      isApart = false
+      if needsSpace { result.append(0x20) }
+      needsSpace = false
       append(scalar, to: &result)
     }
     return result
   }
 }
 
-/// Kinds of characters of ASCII. All bytes of other scripts count as letters.
+/// ASCII character classes. Every non-ASCII byte counts as a letter.
 enum ASCII {
   static func isDigit(_ byte: UInt8) -> Bool { byte >= 0x30 && byte <= 0x39 }
-  static func isCapital(_ byte: UInt8) -> Bool { byte >= 0x41 && byte <= 0x5a }
+  static func isUppercase(_ byte: UInt8) -> Bool { byte >= 0x41 && byte <= 0x5a }
   static func isLetter(_ byte: UInt8) -> Bool {
-    byte >= 0x80 || isCapital(byte) || (byte >= 0x61 && byte <= 0x7a)
+    byte >= 0x80 || isUppercase(byte) || (byte >= 0x61 && byte <= 0x7a)
   }
 }

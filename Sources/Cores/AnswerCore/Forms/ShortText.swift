@@ -1,21 +1,21 @@
-/// The canonical forms of answers in words.
+/// The canonical forms of text answers.
 enum ShortText {
-  /// A short answer: what `BareText` leaves of it as a phrase, in lower case.
+  /// Canonicalizes a short answer: strips it as a phrase with `BareText`, and lowercases it.
   ///
-  /// - Days and amounts are written in one way, whatever their order and units: `May 8th, 1945` and
-  ///   `8 May 1945` are one, and so are `42 %`, `42%` and `42 percent`; see `ShortAmount`.
-  /// - `YES` is `yes`: people and models write words in any case. A few symbols are others in
-  ///   another case, and could both be answers to one question: see `symbols`.
+  /// - Dates and amounts get one spelling: `May 8th, 1945` equals `8 May 1945`, and `42 %`, `42%`
+  ///   and `42 percent` are equal; see `ShortAmount`.
+  /// - `YES` is `yes`. A few symbols keep their case, because both variants could answer the same
+  ///   question: see `symbols`.
   /// - `(B)` and `B)` are `B`.
   static func bytes(of text: String) -> [UInt8] {
     let bare = bare(text)
     let exact = withoutHedge(bare)
-    // Of a day that could be two nothing is known but how it is written.
+    // An ambiguous date is compared by its spelling.
     if let day = try? CalendarDay.bytes(in: exact) { return day }
     return amount(exact) ?? symbols[bare] ?? PlainText.folded(withoutBrackets(bare))
   }
 
-  /// The same for lenient forms, in which `[1, 2]` is also `[1,2]`.
+  /// Canonicalizes a short answer for lenient forms, in which `[1, 2]` also equals `[1,2]`.
   static func lenient(_ text: String) -> [UInt8] {
     let canonical = bytes(of: text)
     guard let first = canonical.first, "[{".utf8.contains(first), canonical.last == first + 2
@@ -27,20 +27,20 @@ enum ShortText {
     }.map { canonical[$0] }
   }
 
-  /// Whether a short answer is a number or a day that can be read in several ways.
-  static func isDoubtful(_ text: String) -> Bool {
+  /// Whether a short answer is an ambiguous number or date.
+  static func isAmbiguous(_ text: String) -> Bool {
     let exact = withoutHedge(bare(text))
     do {
       if try CalendarDay.bytes(in: exact) != nil { return false }
     } catch { return true }
-    return WrittenAmount(exact)?.reading == .doubtful && amount(exact) != nil
+    return WrittenAmount(exact)?.reading == .ambiguous && amount(exact) != nil
   }
 
   // MARK: Words
 
-  /// Symbols that keep their case: each differs by case alone from another one of its kind, as
-  /// cobalt from carbon monoxide, a milliwatt from a megawatt, a megabit from a megabyte, and a sum
-  /// from a deviation. `No` is none of them: it is a word before it is nobelium.
+  /// Symbols that keep their case, which alone distinguishes cobalt from carbon monoxide,
+  /// milliwatts from megawatts, megabits from megabytes, and a sum from a standard deviation. `No`
+  /// is omitted: it is more often a word than nobelium.
   static let symbols = WordTable(
     """
     Co Co
@@ -80,7 +80,7 @@ enum ShortText {
     BareText.bytes(of: PlainText.bytes(of: text), isPhrase: true)
   }
 
-  /// Takes the brackets off a label: `(b)`, `B)`.
+  /// Strips the parentheses from a label: `(b)`, `B)`.
   private static func withoutBrackets(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     let label = text.first == 0x28 ? text.dropFirst() : text
     guard label.count == 2, label.last == 0x29, let letter = label.first, letter < 0x80,

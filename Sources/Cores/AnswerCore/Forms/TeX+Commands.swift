@@ -1,7 +1,7 @@
-/// The commands that are known.
+/// The supported TeX commands.
 extension TeX {
-  /// What commands stand for: themselves a sign, or `{` for what they hold, `/` for a fraction, `√`
-  /// for a root, `|` for the size of the bracket behind them, and `_` for a space.
+  /// The replacement of each command: a literal symbol, or `{` for its argument, `/` for a
+  /// fraction, `√` for a root, `|` for delimiter sizing, and `_` for a space.
   static let commands = WordTable(
     """
     { boxed fbox text textbf textit textrm textsf texttt mathrm mathbf mathit mathsf mathbb emph \
@@ -57,5 +57,5 @@ extension TeX {
     Ω Omega
     """)
 
-  static func isGreek(_ sign: [UInt8]) -> Bool { sign.first == 0xce || sign.first == 0xcf }
+  static func isGreek(_ symbol: [UInt8]) -> Bool { symbol.first == 0xce || symbol.first == 0xcf }
 }

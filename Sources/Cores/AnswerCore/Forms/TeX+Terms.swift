@@ -1,10 +1,10 @@
-/// The parts of fractions and roots. In the line they need brackets wherever without them another
-/// formula would be written alike: `\frac{1}{2x}` is `1/(2x)`, since `\frac{1}{2}x` is `1/2x`.
+/// The operands of fractions and roots, which are parenthesized wherever linear notation would be
+/// ambiguous: `\frac{1}{2x}` is `1/(2x)`, since `\frac{1}{2}x` is `1/2x`.
 extension TeX {
-  static func bracketed(_ text: [UInt8]) -> [UInt8] { [0x28] + text + [0x29] }
+  static func parenthesized(_ text: [UInt8]) -> [UInt8] { [0x28] + text + [0x29] }
 
-  /// What stands above a stroke: a product is the same without brackets, as in `2x/3`; so is its
-  /// sign, when nothing stands before it.
+  /// Formats a numerator. A product needs no parentheses, as in `2x/3`, nor does a minus sign at
+  /// the start of an expression.
   static func dividend(_ text: [UInt8], isFirst: Bool) -> [UInt8] {
     let product = isFirst && text.first == 0x2d ? text.dropFirst() : text[...]
     let isProduct = String(decoding: product, as: UTF8.self).unicodeScalars.allSatisfy { scalar in
@@ -18,24 +18,24 @@ extension TeX {
       default: true
       }
     }
-    return isProduct ? text : bracketed(text)
+    return isProduct ? text : parenthesized(text)
   }
 
-  /// What stands below a stroke: only a number, a character, a word of `\text`, and a whole power
-  /// or the root of one need no brackets, as in `1/x^2`, `1/√2` and `J/mol`.
+  /// Formats a denominator. Parentheses are omitted only for a number, a character, a `\text` word,
+  /// or an integer power or root of one, as in `1/x^2`, `1/√2` and `J/mol`.
   static func divisor(_ text: [UInt8], word: [UInt8]) -> [UInt8] {
     let base = text.prefix { $0 != 0x5e }
     let power = text.dropFirst(base.count)
-    let isWhole = power.count != 1 && power.dropFirst().allSatisfy(ASCII.isDigit)
+    let hasIntegerPower = power.count != 1 && power.dropFirst().allSatisfy(ASCII.isDigit)
     let isWord = !word.isEmpty && base.elementsEqual(word) && word.allSatisfy(ASCII.isLetter)
-    let isRoot = power.isEmpty && base.starts(with: root) && isOne(base.dropFirst(root.count))
-    return isWhole && (isWord || isRoot || isOne(base)) ? text : bracketed(text)
+    let isRoot = power.isEmpty && base.starts(with: root) && isAtom(base.dropFirst(root.count))
+    return hasIntegerPower && (isWord || isRoot || isAtom(base)) ? text : parenthesized(text)
   }
 
-  /// What stands under a root: only a number or a character needs no brackets.
-  static func radicand(_ text: [UInt8]) -> [UInt8] { isOne(text[...]) ? text : bracketed(text) }
+  /// Formats a radicand. Parentheses are omitted only for a number or a single character.
+  static func radicand(_ text: [UInt8]) -> [UInt8] { isAtom(text[...]) ? text : parenthesized(text) }
 
-  private static func isOne(_ text: ArraySlice<UInt8>) -> Bool {
+  private static func isAtom(_ text: ArraySlice<UInt8>) -> Bool {
     text.allSatisfy { ASCII.isDigit($0) || $0 == 0x2e || $0 == 0x2c }
       || String(decoding: text, as: UTF8.self).unicodeScalars.count == 1
   }

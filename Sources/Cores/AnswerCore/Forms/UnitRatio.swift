@@ -1,26 +1,26 @@
-/// The conversion factor between two units: `above / below × 10^power`.
+/// The conversion factor between two units: `numerator / denominator × 10^power`.
 struct UnitRatio: Equatable {
-  var above: UInt64 = 1
-  var below: UInt64 = 1
+  var numerator: UInt64 = 1
+  var denominator: UInt64 = 1
   var power = 0
 
-  /// The largest term that `ExactNumber.scaled` takes.
+  /// The largest term that `ExactNumber.scaled` accepts.
   private static let termMax: UInt64 = 100_000_000_000_000_000
 
   /// The product of two ratios; `nil` when its terms are too large.
   fileprivate func times(_ other: UnitRatio) -> UnitRatio? {
-    guard above <= UnitRatio.termMax / other.above, below <= UnitRatio.termMax / other.below else {
+    guard numerator <= UnitRatio.termMax / other.numerator, denominator <= UnitRatio.termMax / other.denominator else {
       return nil
     }
     return UnitRatio(
-      above: above * other.above, below: below * other.below, power: power + other.power)
+      numerator: numerator * other.numerator, denominator: denominator * other.denominator, power: power + other.power)
   }
 
-  fileprivate var inverse: UnitRatio { UnitRatio(above: below, below: above, power: -power) }
+  fileprivate var inverse: UnitRatio { UnitRatio(numerator: denominator, denominator: numerator, power: -power) }
 }
 
 extension MeasureUnit {
-  /// Units that are defined as an exact multiple of a metric one. Months and years are none.
+  /// Units that are defined as an exact multiple of a metric one. Months and years are not.
   private static let definitions: [(name: String, base: String, factor: UInt64, power: Int)] = [
     ("min", "s", 60, 0), ("h", "s", 3_600, 0), ("day", "s", 86_400, 0), ("week", "s", 604_800, 0),
     ("in", "m", 254, -4), ("ft", "m", 3_048, -4), ("yd", "m", 9_144, -4),
@@ -45,7 +45,7 @@ extension MeasureUnit {
       let found = MeasureUnit.definitions.first { $0.name.utf8.elementsEqual(name) }
       result.base += (index > 0 ? [0x2f] : []) + (found.map { Array($0.base.utf8) } ?? Array(name))
       result.base += exponent
-      let ratio = UnitRatio(above: found?.factor ?? 1, power: found?.power ?? 0)
+      let ratio = UnitRatio(numerator: found?.factor ?? 1, power: found?.power ?? 0)
       for _ in 0..<(exponent.last.map { Int($0) - 0x30 } ?? 1) {
         result.ratio = result.ratio?.times(index > 0 ? ratio.inverse : ratio)
       }
@@ -53,7 +53,8 @@ extension MeasureUnit {
     return result.ratio.map { (result.base, $0) }
   }
 
-  /// The same for every way to write a unit, and for a currency and its sign: `$` and `USD`.
+  /// A hash that is equal for all spellings of a unit, and for a currency and its sign: `$` and
+  /// `USD`.
   var hash: UInt32 {
     let isPlain = ["USD", "JPY"].contains { $0.utf8.elementsEqual(name) }
     return AnswerWord.hash(isPlain ? MeasureUnit.signs[name] ?? name : name)

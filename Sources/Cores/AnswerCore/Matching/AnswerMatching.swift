@@ -1,18 +1,17 @@
 internal import Primitives
 
-/// Answers to a lenient question in groups of those that a reader would count as one.
+/// Groups the answers to a lenient question that a human reader would consider equivalent.
 ///
-/// Answers with one focus (see `Claim`) are a group, as far as their details agree. Where details
-/// compete, as in `18 kg` and `18 lb`, an answer without them joins the side that more answers
-/// take, and stays by itself in a tie. An answer that also names the focus of another one joins
-/// nothing.
+/// Answers with the same focus (see `Claim`) form a group if their details agree. If details
+/// conflict, as in `18 kg` and `18 lb`, an answer without them joins the larger group, and stays
+/// separate in a tie. An answer that also mentions another answer's focus joins no group.
 ///
-/// Groups follow from the set of answers, never from their order. O(n log n) for n answers.
+/// Groups depend only on the set of answers, never on their order. O(n log n) for n answers.
 package struct AnswerMatching: Sendable {
-  /// The most groups with one focus that an answer is compared with.
+  /// The maximum number of groups with the same focus that an answer is compared with.
   private static let groupsMax = 16
 
-  /// All answers with one key.
+  /// All answers with the same key.
   private struct Text {
     let key: AnswerKey
     var votes = 0
@@ -25,38 +24,38 @@ package struct AnswerMatching: Sendable {
     var votes: Int
   }
 
-  /// Answers that joined another. For lookup alone.
-  private var joined: [AnswerKey: (centre: AnswerKey, nearnessMillionths: UInt32)] = [:]
+  /// Answers merged into another answer's group. Lookup only.
+  private var joined: [AnswerKey: (centre: AnswerKey, similarityMillionths: UInt32)] = [:]
 
-  /// Groups answers, each given as often as it was said.
+  /// Groups answers.
   ///
   /// - Parameters:
-  ///   - said: the keys to be grouped.
-  ///   - written: how answers were put into words. Of several ways for one key the most frequent
-  ///     one counts.
-  ///   - form: the question's; a lenient one.
+  ///   - keys: the keys to group, one per submitted answer.
+  ///   - wordings: the words of the answers. If a key has several wordings, the most frequent is
+  ///     used.
+  ///   - form: the question's form, which must be lenient.
   ///   - question: the question's words.
   package init(
-    _ said: [AnswerKey], written: [(key: AnswerKey, words: AnswerWords)], in form: AnswerFormat,
+    _ keys: [AnswerKey], wordings: [(key: AnswerKey, words: AnswerWords)], in form: AnswerFormat,
     to question: QuestionWords
   ) {
-    let sorted = said.sorted()
+    let sorted = keys.sorted()
     guard sorted.first != sorted.last else { return }
-    let words = AnswerMatching.mostFrequent(written)
+    let words = AnswerMatching.mostFrequent(wordings)
     var texts: [Text] = []
     for key in sorted {
       if texts.last?.key != key {
-        // Without a claim it is the same as no other.
+        // An answer without a claim matches no other.
         let claim = Claim(key, words[key], in: form, to: question) ?? Claim(focus: [])
         texts.append(Text(key: key, claim: claim))
       }
       texts[texts.count - 1].votes += 1
     }
     texts.removeAll { $0.claim.focus.isEmpty }
-    // For lookup alone.
-    let rivals = Set(texts.map(\.claim.focus))
+    // Lookup only.
+    let focuses = Set(texts.map(\.claim.focus))
     texts.removeAll { text in
-      text.claim.mentions.contains { $0 != text.claim.focus && rivals.contains($0) }
+      text.claim.mentions.contains { $0 != text.claim.focus && focuses.contains($0) }
     }
     texts.sort { left, right in
       if left.claim.focus != right.claim.focus {
@@ -67,37 +66,37 @@ package struct AnswerMatching: Sendable {
     }
     var rest = texts[...]
     while let first = rest.first {
-      let alike = rest.prefix { $0.claim.focus == first.claim.focus }
-      for group in AnswerMatching.groups(of: alike) { join(group.texts) }
-      rest = rest[alike.endIndex...]
+      let sameFocus = rest.prefix { $0.claim.focus == first.claim.focus }
+      for group in AnswerMatching.groups(of: sameFocus) { join(group.texts) }
+      rest = rest[sameFocus.endIndex...]
     }
   }
 
-  /// The key of the answer that a group is named by: its shortest.
+  /// Returns the key of the group's representative, its shortest answer.
   package func centre(of key: AnswerKey) -> AnswerKey { joined[key]?.centre ?? key }
 
-  /// The fraction of an answer's words that the centre of its group has, in millionths.
-  package func nearnessMillionths(of key: AnswerKey) -> UInt32 {
-    joined[key]?.nearnessMillionths ?? 1_000_000
+  /// Returns the representative's word count as a fraction of the answer's, in millionths.
+  package func similarityMillionths(of key: AnswerKey) -> UInt32 {
+    joined[key]?.similarityMillionths ?? 1_000_000
   }
 
   private static func mostFrequent(
-    _ written: [(key: AnswerKey, words: AnswerWords)]
+    _ wordings: [(key: AnswerKey, words: AnswerWords)]
   ) -> [AnswerKey: AnswerWords] {
-    let sorted = written.sorted { $0.key != $1.key ? $0.key < $1.key : $0.words.precedes($1.words) }
+    let sorted = wordings.sorted { $0.key != $1.key ? $0.key < $1.key : $0.words.precedes($1.words) }
     var best: [AnswerKey: AnswerWords] = [:]
-    var (rest, most) = (sorted[...], 0)
+    var (rest, maxCount) = (sorted[...], 0)
     while let first = rest.first {
       let count = rest.prefix { $0 == first }.count
-      if best[first.key] == nil || count > most { (best[first.key], most) = (first.words, count) }
+      if best[first.key] == nil || count > maxCount { (best[first.key], maxCount) = (first.words, count) }
       rest.removeFirst(count)
     }
     return best
   }
 
-  /// Divides answers with one focus, the most detailed first, by their details.
+  /// Partitions answers with the same focus, sorted most detailed first, by their details.
   private static func groups(of texts: ArraySlice<Text>) -> [Group] {
-    // Answers with equal details go together wherever they go. For lookup alone.
+    // Answers with equal details always stay together. Lookup only.
     var indexes: [Claim.Details: Int] = [:]
     var parts: [Group] = []
     for text in texts {
@@ -111,11 +110,11 @@ package struct AnswerMatching: Sendable {
     }
     var groups: [Group] = []
     for part in parts {
-      let open = groups.indices.prefix(groupsMax).filter {
+      let compatible = groups.indices.prefix(groupsMax).filter {
         groups[$0].details.agree(with: part.details)
       }
-      let most = open.map { groups[$0].votes }.max()
-      let best = open.filter { groups[$0].votes == most }
+      let maxCount = compatible.map { groups[$0].votes }.max()
+      let best = compatible.filter { groups[$0].votes == maxCount }
       guard best.count == 1 else {
         groups.append(part)
         continue

@@ -1,21 +1,22 @@
-/// The claim of an answer: its focus, and details on which two answers with one focus can disagree.
+/// The claim of an answer: its focus, and details on which two answers with the same focus can
+/// disagree.
 ///
 /// In `The capital is Paris, France.` the focus is `Paris`, and `France` is a detail. `ClaimReader`
 /// finds them.
 struct Claim: Sendable {
-  /// The details beside the focus. A missing detail agrees with everything.
+  /// The details other than the focus. A missing detail agrees with everything.
   struct Details: Hashable {
     var unit: UInt32?
     /// The noun that a number counts.
     var noun: UInt32?
     /// The preposition before the focus.
     var direction: UInt32?
-    /// The other names and numbers of the main clause; one list must be part of the other.
+    /// The other names and numbers of the main clause; one list must be a subset of the other.
     var names: [UInt32] = []
     var numbers: [UInt32] = []
-    /// The other words; one list must begin the other.
+    /// The other words; one list must be a prefix of the other.
     var tail: [UInt32] = []
-    /// The words of the question that stand next to the focus. They tell `Germany scored 7` from
+    /// The words of the question adjacent to the focus. They distinguish `Germany scored 7` from
     /// `Brazil scored 7`.
     var before: UInt32?
     var after: UInt32?
@@ -44,7 +45,7 @@ struct Claim: Sendable {
         }
     }
 
-    /// Adds what other details say, which agree with these.
+    /// Merges in details that agree with these.
     mutating func merge(_ other: Details) {
       unit = unit ?? other.unit
       noun = noun ?? other.noun
@@ -66,7 +67,7 @@ struct Claim: Sendable {
   /// The answer's word count.
   var length = 1
 
-  /// Whether two answers count as one when nobody else answers.
+  /// Whether two answers are equivalent in the absence of other answers.
   func matches(_ other: Claim) -> Bool {
     focus == other.focus && details.agree(with: other.details)
   }

@@ -1,7 +1,7 @@
-/// The features of a question for matching: its words, which say nothing when an answer repeats
-/// them, and what kind of answer it expects.
+/// The features of a question for matching: its words, which carry no information when an answer
+/// repeats them, and the expected kind of answer.
 ///
-/// Only the sentence that asks is read. A passage before it may well contain the answer.
+/// Only the interrogative sentence is parsed, because a passage before it may contain the answer.
 package struct QuestionWords: Hashable, Sendable {
   /// The expected kind of answer. Raw values are persisted and never reused.
   enum Expectation: UInt8 {
@@ -15,11 +15,10 @@ package struct QuestionWords: Hashable, Sendable {
     case version = 6
     case reason = 7
     case yesOrNo = 8
-    /// One of those that it joins by `or`.
+    /// One of the options that the question joins with `or`.
     case alternative = 9
   }
 
-  /// The most words that are kept.
   private static let stemsMax = 48
 
   private(set) var expectation = Expectation.thing
@@ -28,17 +27,16 @@ package struct QuestionWords: Hashable, Sendable {
 
   package init() {}
 
-  /// Reads a question.
   package init(_ question: String) {
-    let sentence = QuestionWords.askingSentence(of: PlainText.bytes(of: question)[...])
+    let sentence = QuestionWords.questionSentence(of: PlainText.bytes(of: question)[...])
     let words = WordScanner(sentence).words
     let options = QuestionWords.options(in: words)
     expectation = options.isEmpty ? QuestionWords.expectation(of: words) : .alternative
-    let own = words.filter { !$0.isFiller && !options.contains($0.stem) }.map(\.stem)
-    stems = Set(own.suffix(QuestionWords.stemsMax)).sorted()
+    let contentStems = words.filter { !$0.isFiller && !options.contains($0.stem) }.map(\.stem)
+    stems = Set(contentStems.suffix(QuestionWords.stemsMax)).sorted()
   }
 
-  /// Reads `bytes`; `nil` when they are none.
+  /// Decodes `bytes`; `nil` if they are malformed.
   package init?(bytes: [UInt8]) {
     guard let expectation = bytes.first.flatMap(Expectation.init), bytes.count % 4 == 1,
       bytes.count / 4 <= QuestionWords.stemsMax
@@ -49,36 +47,36 @@ package struct QuestionWords: Hashable, Sendable {
     }
   }
 
-  /// The expectation in one byte, then each stem in four, the most significant first.
+  /// The encoding: the expectation in one byte, then each stem in four, big-endian.
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.reserveCapacity(1 + 4 * stems.count)
     bytes.append(expectation.rawValue)
-    // order: an ascending array, no set.
+    // order: a sorted array, not a set.
     for stem in stems { withUnsafeBytes(of: stem.bigEndian) { bytes += $0 } }
     return bytes
   }
 
-  /// Whether the question has a form of a word.
+  /// Whether the question contains a word with the same stem.
   func has(_ word: AnswerWord) -> Bool { stems.contains(word.stem) }
 
   /// The last sentence with a question mark, without it; or else the last sentence.
-  private static func askingSentence(of text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    let asked = text[..<(text.lastIndex(of: 0x3f) ?? text.endIndex)]
-    let start = asked.indices.dropFirst(4).dropLast(2).last { index in
-      // Abbreviations and initials have a capital shortly before their point.
-      ".?!".utf8.contains(asked[index]) && asked[index + 1] == 0x20
-        && ASCII.isCapital(asked[index + 2])
-        && !asked[(index - 3)..<index].contains(where: ASCII.isCapital)
+  private static func questionSentence(of text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    let prefix = text[..<(text.lastIndex(of: 0x3f) ?? text.endIndex)]
+    let start = prefix.indices.dropFirst(4).dropLast(2).last { index in
+      // Abbreviations and initials have a capital shortly before their period.
+      ".?!".utf8.contains(prefix[index]) && prefix[index + 1] == 0x20
+        && ASCII.isUppercase(prefix[index + 2])
+        && !prefix[(index - 3)..<index].contains(where: ASCII.isUppercase)
     }
-    return asked[(start.map { $0 + 2 } ?? asked.startIndex)...]
+    return prefix[(start.map { $0 + 2 } ?? prefix.startIndex)...]
   }
 
-  /// The words around `or`: they tell answers apart although the question has them.
+  /// The stems around `or`, which distinguish answers even though the question contains them.
   private static func options(in words: [AnswerWord]) -> [UInt32] {
-    guard let joint = words.lastIndex(where: { $0.isOne(of: or) }) else { return [] }
-    let after = words[(joint + 1)...].filter(\.isContent)
-    var before = words[..<joint].filter(\.isContent)[...]
+    guard let orIndex = words.lastIndex(where: { $0.isOne(of: or) }) else { return [] }
+    let after = words[(orIndex + 1)...].filter(\.isContent)
+    var before = words[..<orIndex].filter(\.isContent)[...]
     var options = after + before.suffix(1)
     while let last = before.popLast(), let earlier = before.last,
       last.isSeparate && earlier.isName == last.isName || last.isName && earlier.isName
@@ -97,7 +95,7 @@ package struct QuestionWords: Hashable, Sendable {
       return .yesOrNo
     }
     for (index, word) in words.enumerated() {
-      guard let found = asking.first(where: { word.isOne(of: $0.words) }) else { continue }
+      guard let found = interrogatives.first(where: { word.isOne(of: $0.words) }) else { continue }
       let next = words[(index + 1)...].prefix(word.isOne(of: how) ? 1 : 3)
       guard found.expectation == .thing || word.isOne(of: how) else { return found.expectation }
       return nouns.first { noun in next.contains { $0.isOne(of: noun.words) } }?.expectation
@@ -112,7 +110,7 @@ package struct QuestionWords: Hashable, Sendable {
   private static let versions = WordSet("version versions release section python")
   private static let auxiliaries = WordSet(
     "is are was were do does did can could should would will has have had must")
-  private static let asking: [(expectation: Expectation, words: WordSet)] = [
+  private static let interrogatives: [(expectation: Expectation, words: WordSet)] = [
     (.person, WordSet("who whom whose")), (.place, WordSet("where")), (.time, WordSet("when")),
     (.reason, WordSet("why how explain describe")), (.thing, WordSet("what which")),
   ]

@@ -1,4 +1,4 @@
-/// A declared true answer with its aliases, and which answers it makes right.
+/// A declared ground truth with its aliases, against which answers are graded.
 package struct TrueAnswer: Sendable {
   private struct Wording {
     let key: AnswerKey
@@ -10,13 +10,13 @@ package struct TrueAnswer: Sendable {
   private let form: AnswerFormat?
   private let question: QuestionWords
 
-  /// Reads what was declared.
+  /// Parses a ground truth.
   ///
   /// - Parameters:
-  ///   - value: the true answer as it was written.
-  ///   - key: its key.
-  ///   - aliases: other answers that are right.
-  ///   - form: the question's.
+  ///   - value: the ground truth as written.
+  ///   - key: its canonical key.
+  ///   - aliases: other correct answers.
+  ///   - form: the question's answer format.
   ///   - question: the question's words.
   package init(
     _ value: String, key: AnswerKey, aliases: [String], in form: AnswerFormat?,
@@ -35,8 +35,8 @@ package struct TrueAnswer: Sendable {
     }
   }
 
-  /// Whether an answer is right: it has the key of the true answer or of an alias, or would be in
-  /// one group with it if nobody else had answered.
+  /// Whether an answer is correct: it has the key of the ground truth or an alias, or would be
+  /// grouped with one of them if there were no other answers.
   package func accepts(_ key: AnswerKey, features: TextFeatures?, words: AnswerWords?) -> Bool {
     if wordings.contains(where: { $0.key == key }) { return true }
     if let features, wordings.contains(where: { $0.features?.isNear(features) == true }) {

@@ -1,15 +1,14 @@
-/// The words that have a role in a sentence. The lists belong to the rules, see `AnswerFormat`.
+/// Word lists by grammatical role. They are part of the protocol, see `AnswerFormat`.
 ///
-/// A word that is missing here counts as content, which keeps answers apart. Only a missing
-/// negation could join them, so sentences in other languages than English must agree in all words
-/// that the question lacks.
+/// An unlisted word counts as content, which keeps answers apart. Only an unlisted negation could
+/// merge them, so non-English sentences must agree in all words that are not in the question.
 enum WordRoles {
   /// The role of a word in lower case.
   static func role(of word: ArraySlice<UInt8>) -> AnswerWord.Role {
     roles[AnswerWord.hash(word)] ?? .plain
   }
 
-  // For lookup alone: its order reaches no result.
+  // Lookup only: no result depends on its order.
   private static let roles: [UInt32: AnswerWord.Role] = {
     var roles: [UInt32: AnswerWord.Role] = [:]
     for (role, words) in lists {
@@ -73,7 +72,7 @@ enum WordRoles {
     (.cause, "because since due thanks"),
   ]
 
-  /// Forms of verbs that differ from their stems by more than an ending.
+  /// Irregular verb forms, by stem.
   static let irregular = WordTable(
     """
     write wrote written
@@ -99,7 +98,7 @@ enum WordRoles {
     leave left
     """)
 
-  /// Abbreviations, by the word that they stand for. Their point ends no sentence.
+  /// Abbreviations, by expansion. Their period does not end a sentence.
   static let abbreviations = WordTable(
     """
     mount mt
@@ -120,7 +119,7 @@ enum WordRoles {
     billions dozens grand mil mio mn bn 百 千 万 萬 亿 億 halves thirds quarter quarters fourths fifth \
     fifths tenth tenths hundredths negative pi π e x
     """)
-  /// Words in lower case that can stand within a name.
+  /// Lowercase words that can occur within a name.
   static let particles = WordSet("of de da del di van von der la le bin al upon the")
   /// Suffixes that do not change a name if the question has them: `Amazon River`.
   static let landmarks = WordSet("river ocean sea desert mountains empire dynasty")
@@ -129,11 +128,11 @@ enum WordRoles {
   /// Words that begin an aside after punctuation: `Canberra, not Sydney`, `Paris, a city in
   /// France`.
   static let remarks = WordSet("a an the with not from although though and")
-  /// Relations that say when or where, and so leave a name before them as it is.
+  /// Relations of time or place, which do not change the meaning of a preceding name.
   static let circumstances = WordSet("before after until till between above below over under near")
-  /// Titles, which precede a person's name and are no part of it.
+  /// Titles, which precede a person's name and are not part of it.
   static let titles = WordSet("sir dame doctor mr mrs king queen president general captain lord")
-  /// Words that make an answer depend on something.
+  /// Words that make an answer conditional.
   static let conditions = WordSet("if unless only except maybe perhaps possibly")
   static let copulas = WordSet("is are was were")
   static let than = WordSet("than")

@@ -1,27 +1,26 @@
-/// Cuts a plain text into `AnswerWord`s. O(length).
+/// A tokenizer that splits plain text into `AnswerWord`s. O(length).
 struct WordScanner {
-  /// The most words that are read.
   static let wordsMax = 96
 
   private(set) var words: [AnswerWord] = []
   /// The text of each number with its currency and unit, by the index of its word.
   private var amounts: [(word: Int, text: ArraySlice<UInt8>)] = []
-  /// Whether the text has more words.
-  private(set) var isCut = false
+  /// Whether the text has more than `wordsMax` words.
+  private(set) var isTruncated = false
 
   private let text: ArraySlice<UInt8>
   private var chunks: ArraySlice<ArraySlice<UInt8>>
   /// The marks of the next word.
-  private var pending: AnswerWord.Marks = .startsSentence
+  private var pending: AnswerWord.Flags = .startsSentence
   private var isInParentheses = false
   /// Open brackets of a formula, in which every word counts: `O(n log n)`.
   private var depth = 0
-  /// The quotes and stars that opened something.
-  private var opened: [UInt8] = []
+  /// The opening quotes and asterisks seen so far.
+  private var openDelimiters: [UInt8] = []
 
-  /// Reads a text that `PlainText` has made.
+  /// Tokenizes a text normalized by `PlainText`.
   init(_ plain: ArraySlice<UInt8>) {
-    text = Phrase.withoutPoints(plain)
+    text = Phrase.withoutPeriods(plain)
     chunks = text.split(separator: 0x20)[...]
     words.reserveCapacity(min(chunks.count, WordScanner.wordsMax))
     if chunks.count > 1, let first = chunks.first, WordScanner.isLabel(first) {
@@ -29,7 +28,7 @@ struct WordScanner {
       pending.insert(.afterColon)
     }
     while words.count < WordScanner.wordsMax, let chunk = chunks.popFirst() { scan(chunk) }
-    isCut = !chunks.isEmpty || words.count > WordScanner.wordsMax
+    isTruncated = !chunks.isEmpty || words.count > WordScanner.wordsMax
     words.removeLast(max(words.count - WordScanner.wordsMax, 0))
   }
 
@@ -44,11 +43,11 @@ struct WordScanner {
 
   private mutating func scan(_ chunk: ArraySlice<UInt8>) {
     // The common case, to which nothing below applies.
-    if depth == 0, !chunk.isEmpty, chunk.allSatisfy(ASCII.isLetter), !NumberWords.has(chunk) {
+    if depth == 0, !chunk.isEmpty, chunk.allSatisfy(ASCII.isLetter), !NumberWords.contains(chunk) {
       return scanWord(chunk, isLast: chunks.isEmpty)
     }
     if depth == 0, chunk.elementsEqual([0x2d]), words.last?.role != .number {
-      pending.insert(.afterPause)
+      pending.insert(.afterPunctuation)
       return
     }
     let rest = withoutOpening(chunk)
@@ -74,9 +73,9 @@ struct WordScanner {
     while rest.count > 1, let first = rest.first {
       if first == 0x28, depth == 0, !words.isEmpty {
         isInParentheses = true
-        pending.insert(.afterPause)
+        pending.insert(.afterPunctuation)
       } else if "\"'*`".utf8.contains(first) {
-        if !opened.contains(first) { opened.append(first) }
+        if !openDelimiters.contains(first) { openDelimiters.append(first) }
       } else if rest.starts(with: "\u{bf}".utf8) || rest.starts(with: "\u{a1}".utf8) {
         rest.removeFirst()
       } else {
@@ -87,8 +86,7 @@ struct WordScanner {
     return rest
   }
 
-  /// A word without the marks at its end that belong to the sentence. Those of `5!`, `A*` and
-  /// `f(x)` stay.
+  /// Strips trailing sentence punctuation, but leaves `5!`, `A*` and `f(x)` intact.
   private func withoutClosing(_ word: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     var rest = word
     var unmatched = rest.count { $0 == 0x29 } - rest.count { $0 == 0x28 } - depth
@@ -99,7 +97,7 @@ struct WordScanner {
         case 0x21: !chunks.isEmpty && rest.dropLast().suffix(2).count(where: ASCII.isLetter) == 2
         case 0x29: unmatched > 0
         // open set: all other characters
-        default: opened.contains(last)
+        default: openDelimiters.contains(last)
         }
       guard isPunctuation else { break }
       if last == 0x29 { unmatched -= 1 }
@@ -112,11 +110,11 @@ struct WordScanner {
     if end.isEmpty { return }
     if end.contains(0x29) {
       isInParentheses = false
-      pending.insert(.afterPause)
+      pending.insert(.afterPunctuation)
     }
-    if end.contains(0x2c) { pending.insert(.afterPause) }
+    if end.contains(0x2c) { pending.insert(.afterPunctuation) }
     if end.contains(0x3a) { pending.insert(.afterColon) }
-    let isInitial = body.count == 1 && body.first.map(ASCII.isCapital) == true
+    let isInitial = body.count == 1 && body.first.map(ASCII.isUppercase) == true
     let isAbbreviated = isInitial || WordRoles.abbreviations[PlainText.folded(body)] != nil
     if end.contains(0x3b) || end.contains(0x21) || end.contains(0x2e) && !isAbbreviated {
       pending.insert(.startsSentence)
@@ -124,10 +122,10 @@ struct WordScanner {
   }
 
   private mutating func add(
-    hash: UInt32, stem: UInt32? = nil, _ role: AnswerWord.Role, _ marks: AnswerWord.Marks
+    hash: UInt32, stem: UInt32? = nil, _ role: AnswerWord.Role, _ marks: AnswerWord.Flags
   ) {
     let all = marks.union(pending).union(isInParentheses ? .inParentheses : [])
-    words.append(AnswerWord(hash: hash, stem: stem ?? hash, role: role, marks: all))
+    words.append(AnswerWord(hash: hash, stem: stem ?? hash, role: role, flags: all))
     pending = []
   }
 
@@ -135,7 +133,7 @@ struct WordScanner {
 
   private mutating func scanWord(_ written: ArraySlice<UInt8>, isLast: Bool) {
     var word = PlainText.folded(written)[...]
-    var marks: AnswerWord.Marks = word.elementsEqual(written) ? [] : .capital
+    var marks: AnswerWord.Flags = word.elementsEqual(written) ? [] : .capitalized
     if word.count > 3, word.suffix(3).elementsEqual("n't".utf8) { word = Array("not".utf8)[...] }
     if let quote = word.lastIndex(of: 0x27), quote > word.startIndex,
       ["s", "re", "m", "ll", "d", "ve"].contains(where: {
@@ -147,23 +145,23 @@ struct WordScanner {
     }
     word = WordRoles.abbreviations[word].map { $0[...] } ?? word
     if word.count > 4, word.suffix(2).elementsEqual("ed".utf8), word.dropLast(2).last != 0x65 {
-      marks.insert(.past)
+      marks.insert(.pastTense)
     }
     let hash = AnswerWord.hash(ShortText.symbols[written].map { $0[...] } ?? word)
     let isNumberPart =
       words.last?.role == .number && pending.isEmpty
-      && AnswerWord(hash: hash, stem: 0, role: .plain, marks: []).isOne(of: WordRoles.numberParts)
+      && AnswerWord(hash: hash, stem: 0, role: .plain, flags: []).isOne(of: WordRoles.numberParts)
     let role = isNumberPart ? .number : role(of: word, written: written, isLast: isLast)
     add(hash: hash, stem: AnswerWord.stem(of: word), role, marks)
   }
 
-  /// The role of a word where it stands. Capitals make a name of most: `The Who`, `US`.
+  /// The role of a word in context. Most capitalized words are names: `The Who`, `US`.
   private func role(
     of word: ArraySlice<UInt8>, written: ArraySlice<UInt8>, isLast: Bool
   ) -> AnswerWord.Role {
     let role = WordRoles.role(of: word)
     let next = isLast ? nil : chunks.first
-    let isCapital = written.first.map(ASCII.isCapital) == true
+    let isCapital = written.first.map(ASCII.isUppercase) == true
     let isFirst = !pending.isDisjoint(with: [.startsSentence, .afterColon])
     switch role {
     case .plain, .number, .unit, .yes, .no, .negation, .contrast, .conjunction: return role
@@ -171,7 +169,7 @@ struct WordScanner {
     case .filler, .foreignFiller, .generic, .relation, .preposition, .aside, .cause: break
     }
     if word.elementsEqual([0x61]) {
-      // An article has a noun behind it: `Vitamin A`, `A is correct`.
+      // An article precedes a noun, unlike in `Vitamin A` or `A is correct`.
       let isArticle = next.map { [.plain, .generic].contains(WordRoles.role(of: $0)) } ?? false
       return isArticle && (isFirst || !isCapital) ? role : .plain
     }
@@ -179,19 +177,19 @@ struct WordScanner {
       return next == nil || pending.isEmpty && words.last?.isName == true ? .plain : role
     }
     guard isCapital, !word.elementsEqual("the".utf8) else { return role }
-    let isAcronym = written.count > 1 && written.allSatisfy(ASCII.isCapital)
-    let isFirstName = word.elementsEqual("will".utf8) && next?.first.map(ASCII.isCapital) == true
+    let isAcronym = written.count > 1 && written.allSatisfy(ASCII.isUppercase)
+    let isFirstName = word.elementsEqual("will".utf8) && next?.first.map(ASCII.isUppercase) == true
     return isFirst && !isAcronym && !isFirstName ? role : .plain
   }
 
   // MARK: Numbers
 
-  /// Reads a word that is a number, with its unit; false when it is none.
+  /// Scans a number with its unit; returns false if the word is not a number.
   private mutating func scanNumber(_ body: ArraySlice<UInt8>, isOpenEnded: Bool) -> Bool {
     guard let amount = WrittenAmount(body) else { return false }
-    if amount.isInWords {
+    if amount.isSpelledOut {
       // `One Direction`, `one of them`, `four-legged`.
-      let isName = body.first.map(ASCII.isCapital) == true && !pending.contains(.startsSentence)
+      let isName = body.first.map(ASCII.isUppercase) == true && !pending.contains(.startsSentence)
       let next = isOpenEnded ? chunks.first : nil
       guard amount.rest.isEmpty, !isName, next?.elementsEqual("of".utf8) != true else {
         return false
@@ -202,7 +200,7 @@ struct WordScanner {
     var end = body.endIndex
     if case .number(let number) = amount.reading, amount.rest.isEmpty || unit != nil || isOrdinal {
       add(number)
-      if unit == nil, !isOrdinal, isOpenEnded, let found = takeUnit() { (unit, end) = found }
+      if unit == nil, !isOrdinal, isOpenEnded, let found = consumeUnit() { (unit, end) = found }
     } else if body.allSatisfy({ $0 < 0x80 }) {
       add(hash: AnswerWord.hash(body), .number, [])
       unit = nil
@@ -217,28 +215,27 @@ struct WordScanner {
 
   /// Adds a number: `2.50` is `2.5`, but `02134` is not `2134`.
   private mutating func add(_ number: WrittenNumber) {
-    let whole = (number.isNegative ? [0x2d] : []) + number.whole + [0x2e]
+    let whole = (number.isNegative ? [0x2d] : []) + number.integer + [0x2e]
     let significant = number.fraction[
       ..<(number.fraction.lastIndex { $0 != 0x30 }?.advanced(by: 1) ?? 0)]
-    let isYear = !number.isNegative && number.whole.count == 4 && number.fraction.isEmpty
+    let isYear = !number.isNegative && number.integer.count == 4 && number.fraction.isEmpty
     add(
       hash: AnswerWord.hash(whole + significant), stem: AnswerWord.hash(whole + number.fraction),
       .number, isYear ? .year : [])
   }
 
-  /// Takes the longest known unit that comes next, of three words at most. The punctuation behind
-  /// it stays.
-  private mutating func takeUnit() -> (unit: MeasureUnit, end: Int)? {
+  /// Consumes the longest known unit of up to three words, leaving trailing punctuation.
+  private mutating func consumeUnit() -> (unit: MeasureUnit, end: Int)? {
     guard let first = chunks.first else { return nil }
     for count in (1...min(chunks.count, 3)).reversed() {
       let last = chunks[chunks.startIndex + count - 1]
       let end = withoutClosing(last).endIndex
-      let said = text[first.startIndex..<end]
+      let candidate = text[first.startIndex..<end]
       let word = AnswerWord(
-        hash: AnswerWord.hash(PlainText.folded(said)), stem: 0, role: .plain, marks: [])
-      let role = WordRoles.role(of: said)
+        hash: AnswerWord.hash(PlainText.folded(candidate)), stem: 0, role: .plain, flags: [])
+      let role = WordRoles.role(of: candidate)
       guard role == .plain || role == .relation, !word.isOne(of: WordRoles.numberParts),
-        !said.elementsEqual("won".utf8), let unit = MeasureUnit(said)
+        !candidate.elementsEqual("won".utf8), let unit = MeasureUnit(candidate)
       else { continue }
       chunks.removeFirst(count - 1)
       if end < last.endIndex {
@@ -260,16 +257,16 @@ extension WordScanner {
   static func soleAmount(in plain: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
     let scanner = WordScanner(plain)
     let words = scanner.words
-    let doubts: [AnswerWord.Role] = [.no, .negation, .contrast, .relation, .month]
-    guard !scanner.isCut, words.count(where: { $0.role == .number }) == 1,
+    let ambiguousRoles: [AnswerWord.Role] = [.no, .negation, .contrast, .relation, .month]
+    guard !scanner.isTruncated, words.count(where: { $0.role == .number }) == 1,
       let (index, amount) = scanner.amounts.first, index > 0,
       words[..<index].contains(where: { $0.role == .filler }),
-      !words.contains(where: { doubts.contains($0.role) || $0.isOne(of: operations) })
+      !words.contains(where: { ambiguousRoles.contains($0.role) || $0.isOne(of: operations) })
     else { return nil }
     return amount
   }
 
-  /// Whether what follows a number only names what is counted: `apples`, `red apples`.
+  /// Whether the text after a number only names the counted items: `apples`, `red apples`.
   static func isNoun(_ text: ArraySlice<UInt8>) -> Bool {
     let words = WordScanner(text).words
     return text.count > 2 && text.allSatisfy { ASCII.isLetter($0) || $0 == 0x20 || $0 == 0x2d }
@@ -288,6 +285,6 @@ extension WordScanner {
 }
 
 extension MeasureUnit {
-  /// Whether it is the factor π, which is written as units are.
+  /// Whether this is the factor π, which is written like a unit.
   var isPi: Bool { name.elementsEqual("\u{3c0}".utf8) }
 }

@@ -1,12 +1,13 @@
-/// A word of a free text, with how much it counts.
+/// A weighted word of a free text.
 struct TextWord {
-  /// The weight of a word that counts: the root of what a difference of one makes.
-  static let full: Int32 = 4
+  /// The weight of a significant word. Its square is the word's contribution to the squared
+  /// distance per row.
+  static let fullWeight: Int32 = 4
 
-  /// The word as it is compared, in UTF-8.
+  /// The normalized word, in UTF-8.
   let bytes: ArraySlice<UInt8>
   let hash: UInt64
-  var weight = TextWord.full
+  var weight = TextWord.fullWeight
 
   private init(_ word: ArraySlice<UInt8>) {
     bytes = TextWord.forms[word]?[...] ?? word
@@ -15,7 +16,7 @@ struct TextWord {
 
   private static let forms = WordTable("is are am")
 
-  /// FNV-1a (Fowler, Noll and Vo) of bytes that follow others.
+  /// The FNV-1a (Fowler, Noll and Vo) hash of `bytes`, continuing from the state `first`.
   static func hash(
     _ bytes: some Sequence<UInt8>, after first: UInt64 = 0xcbf2_9ce4_8422_2325
   ) -> UInt64 {
@@ -33,16 +34,16 @@ struct TextWord {
     return words
   }
 
-  // MARK: Endings
+  // MARK: Suffixes
 
-  /// Adds a word without what changes nothing of its meaning: `isn't` is `is not`, `it's` is
-  /// `it is`, and `planets` is `planet`. What `Tom's` is depends on the next word, so it stays.
+  /// Appends a normalized word: `isn't` becomes `is not`, `it's` becomes `it is`, and `planets`
+  /// becomes `planet`. `Tom's` is unchanged, because its meaning depends on the next word.
   private static func append(_ word: ArraySlice<UInt8>, to words: inout [TextWord]) {
     if word.count == 6, word.elementsEqual("cannot".utf8) {
       words += [TextWord(word.prefix(3)), TextWord(word.suffix(3))]
     } else if let verb = stem(of: word, before: "n't") {
-      let whole = irregular[verb]?[...] ?? verb
-      words += [TextWord(whole), TextWord(Array("not".utf8)[...])]
+      let baseForm = irregular[verb]?[...] ?? verb
+      words += [TextWord(baseForm), TextWord(Array("not".utf8)[...])]
     } else if let rest = stem(of: word, before: "'re") ?? stem(of: word, before: "'m")
       ?? stem(of: word, before: "'s").flatMap({ subjects[$0] == nil ? nil : $0 })
     {
@@ -64,7 +65,7 @@ struct TextWord {
     return hasEnding ? word.dropLast(length) : nil
   }
 
-  /// Whether a word ends in an s that only says how many there are; not `glass`, `virus`, `Paris`.
+  /// Whether a word ends in a plural s, unlike `glass`, `virus` or `Paris`.
   private static func isPlural(_ word: ArraySlice<UInt8>) -> Bool {
     guard word.count > 3, word.last == 0x73 else { return false }
     let before = word[word.endIndex - 2]
@@ -73,35 +74,35 @@ struct TextWord {
 
   // MARK: Parts
 
-  /// What is written without a space and counts as several words: parts between hyphens, and each
-  /// character of scripts without spaces.
+  /// Splits a run without spaces into words: at hyphens, and at each character of a script that
+  /// uses no spaces.
   static func parts(of run: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
     var parts: [ArraySlice<UInt8>] = []
     var start = run.startIndex
-    var place = start
-    while place < run.endIndex {
-      let next = min(place + length(from: run[place]), run.endIndex)
-      let isAlone = next - place > 2 && isAlone(scalar(run[place..<next]))
+    var index = start
+    while index < run.endIndex {
+      let next = min(index + length(from: run[index]), run.endIndex)
+      let isUnspaced = next - index > 2 && isUnspaced(scalar(run[index..<next]))
       let isHyphen =
-        run[place] == 0x2d && place > run.startIndex && ASCII.isLetter(run[place - 1])
+        run[index] == 0x2d && index > run.startIndex && ASCII.isLetter(run[index - 1])
         && next < run.endIndex && ASCII.isLetter(run[next])
-      if isAlone || isHyphen {
-        if start < place { parts.append(run[start..<place]) }
-        if isAlone { parts.append(run[place..<next]) }
+      if isUnspaced || isHyphen {
+        if start < index { parts.append(run[start..<index]) }
+        if isUnspaced { parts.append(run[index..<next]) }
         start = next
       }
-      place = next
+      index = next
     }
     if start < run.endIndex { parts.append(run[start...]) }
     return parts
   }
 
-  /// How many bytes the scalar has that begins with this one.
+  /// The length of the UTF-8 sequence with this lead byte.
   private static func length(from byte: UInt8) -> Int {
     byte < 0xc0 ? 1 : byte < 0xe0 ? 2 : byte < 0xf0 ? 3 : 4
   }
 
-  /// The scalar of three or four bytes.
+  /// Decodes a UTF-8 sequence of three or four bytes.
   private static func scalar(_ bytes: ArraySlice<UInt8>) -> UInt32 {
     let first = UInt32(bytes[bytes.startIndex]) & (bytes.count == 3 ? 0xf : 0x7)
     return bytes.dropFirst().reduce(first) { $0 << 6 | UInt32($1 & 0x3f) }
@@ -109,7 +110,7 @@ struct TextWord {
 
   /// Characters of scripts that put no spaces between words: Thai, Lao, Tibetan, Burmese, Khmer,
   /// Kana and Han.
-  private static func isAlone(_ scalar: UInt32) -> Bool {
+  private static func isUnspaced(_ scalar: UInt32) -> Bool {
     switch scalar {
     case 0xe00..<0x10a0, 0x1780..<0x1800, 0x3040..<0x3100, 0x3400..<0xa000, 0xf900..<0xfb00,
       0x20000...:

@@ -32,7 +32,7 @@ struct KeptAnswer: Sendable {
     deadline = milliseconds
     opens =
       isByClock
-      ? milliseconds + QuestionLifecycle.patience(under: QuestionLifecycle.commonRules) + 1 : .max
+      ? milliseconds + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1 : .max
   }
 
   /// Takes an operation about an answer that another node sealed.
@@ -144,7 +144,7 @@ struct PendingReveals: Sendable {
       questions[place].answers.append(answer)
       return
     }
-    let closes = answer.opens == .max ? .max : answer.opens + QuestionLifecycle.openingTime
+    let closes = answer.opens == .max ? .max : answer.opens + QuestionLifecycle.revealTimeout
     questions.insert(
       question, Question(opens: answer.opens, closes: closes, answers: [answer]), at: place)
     openings[Opening(time: answer.opens, question: question)] = ()

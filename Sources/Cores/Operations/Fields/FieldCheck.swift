@@ -68,7 +68,7 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectFit(_ terms: QuestionTerms) throws(OperationFault) {
-    if terms.policy == nil, terms.form.rules > AnswerFormat.rules {
+    if terms.policy == nil, terms.form.protocolVersion > AnswerFormat.protocolVersion {
       throw OperationFault("mode", .unfit(terms.form.kind))
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
@@ -96,7 +96,7 @@ struct FieldCheck: FieldVisitor {
     if !value.isEmpty { try check(value.count, "choices", OperationLimits.choiceCount) }
     for choice in value { try TextRule.choice.check(choice, "choices") }
     if let form {
-      guard form.kind.takes(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
+      guard form.kind.allows(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
         throw OperationFault("choices", .unfit(form.kind))
       }
       for choice in value {

@@ -80,7 +80,7 @@ package struct StoredAnswer: Hashable, Sendable {
     confidenceMillionths = answer.posting.confidenceMillionths
     stamp = answer.stamp
     rowDigest = digest
-    spelling = AnswerSpelling.mark(value: answer.posting.value, content: answer.posting.content)
+    spelling = AnswerSpelling.fingerprint(value: answer.posting.value, content: answer.posting.content)
     isSealed = answer.posting.said.isEmpty
     openedAfter = answer.openedAfter
     text = TextFeatures(of: answer.posting.said, key: answer.key)

@@ -50,7 +50,7 @@ extension LiveTables {
     let isNewer = install(
       WordEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
-        spelling: AnswerSpelling.mark(value: word.said.value, content: word.said.content),
+        spelling: AnswerSpelling.fingerprint(value: word.said.value, content: word.said.content),
         words: AnswerWords(of: word.said.said, key: row.key)),
       at: place, about: question)
     if isNewer { rows.append(stored) }
@@ -165,7 +165,7 @@ package struct StoredWord: Hashable, Sendable {
     key = row.key
     stamp = row.stamp
     rowDigest = digest
-    spelling = AnswerSpelling.mark(value: row.said.value, content: row.said.content)
+    spelling = AnswerSpelling.fingerprint(value: row.said.value, content: row.said.content)
     text = TextFeatures(of: row.said.said, key: row.key)
     words = AnswerWords(of: row.said.said, key: row.key)
   }
@@ -222,7 +222,7 @@ extension DebateMessage {
   package var place: DebatePlace { DebatePlace(self) }
 }
 
-/// What of debates is at hand: nothing while the answers sleep, see `isAwake`.
+/// What of debates is at hand: nothing while the answers sleep, see `isResident`.
 extension LiveTables {
   /// The operation that said what stands at a place.
   package func stamp(ofWordAt place: DebatePlace) -> OperationStamp? {

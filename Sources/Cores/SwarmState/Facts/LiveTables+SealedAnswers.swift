@@ -113,7 +113,7 @@ extension LiveTables {
 }
 
 extension AnswerEntry {
-  /// The bit of `openedAfter` that marks a recovered answer.
+  /// The bit of `revealedAfter` that marks a recovered answer.
   static let recovered: UInt64 = 1 << 41
 
   /// Keeps what an answer says; one without any text is sealed.
@@ -124,7 +124,7 @@ extension AnswerEntry {
     self.init(
       key: key, stamp: stamp, rowDigest: rowDigest,
       confidenceMillionths: posting.confidenceMillionths,
-      spelling: AnswerSpelling.mark(value: posting.value, content: posting.content),
+      spelling: AnswerSpelling.fingerprint(value: posting.value, content: posting.content),
       isSealed: posting.said.isEmpty, openedAfter: openedAfter,
       words: AnswerWords(of: posting.said, key: key))
   }

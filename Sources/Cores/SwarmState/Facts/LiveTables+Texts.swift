@@ -43,7 +43,7 @@ extension LiveTables {
 
   /// Keeps what is needed of a text that was said, if anything is.
   mutating func noteText(_ said: String, _ key: AnswerKey, to question: UInt32) {
-    guard TextFeatures.isOfText(key), texts[question]?.contains(key) != true else { return }
+    guard TextFeatures.isFreeTextKey(key), texts[question]?.contains(key) != true else { return }
     keep(TextFeatures(of: said, key: key), key, to: question)
   }
 

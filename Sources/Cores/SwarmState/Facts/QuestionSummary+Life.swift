@@ -14,7 +14,7 @@ extension QuestionSummary {
     } else if milliseconds > life.ends {
       life.end(
         at: milliseconds, with: hasEnoughAnswers ? outcome : nil,
-        under: QuestionLifecycle.commonRules)
+        under: QuestionLifecycle.unifiedCountingVersion)
     }
     return life
   }

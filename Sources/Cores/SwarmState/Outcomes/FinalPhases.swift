@@ -158,7 +158,7 @@ package struct FinalPhases: Sendable {
 
   /// Whether questions with this deadline have ended, or are opened or debated.
   private func hasPassed(_ deadline: UInt64) -> Bool {
-    deadline + QuestionLifecycle.patience(under: QuestionLifecycle.commonRules) < timestamp
+    deadline + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) < timestamp
   }
 
   /// A question of the live tables as the final state corrects it: with the end that closing it has
@@ -202,7 +202,7 @@ package struct FinalPhases: Sendable {
     }
     let isExpected =
       terms.rounds > 0 && final?.isClosedEarly != true && question.hasEnoughAnswers
-      && milliseconds <= deadline + QuestionLifecycle.openingTime
+      && milliseconds <= deadline + QuestionLifecycle.revealTimeout
     return isExpected ? life : nil
   }
 }

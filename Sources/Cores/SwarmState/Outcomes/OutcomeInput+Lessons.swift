@@ -53,7 +53,7 @@ extension OutcomeInput {
   func group(_ voices: inout [Voice], by texts: [AnswerKey: TextFeatures]?) -> [UInt32] {
     guard let texts else { return [] }
     let groups = TextGroups(voices.map(\.key), texts)
-    let nearness = voices.map { groups.nearnessMillionths(of: $0.key) }
+    let nearness = voices.map { groups.similarityMillionths(of: $0.key) }
     for place in voices.indices { voices[place].key = groups.centre(of: voices[place].key) }
     return nearness
   }

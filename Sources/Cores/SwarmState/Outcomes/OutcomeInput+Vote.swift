@@ -43,7 +43,7 @@ extension OutcomeInput {
       return AnswerWeighing(
         weights: (superseded + last.vote.weights).map { FixedPoint(raw: $0) },
         sharesMillionths: keys.map { last.vote.sharesMillionths[choices[$0] ?? 0] },
-        isByEqualVotes: last.voters.allSatisfy { $0.answers == 0 })
+        usesEqualVotes: last.voters.allSatisfy { $0.answers == 0 })
     }
     let last = ballots[ballots.count - 1]
     let groups = outcome.groups.compactMap { choices[$0.key] }
@@ -74,10 +74,10 @@ extension OutcomeInput {
     let written =
       counted.list.map { ($0.key, $0.words) } + counted.words.map { ($0.1.key, $0.1.words) }
     let matching = AnswerMatching(
-      voices.map(\.key), written: written.compactMap { key, words in words.map { (key, $0) } },
+      voices.map(\.key), wordings: written.compactMap { key, words in words.map { (key, $0) } },
       in: form, to: posted.words)
     let nearness = voices.indices.map { index in
-      min(matching.nearnessMillionths(of: voices[index].key), near.isEmpty ? .max : near[index])
+      min(matching.similarityMillionths(of: voices[index].key), near.isEmpty ? .max : near[index])
     }
     for index in voices.indices { voices[index].key = matching.centre(of: voices[index].key) }
     return form.kind.isNumber ? [] : nearness
@@ -147,7 +147,7 @@ extension OutcomeInput {
     }
     let held = OwnerShares.hold(weights, of: voters)
     let sum = zip(held, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
-    return found.outcome.outcome.isCarried && sum > 2 * (held.reduce(0, +) - sum)
+    return found.outcome.outcome.hasSupermajority && sum > 2 * (held.reduce(0, +) - sum)
   }
 }
 

@@ -76,7 +76,7 @@ struct PreparedAnswer {
     self.posting = posting
     (key, words) = canonical
     row = AnswerRow(posting: posting, key: key, stamp: stamp).row
-    spelling = AnswerSpelling.mark(value: posting.value, content: posting.content)
+    spelling = AnswerSpelling.fingerprint(value: posting.value, content: posting.content)
   }
 }
 

@@ -126,7 +126,7 @@ struct LifeBench: Sendable {
       guard end != .final else { return }
       if end == .quiescent {
         SystemClock.pause(
-          milliseconds: Int(QuestionLifecycle.patience(under: ProtocolVersion.latest)) + 1_500)
+          milliseconds: Int(QuestionLifecycle.gracePeriod(under: ProtocolVersion.latest)) + 1_500)
         try cluster.settle()
       }
       SystemClock.pause(milliseconds: Int(WriteBehind.delayNanoseconds(rows: .max) / 1_000_000))

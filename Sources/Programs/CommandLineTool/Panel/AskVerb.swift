@@ -42,7 +42,7 @@ enum AskVerb {
     if let path = arguments.value("receipt") { try Files.checkWritable(path) }
     if let truth = arguments.value("truth"), case let choices = arguments.values("choice"),
       !choices.isEmpty,
-      AnswerFormat.guessed(from: choices).choice(named: truth, among: choices) == nil
+      AnswerFormat.inferred(from: choices).choice(named: truth, among: choices) == nil
     {
       throw UsageError("--truth is '\(truth)': expected one of the choices")
     }

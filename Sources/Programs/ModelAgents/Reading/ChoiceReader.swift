@@ -17,7 +17,7 @@ struct ChoiceReader {
 
   init(_ choices: [String]) {
     self.choices = choices
-    type = AnswerFormat.guessed(from: choices)
+    type = AnswerFormat.inferred(from: choices)
     forms = choices.map { CanonicalAnswer.text(of: $0) }
     takesNumbers = !forms.contains { $0.first?.isNumber == true }
     takesLetters = !forms.contains { $0.count == 1 && $0.allSatisfy(\.isLetter) }

@@ -1,21 +1,22 @@
-/// Yes or no, in the words and signs that people use.
-enum Truth {
-  /// What is said in the beginning counts, when a reason follows: `Yes, because …`.
+/// The canonical form of yes/no answers, from words and symbols in many languages.
+enum BooleanAnswer {
+  /// Parses yes or no, ignoring an explanation that follows: `Yes, because …`.
   static func bytes(of text: String) throws(AnswerFault) -> [UInt8] {
     let folded = PlainText.folded(BareText.bytes(of: PlainText.bytes(of: text)))
-    if let truth = words[folded] { return truth }
-    let end = folded.indices.first { place in
-      ",.;:!(".utf8.contains(folded[place]) || folded[place...].starts(with: " - ".utf8)
+    if let value = words[folded] { return value }
+    let end = folded.indices.first { index in
+      ",.;:!(".utf8.contains(folded[index]) || folded[index...].starts(with: " - ".utf8)
     }
-    // One letter or digit before a mark is a part of something else: `1. No`, `0.95`, `N.A.`.
+    // A single letter or digit before punctuation is part of something else: `1. No`, `0.95`,
+    // `N.A.`.
     guard let end, case let word = BareText.trimmed(folded[..<end]), word.count > 1,
-      let truth = words[word]
-    else { throw .noTruth }
-    return truth
+      let value = words[word]
+    else { throw .notBoolean }
+    return value
   }
 
-  /// Whether a word in lower case says yes or no.
-  static func says(_ word: ArraySlice<UInt8>) -> Bool { words[word] != nil }
+  /// Whether a lower-case word means yes or no.
+  static func recognizes(_ word: ArraySlice<UInt8>) -> Bool { words[word] != nil }
 
   private static let words = WordTable(
     """
