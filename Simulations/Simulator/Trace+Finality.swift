@@ -67,7 +67,7 @@ extension FinalityMessage {
     switch self {
     case .proposal(let proposal):
       "proposal \(proposal.block.header.height) in view \(proposal.block.header.view)"
-    case .vote(let vote), .handover(let vote), .consent(let vote, _, _), .rulesConsent(let vote):
+    case .vote(let vote), .handover(let vote), .consent(let vote, _, _), .upgradeConsent(let vote):
       "vote \(vote.statement.kind) in view \(vote.statement.view) of \(vote.signer)"
     case .certificate(let certificate):
       "certificate \(certificate.statement.kind) in view \(certificate.statement.view)"
@@ -78,9 +78,9 @@ extension FinalityMessage {
     case .block(let block): "block \(block.header.height)"
     case .segment(let blocks, _): "segment of \(blocks.count) blocks"
     case .wanted(let demand): demand.traceText
-    case .memoryQuery: "question what it signed"
-    case .memoryReply: "answer what it signed"
-    case .ending(let certificate): "end of epoch \(certificate.statement.epoch)"
+    case .recoveryQuery: "question what it signed"
+    case .recoveryReply: "answer what it signed"
+    case .handoverCertificate(let certificate): "end of epoch \(certificate.statement.epoch)"
     }
   }
 }

@@ -6,26 +6,26 @@ import Records
 import Testing
 import Wire
 
-@Suite struct FinalityDoorTests {
+@Suite struct FinalityVerifierTests {
   static func vote(
-    _ kind: StatementKind = .notarize, chain: ChainID = Four.chain, epoch: UInt64 = 1,
+    _ kind: StatementKind = .notarize, chain: ChainID = BFTCluster.chain, epoch: UInt64 = 1,
     signer: UInt16 = 0, key: Int = 0
   ) -> Vote {
     let hash = kind == .nullify ? Digest.zero : Digest(words: 9, 9, 9, 9)
     return Vote(
       signing: Statement(kind: kind, chain: chain, epoch: epoch, view: 5, hash: hash),
-      as: signer, with: Four.keys[key])
+      as: signer, with: BFTCluster.keys[key])
   }
 
   static func verifier() -> FinalityVerifier {
-    var verifier = FinalityVerifier(chain: Four.chain)
-    verifier.learn(Four.configuration(0).genesis, epoch: 1)
+    var verifier = FinalityVerifier(chain: BFTCluster.chain)
+    verifier.learn(BFTCluster.configuration(0).genesis, epoch: 1)
     return verifier
   }
 
-  @Test func `a vote of a validator passes`() {
-    var verifier = FinalityDoorTests.verifier()
-    #expect(verifier.check(.vote(FinalityDoorTests.vote())) != nil)
+  @Test func `a validator's vote is accepted`() {
+    var verifier = FinalityVerifierTests.verifier()
+    #expect(verifier.check(.vote(FinalityVerifierTests.vote())) != nil)
   }
 
   static let forged: [Vote] = [
@@ -39,15 +39,15 @@ import Wire
     vote(.reconfigure),
   ]
 
-  @Test(arguments: forged) func `a vote that is not a validator's on a view is refused`(
+  @Test(arguments: forged) func `a vote with a wrong signer, chain, epoch or kind is rejected`(
     vote: Vote
   ) {
-    var verifier = FinalityDoorTests.verifier()
+    var verifier = FinalityVerifierTests.verifier()
     #expect(verifier.check(.vote(vote)) == nil)
   }
 
   static func certificate(
-    _ signers: [UInt16], _ kind: StatementKind = .notarize, chain: ChainID = Four.chain,
+    _ signers: [UInt16], _ kind: StatementKind = .notarize, chain: ChainID = BFTCluster.chain,
     epoch: UInt64 = 1
   ) -> Certificate {
     let votes = signers.map {
@@ -57,20 +57,20 @@ import Wire
       statement: votes[0].statement, signers: signers, signatures: votes.map(\.signature))
   }
 
-  @Test func `a quorum's certificate passes, and costs nothing after its votes`() {
-    var verifier = FinalityDoorTests.verifier()
+  @Test func `a quorum certificate is accepted without verifying known votes again`() {
+    var verifier = FinalityVerifierTests.verifier()
     for signer in 0..<3 {
-      _ = verifier.check(.vote(FinalityDoorTests.vote(signer: UInt16(signer), key: signer)))
+      _ = verifier.check(.vote(FinalityVerifierTests.vote(signer: UInt16(signer), key: signer)))
     }
     let checks = verifier.memo.checks
-    #expect(verifier.check(.certificate(FinalityDoorTests.certificate([0, 1, 2]))) != nil)
+    #expect(verifier.check(.certificate(FinalityVerifierTests.certificate([0, 1, 2]))) != nil)
     #expect(verifier.memo.checks == checks)
   }
 
   @Test(arguments: [[0, 1], [0, 1, 1], [1, 0, 2], [0, 1, 2, 3], [0, 1, 7]] as [[UInt16]])
-  func `a certificate of other than a quorum in order is refused`(signers: [UInt16]) {
-    var verifier = FinalityDoorTests.verifier()
-    #expect(verifier.check(.certificate(FinalityDoorTests.certificate(signers))) == nil)
+  func `a certificate is rejected unless its signers are exactly a sorted quorum`(signers: [UInt16]) {
+    var verifier = FinalityVerifierTests.verifier()
+    #expect(verifier.check(.certificate(FinalityVerifierTests.certificate(signers))) == nil)
   }
 
   static let messages: [FinalityMessage] = [
@@ -82,88 +82,89 @@ import Wire
     .certificateRequest(epoch: 1, first: 3, last: 9),
     .blockRequest(hash: Digest(words: 1, 2, 3, 4)),
     .heightRequest(first: 7, count: 64),
-    .memoryQuery(nonce: 77, epoch: 1),
+    .recoveryQuery(nonce: 77, epoch: 1),
     .wanted(.root(height: 300)),
     .wanted(.bundle(LanePosition(lane: LaneID(digest: Digest(words: 1, 2, 3, 4)), number: 300))),
-    .memoryReply(nonce: 77, epoch: 1, highest: certificate([0, 1, 2])),
-    .memoryReply(nonce: 77, epoch: 1, highest: nil),
+    .recoveryReply(nonce: 77, epoch: 1, highest: certificate([0, 1, 2])),
+    .recoveryReply(nonce: 77, epoch: 1, highest: nil),
     .handover(vote(.handover)),
-    .ending(certificate([0, 1, 2], .handover)),
-    .proposal(BFTLiarTests.falseProposal(by: 0)),
-    .block(BFTLiarTests.falseProposal(by: 0).block),
-    .segment([BFTLiarTests.falseProposal(by: 0).block], certificate([0, 1, 2])),
-    .consent(vote(.reconfigure), added: [], removed: [NodeID(key: Four.keys[0].publicKey)]),
+    .handoverCertificate(certificate([0, 1, 2], .handover)),
+    .proposal(BFTByzantineTests.wrongRootProposal(by: 0)),
+    .block(BFTByzantineTests.wrongRootProposal(by: 0).block),
+    .segment([BFTByzantineTests.wrongRootProposal(by: 0).block], certificate([0, 1, 2])),
+    .consent(vote(.reconfigure), added: [], removed: [NodeID(key: BFTCluster.keys[0].publicKey)]),
   ]
 
-  /// What a validator signs to consent to the removal of another.
+  /// Returns a validator's signed consent to the removal of another.
   static func consent(
-    view: UInt64 = 0, epoch: UInt64 = 1, chain: ChainID = Four.chain, signer: UInt16 = 0,
+    view: UInt64 = 0, epoch: UInt64 = 1, chain: ChainID = BFTCluster.chain, signer: UInt16 = 0,
     key: Int = 0, to removed: [NodeID]? = nil
   ) -> FinalityMessage {
-    let leaver = [NodeID(key: Four.keys[1].publicKey)]
+    let departing = [NodeID(key: BFTCluster.keys[1].publicKey)]
     let statement = Statement(
       kind: .reconfigure, chain: chain, epoch: epoch, view: view,
-      hash: Reconfiguration.hash(added: [], removed: removed ?? leaver))
+      hash: Reconfiguration.hash(added: [], removed: removed ?? departing))
     return .consent(
-      Vote(signing: statement, as: signer, with: Four.keys[key]), added: [],
-      removed: removed == [] ? [] : leaver)
+      Vote(signing: statement, as: signer, with: BFTCluster.keys[key]), added: [],
+      removed: removed == [] ? [] : departing)
   }
 
-  @Test func `a validator's consent passes`() {
-    var verifier = FinalityDoorTests.verifier()
-    #expect(verifier.check(FinalityDoorTests.consent()) != nil)
+  @Test func `a validator's consent is accepted`() {
+    var verifier = FinalityVerifierTests.verifier()
+    #expect(verifier.check(FinalityVerifierTests.consent()) != nil)
   }
 
-  static let refused: [FinalityMessage] = [
-    // Of another view with the same hash: it would spoil the certificate of the others.
+  static let inconsistent: [FinalityMessage] = [
+    // The same hash in another view, which would invalidate a certificate formed with the other
+    // consents.
     consent(view: 1),
     consent(epoch: 2), consent(chain: ChainID(digest: Digest(words: 8, 8, 8, 8))),
     consent(signer: 1), consent(signer: 9), consent(to: []),
-    consent(to: [NodeID(key: Four.keys[2].publicKey)]),
+    consent(to: [NodeID(key: BFTCluster.keys[2].publicKey)]),
     .handover(vote(.handover)),
     .segment([], certificate([0, 1, 2])),
-    .segment([BFTLiarTests.falseProposal(by: 0).block], certificate([0, 1, 2])),
+    .segment([BFTByzantineTests.wrongRootProposal(by: 0).block], certificate([0, 1, 2])),
     .consent(vote(.reconfigure), added: [], removed: []),
     .certificateRequest(epoch: 1, first: 9, last: 3),
     .certificateRequest(epoch: 1, first: 1, last: 65),
     .heightRequest(first: 0, count: 1),
     .heightRequest(first: 1, count: 65),
     .heightRequest(first: 1, count: 0),
-    .memoryReply(nonce: 1, epoch: 2, highest: certificate([0, 1, 2])),
-    .ending(certificate([0, 1, 2])),
-    .ending(certificate([0, 1, 2], .finalize)),
-    .ending(certificate([0, 1], .handover)),
-    .ending(certificate([0, 1, 1], .handover)),
-    .ending(certificate([0, 1, 2], .handover, epoch: 2)),
-    .ending(
+    .recoveryReply(nonce: 1, epoch: 2, highest: certificate([0, 1, 2])),
+    .handoverCertificate(certificate([0, 1, 2])),
+    .handoverCertificate(certificate([0, 1, 2], .finalize)),
+    .handoverCertificate(certificate([0, 1], .handover)),
+    .handoverCertificate(certificate([0, 1, 1], .handover)),
+    .handoverCertificate(certificate([0, 1, 2], .handover, epoch: 2)),
+    .handoverCertificate(
       certificate([0, 1, 2], .handover, chain: ChainID(digest: Digest(words: 8, 8, 8, 8)))),
-    .ending(
+    .handoverCertificate(
       Certificate(
         statement: vote(.handover).statement, signers: [0, 1, 2],
         signatures: certificate([0, 1, 2]).signatures)),
     .certificate(certificate([0, 1, 2], .handover)),
     .proposal(
       Proposal(
-        block: BFTLiarTests.falseProposal(by: 0).block,
-        leaderSignature: BFTLiarTests.falseProposal(by: 1).leaderSignature,
+        block: BFTByzantineTests.wrongRootProposal(by: 0).block,
+        leaderSignature: BFTByzantineTests.wrongRootProposal(by: 1).leaderSignature,
         parentCertificate: nil, nullifications: [])),
     .proposal(
       Proposal(
-        block: BFTLiarTests.falseProposal(by: 0).block,
-        leaderSignature: BFTLiarTests.falseProposal(by: 0).leaderSignature,
+        block: BFTByzantineTests.wrongRootProposal(by: 0).block,
+        leaderSignature: BFTByzantineTests.wrongRootProposal(by: 0).leaderSignature,
         parentCertificate: certificate([0, 1, 2]), nullifications: [])),
   ]
 
-  @Test(arguments: refused) func `a message whose parts disagree is refused`(
+  @Test(arguments: inconsistent) func `an inconsistent message is rejected`(
     message: FinalityMessage
   ) {
-    var verifier = FinalityDoorTests.verifier()
+    var verifier = FinalityVerifierTests.verifier()
     #expect(verifier.check(message) == nil)
   }
 
-  @Test func `a quorum's word on the end of an epoch passes`() {
-    var verifier = FinalityDoorTests.verifier()
-    #expect(verifier.check(.ending(FinalityDoorTests.certificate([0, 1, 2], .handover))) != nil)
+  @Test func `a handover certificate is accepted`() {
+    var verifier = FinalityVerifierTests.verifier()
+    #expect(verifier.check(.handoverCertificate(FinalityVerifierTests.certificate([0, 1, 2], .handover))) != nil)
   }
 
   @Test func `a body beyond its limit is not decoded`() {
@@ -176,7 +177,7 @@ import Wire
     #expect(throws: WireError.notCanonical) { try BlockBody(decoding: twice.encoded) }
   }
 
-  @Test(arguments: messages) func `a message is read as it was written and no shorter`(
+  @Test(arguments: messages) func `a message round-trips and is rejected at any other length`(
     message: FinalityMessage
   ) throws {
     let bytes = message.encoded
@@ -189,7 +190,7 @@ import Wire
     #expect(throws: WireError.self) { try FinalityMessage(decoding: bytes + [0]) }
   }
 
-  /// Validator 0's verifier after both votes of everybody.
+  /// Returns validator 0's verifier after every validator's notarize and finalize vote.
   private func afterView() -> FinalityVerifier {
     var verifier = Self.verifier()
     for kind in [StatementKind.notarize, .finalize] {

@@ -32,30 +32,30 @@ import Wire
       chain: chain, epoch: 1, height: 1, view: 1, parentView: 0, parentHash: chain.digest,
       proposer: 0, timestamp: 1, bodyRoot: body.root, bodyByteCount: UInt32(body.encoded.count),
       entryCount: 1, executedHeight: 0, executedRoot: .zero,
-      validatorSetHash: Four.configuration(0).genesis.hash)
+      validatorSetHash: BFTCluster.configuration(0).genesis.hash)
     let block = Block(header: header, body: body)
     let vote = Vote(
       signing: Statement(kind: .notarize, chain: chain, epoch: 1, view: 1, hash: block.hash),
-      as: 0, with: Four.keys[0])
+      as: 0, with: BFTCluster.keys[0])
     return .proposal(
       Proposal(
         block: block, leaderSignature: vote.signature, parentCertificate: nil, nullifications: []))
   }
 
-  @Test func `a fork passes the verifier only against a validator, and of the chain's own swarm`()
+  @Test func `a fork proof is accepted only against a validator and for the chain's swarm`()
     throws
   {
     let chain = ChainID(cluster: ForkVerifierTests.cluster, swarm: ForkVerifierTests.swarm)
     var verifier = FinalityVerifier(chain: chain)
-    verifier.learn(Four.configuration(0).genesis, epoch: 1)
-    let proof = try ForkVerifierTests.fork(Four.keys[2])
-    let stranger = try ForkVerifierTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))
-    let elsewhere = ClusterID(digest: Digest(words: 7, 7, 7, 7))
+    verifier.learn(BFTCluster.configuration(0).genesis, epoch: 1)
+    let proof = try ForkVerifierTests.fork(BFTCluster.keys[2])
+    let nonValidatorProof = try ForkVerifierTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))
+    let otherCluster = ClusterID(digest: Digest(words: 7, 7, 7, 7))
     func passes(_ transaction: ValidatorTransaction) -> Bool {
       verifier.check(ForkVerifierTests.proposal(transaction, in: chain)) != nil
     }
     #expect(passes(.fork(proof, of: ForkVerifierTests.cluster)))
-    #expect(!passes(.fork(stranger, of: ForkVerifierTests.cluster)))
-    #expect(!passes(.fork(proof, of: elsewhere)))
+    #expect(!passes(.fork(nonValidatorProof, of: ForkVerifierTests.cluster)))
+    #expect(!passes(.fork(proof, of: otherCluster)))
   }
 }

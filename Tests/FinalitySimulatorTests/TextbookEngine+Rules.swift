@@ -67,7 +67,7 @@ extension TextbookEngine {
       return
     }
     asked.insert(block.hash)
-    effects.checkWanted.append(CheckWanted(block: block, parentChain: parents))
+    effects.validationRequests.append(ValidationRequest(block: block, parentChain: parents))
   }
 
   /// The blocks above the final one up to `hash`.
@@ -126,8 +126,8 @@ extension TextbookEngine {
     else { return }
     views[view, default: View()].isProposed = true
     let height = tip.height + UInt64(chain.count)
-    effects.bodyWanted.append(
-      BodyWanted(
+    effects.bodyRequests.append(
+      BodyRequest(
         view: view,
         parent: BlockReference(epoch: 1, view: parent.view, height: height, hash: parent.hash),
         parentChain: chain))

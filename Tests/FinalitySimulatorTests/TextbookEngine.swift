@@ -115,7 +115,7 @@ struct TextbookEngine: FinalityEngine {
       roots[height] = root
     case .blocksLoaded(_, let blocks, let certificate, _, let peer):
       if let certificate { effects.sends.append((peer, .segment(blocks, certificate))) }
-    case .proposeChange, .consentToRules, .resumeVoting, .compared, .unconfirmed: break
+    case .proposeChange, .consentToVersion, .resumeVoting, .compared, .unconfirmed: break
     case .deadline: tick(now, &effects)
     case .turnEnded: advance(now, &effects)
     }
@@ -149,13 +149,13 @@ struct TextbookEngine: FinalityEngine {
     case .blockRequest(let hash):
       if let block = blocks[hash] { effects.sends.append((peer, .block(block))) }
     case .heightRequest(let first, let count):
-      effects.blocksWanted.append(BlocksWanted(first: first, count: Int(count), peer: peer))
+      effects.loadRequests.append(BlockLoadRequest(first: first, count: Int(count), peer: peer))
     case .block(let block): blocks[block.hash] = block
     case .segment(let segment, let certificate):
       for block in segment { blocks[block.hash] = block }
       learn(certificate)
-    case .certificateRequest, .memoryQuery, .memoryReply, .consent, .handover, .ending,
-      .rulesConsent, .wanted:
+    case .certificateRequest, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+      .upgradeConsent, .wanted:
       break
     }
   }

@@ -24,7 +24,7 @@ extension AdversaryState {
     case .proposal(let proposal):
       return [message, .vote(sign(.nullify, like: proposal.leaderVote, hash: .zero))]
     case .certificate, .status, .certificateRequest, .blockRequest, .heightRequest, .block,
-      .segment, .memoryQuery, .memoryReply, .consent, .handover, .ending, .rulesConsent, .wanted:
+      .segment, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
       return [message]
     }
   }

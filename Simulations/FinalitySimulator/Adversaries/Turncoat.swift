@@ -15,7 +15,7 @@ extension AdversaryState {
       guard receiver == victim, let shown else { return [message] }
       return [message, .proposal(twin(of: shown))]
     case .vote, .certificate, .certificateRequest, .blockRequest, .heightRequest, .block, .segment,
-      .memoryQuery, .memoryReply, .consent, .handover, .ending, .rulesConsent, .wanted:
+      .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
       return [message]
     }
   }

@@ -7,9 +7,9 @@ extension AdversaryState {
     switch message {
     case .vote(let vote): vote.statement.kind == .finalize ? [] : [message]
     case .certificate: receiver == 0 ? [message] : []
-    case .memoryReply, .segment: []
+    case .recoveryReply, .segment: []
     case .proposal, .status, .certificateRequest, .blockRequest, .heightRequest, .block,
-      .memoryQuery, .consent, .handover, .ending, .rulesConsent, .wanted:
+      .recoveryQuery, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
       [message]
     }
   }

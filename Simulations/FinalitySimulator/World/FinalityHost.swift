@@ -26,7 +26,7 @@ struct FinalityHost<Engine: FinalityEngine>: Sendable {
   /// How many records each step had that a crash may tear.
   var stepRecords: [Int] = []
   var knownEpoch: UInt64 = 1
-  var missing: [CheckWanted] = []
+  var missing: [ValidationRequest] = []
   var saysWork = false
   var lastFinal: Instant
   var clockError: Int64 = 0

@@ -14,29 +14,29 @@ extension FinalityWorld {
     guard hosts[host].isRunning else { return }
     take(asked.finalized, at: host)
     for notice in asked.notices where reports(notice, at: host) { hear(notice, at: host) }
-    for wanted in asked.blocksWanted {
+    for wanted in asked.loadRequests {
       let (blocks, certificate) = hosts[host].application.blocks(wanted)
       handle(
-        .blocksLoaded(first: wanted.first, blocks, certificate, ending: nil, to: wanted.peer),
+        .blocksLoaded(first: wanted.first, blocks, certificate, handover: nil, to: wanted.peer),
         at: host)
     }
-    for certificate in asked.comparisonsWanted {
+    for certificate in asked.comparisonRequests {
       let found = hosts[host].application.ledger.first {
         $0.block.header.reaches(certificate.statement)
       }
       if let found { handle(.compared(certificate, with: found.block), at: host) }
     }
-    for wanted in asked.checkWanted {
+    for wanted in asked.validationRequests {
       judge(wanted, at: host)
     }
-    for wanted in asked.bodyWanted {
+    for wanted in asked.bodyRequests {
       let body = hosts[host].application.body(above: wanted.parentChain)
       handle(.body(body, parent: wanted.parent.hash, view: wanted.view), at: host)
     }
   }
 
   /// Says of a block what the node's application thinks; what is missing is judged again later.
-  mutating func judge(_ wanted: CheckWanted, at host: Int) {
+  mutating func judge(_ wanted: ValidationRequest, at host: Int) {
     let verdict = hosts[host].application.verdict(on: wanted.block, above: wanted.parentChain)
     if verdict == .missing && hosts[host].missing.count < 64 {
       hosts[host].missing.append(wanted)
@@ -170,11 +170,11 @@ extension FinalityWorld {
     case .vote(let vote): observer.saw(vote, from: hosts[host].node)
     case .certificate(let certificate), .segment(_, let certificate):
       observer.saw(certificate, isHonest: isHonest)
-    case .memoryReply(_, _, let highest):
+    case .recoveryReply(_, _, let highest):
       if let highest { observer.saw(highest, isHonest: isHonest) }
     case .block(let block): observer.saw(block)
-    case .status, .certificateRequest, .blockRequest, .heightRequest, .memoryQuery, .consent,
-      .handover, .ending, .rulesConsent, .wanted:
+    case .status, .certificateRequest, .blockRequest, .heightRequest, .recoveryQuery, .consent,
+      .handover, .handoverCertificate, .upgradeConsent, .wanted:
       break
     }
   }

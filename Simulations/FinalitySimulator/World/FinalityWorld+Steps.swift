@@ -190,8 +190,8 @@ extension FinalityMessage {
     case .status(let status): status.view
     case .certificateRequest(_, _, let last): last
     case .block(let block): block.header.view
-    case .blockRequest, .heightRequest, .memoryQuery, .memoryReply, .consent, .handover, .ending,
-      .rulesConsent, .wanted:
+    case .blockRequest, .heightRequest, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+      .upgradeConsent, .wanted:
       nil
     }
   }

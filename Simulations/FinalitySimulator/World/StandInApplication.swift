@@ -132,7 +132,7 @@ package struct StandInApplication: Sendable {
   }
 
   /// Final blocks for a peer: one by its name, or several up to one that has a certificate.
-  package func blocks(_ wanted: BlocksWanted) -> ([Block], Certificate?) {
+  package func blocks(_ wanted: BlockLoadRequest) -> ([Block], Certificate?) {
     if let hash = wanted.hash {
       return (ledger.last { $0.block.hash == hash }.map { [$0.block] } ?? [], nil)
     }

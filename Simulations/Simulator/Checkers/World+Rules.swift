@@ -23,7 +23,7 @@ extension World {
 
   /// Checks a message of agreement that has arrived.
   func checkKnown(_ message: FinalityMessage, at index: Int) {
-    check(message.rules, "a BFT message", at: index)
+    check(message.requiredVersion, "a BFT message", at: index)
   }
 
   /// Checks what a node's control log takes up.

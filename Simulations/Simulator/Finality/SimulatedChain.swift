@@ -305,7 +305,7 @@ struct SimulatedChain {
   }
 
   /// Final blocks for a peer, all of one epoch, up to one that has a certificate.
-  func range(_ wanted: BlocksWanted) -> BlockRange {
+  func range(_ wanted: BlockLoadRequest) -> BlockRange {
     if let hash = wanted.hash {
       let found = blocks.last { $0.block.hash == hash }?.block
       return BlockRange(

@@ -61,7 +61,7 @@ extension World {
     guard let stored = nodes[index].chain?.stored else { return nil }
     var epochs = EpochValidators(chain: chain)
     for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.epoch) }
-    if let end = stored.unconfirmed { epochs.lack(end.validators, epoch: end.epoch) }
+    if let end = stored.unconfirmed { epochs.pin(end.validators, epoch: end.epoch) }
     nodes[index].epochs = epochs
     nodes[index].surplus = SurplusVotes()
     return nodes[index].chain?.recovery
@@ -313,7 +313,7 @@ extension World {
   /// Tells a node which epoch's end no quorum has confirmed by what is on its disk.
   private func tellUnconfirmed(_ index: Int) {
     let end = nodes[index].chain?.stored.unconfirmed
-    if let end { nodes[index].epochs?.lack(end.validators, epoch: end.epoch) }
+    if let end { nodes[index].epochs?.pin(end.validators, epoch: end.epoch) }
     give(.finality(.unconfirmed(end)), to: index)
   }
 

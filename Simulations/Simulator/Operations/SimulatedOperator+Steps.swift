@@ -156,7 +156,7 @@ extension SimulatedNode {
   fileprivate func mayConsent(to change: ValidatorChange) -> Bool {
     guard let statuses = chain?.ledger.validatorStatuses else { return false }
     return withSwarm { swarm in
-      guard let engine = swarm.finality?.engine, engine.consentHindrance == nil else {
+      guard let engine = swarm.finality?.engine, engine.consentBlocker == nil else {
         return false
       }
       // Why the change is rejected does not matter: the operator asks again.

@@ -4,18 +4,18 @@ internal import Primitives
 struct Amnesia: Sendable {
   /// The stages of a recovery, in order. A new epoch repeats the first two.
   enum Phase: Hashable, Sendable {
-    /// It signs nothing, and asks the validators of the epoch for their highest certificate.
-    case asking
-    /// The views up to this one are doubtful: it may have voted in them.
+    /// The node signs nothing and queries the epoch's validators for their highest certificate.
+    case querying
+    /// The node abstains through this view, since it may already have voted in those views.
     case abstaining(through: UInt64)
-    /// A block beyond the lost votes is executed, and the journal does not say so yet.
+    /// A block past the lost votes is executed, but the journal does not record that yet.
     case settled
-    /// The step of the journal that ends the amnesia is on its way to the disk.
+    /// The journal write that ends the recovery is in flight.
     case saving(step: UInt64)
   }
 
-  var phase = Phase.asking
-  /// The view of the highest certificate of each validator that has answered, by its place.
+  var phase = Phase.querying
+  /// The view of the highest certificate of each validator that has replied, by validator index.
   var replies = SortedMap<UInt16, UInt64>()
   /// The view above which no lost vote is a finalize, so that a nullify contradicts none.
   var nullifiesAbove = UInt64.max
@@ -23,7 +23,7 @@ struct Amnesia: Sendable {
   /// Whether a lost vote may still lie ahead of the executed chain.
   var isInDoubt: Bool {
     switch phase {
-    case .asking, .abstaining: true
+    case .querying, .abstaining: true
     case .settled, .saving: false
     }
   }

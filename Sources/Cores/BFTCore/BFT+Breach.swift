@@ -2,59 +2,59 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// The halt of a node that sees proof that more validators lie than can be tolerated (B3).
+/// Halting on proof that more than f validators are Byzantine (B3).
 ///
-/// Every certificate that comes is held against those that are known and against the final chain:
-/// in memory as far as that goes, and against the stored blocks beyond.
+/// Every incoming certificate is checked against the known certificates and the final chain: in
+/// memory for recent blocks, and against stored blocks for older ones.
 extension BFT {
-  /// Stops for good: nothing is signed and nothing becomes final any more, here and after a
-  /// restart. The proof goes into the journal, to the owner and to all peers.
+  /// Halts permanently: the node signs and finalizes nothing more, even after a restart. The proof
+  /// is journaled and sent to the owner and all peers.
   mutating func halt(by certificates: [Certificate?]) {
     guard breach == nil else { return }
     let found = SafetyBreach(certificates: certificates.compactMap(\.self))
     breach = found
-    standstill = found.reason
+    haltReason = found.reason
     records.append(JournalRecord.breach(found).encoded)
   }
 
-  /// Tells the owner of the proof, once in each run.
-  mutating func tellBreach(into effects: inout BFTEffects) {
-    guard let breach, !isBreachTold else { return }
-    isBreachTold = true
+  /// Reports the proof to the owner and the peers, once per run.
+  mutating func reportBreach(into effects: inout BFTEffects) {
+    guard let breach, !isBreachReported else { return }
+    isBreachReported = true
     effects.notices.append(.halted(breach))
     for message in breachMessages { broadcast(message, into: &effects) }
   }
 
-  /// The proof as peers are told it: each judges it by the chain that it has. This node's last
-  /// finalization goes along, since of a view long past peers can judge only a finalization.
+  /// The proof as messages, which each peer checks against its own chain. They include this node's
+  /// last finalization, since for an old view peers can check only a finalization.
   var breachMessages: [FinalityMessage] {
     guard var certificates = breach?.certificates else { return [] }
     if let last = finalizedCertificate, !certificates.contains(last) { certificates.append(last) }
-    return certificates.map { $0.statement.kind.isOfView ? .certificate($0) : .ending($0) }
+    return certificates.map { $0.statement.kind.isViewScoped ? .certificate($0) : .handoverCertificate($0) }
   }
 
-  /// A certificate that is held, or that the final chain rests on, and that cannot be beside this
-  /// one while at most f lie.
-  func rival(of certificate: Certificate) -> Certificate? {
+  /// Returns a certificate from the view state or the final chain that cannot coexist with
+  /// `certificate` unless more than f validators are Byzantine.
+  func conflict(of certificate: Certificate) -> Certificate? {
     let statement = certificate.statement
-    if statement.epoch == epoch, let known = views[statement.view]?.rival(of: certificate) {
+    if statement.epoch == epoch, let known = views[statement.view]?.conflict(of: certificate) {
       return known
     }
     guard isPast(statement),
-      let place = recent.firstIndex(where: { $0.block.header.reaches(statement) }),
-      recent[place].block.rulesOut(statement)
+      let index = recent.firstIndex(where: { $0.block.header.reaches(statement) }),
+      recent[index].block.rulesOut(statement)
     else { return nil }
-    return recent[place...].lazy.compactMap(\.certificate).first ?? finalizedCertificate
+    return recent[index...].lazy.compactMap(\.certificate).first ?? finalizedCertificate
   }
 
-  /// Whether a finalization is of a view that the final chain has left behind.
+  /// Whether a finalization is for a view at or below the final block.
   private func isPast(_ statement: Statement) -> Bool {
     statement.kind == .finalize
       && (statement.epoch < epoch || statement.epoch == epoch && statement.view <= finalized.view)
   }
 
-  /// Whether a finalization is of a view of which only the stored chain can tell.
-  func isBeforeMemory(_ statement: Statement) -> Bool {
+  /// Whether a finalization is so old that it must be checked against stored blocks.
+  func predatesRecentBlocks(_ statement: Statement) -> Bool {
     guard isPast(statement), let first = recent.first?.block.header, first.height > 1 else {
       return false
     }
@@ -62,21 +62,21 @@ extension BFT {
       || first.epoch == statement.epoch && first.parentView > statement.view
   }
 
-  /// Takes the stored final block by which an old finalization is judged.
+  /// Checks an old finalization against a stored final block, and halts on a conflict.
   mutating func compare(_ certificate: Certificate, with block: Block) {
     guard block.header.reaches(certificate.statement), block.rulesOut(certificate.statement) else {
       return
     }
-    haltBeside(certificate)
+    haltOnConflict(certificate)
   }
 
-  /// Halts because of a finalization that passes by what this node holds for final.
-  mutating func haltBeside(_ certificate: Certificate) {
-    halt(by: [finalizedCertificate ?? lastEnding, certificate])
+  /// Halts because a finalization conflicts with this node's final chain.
+  mutating func haltOnConflict(_ certificate: Certificate) {
+    halt(by: [finalizedCertificate ?? lastHandover, certificate])
   }
 
-  /// Whether the chain to a block is known to leave out the final one.
-  func isBeside(_ hash: Digest) -> Bool {
+  /// Whether a block is known not to descend from the final block.
+  func conflictsWithFinal(_ hash: Digest) -> Bool {
     guard !blocks.isLinked(hash) else { return false }
     var hash = hash
     while hash != finalized.hash {
@@ -89,18 +89,18 @@ extension BFT {
     return false
   }
 
-  /// Whether blocks that a certificate makes final are not those of this node.
-  func isBeside(_ segment: [Block]) -> Bool {
+  /// Whether a certified segment differs from this node's final chain.
+  func conflictsWithFinal(_ segment: [Block]) -> Bool {
     segment.contains { block in
       let height = block.header.height
       if height == finalized.height + 1 { return block.header.parentHash != finalized.hash }
-      return remembered(from: height).first.map { $0.block.hash != block.hash } ?? false
+      return recentBlocks(from: height).first.map { $0.block.hash != block.hash } ?? false
     }
   }
 
-  /// Whether a block that was asked for shows that what is certified above it passes the final
-  /// block by: it is no higher than that, and the way down leads to it.
-  func isPassedBy(_ block: Block) -> Bool {
+  /// Whether a fetched block proves that the pending finalization conflicts with the final chain:
+  /// it is the missing ancestor, yet no higher than the final block.
+  func provesConflict(_ block: Block) -> Bool {
     guard let pending = pendingFinalization, block.header.height <= finalized.height else {
       return false
     }
@@ -109,14 +109,15 @@ extension BFT {
 }
 
 extension BlockHeader {
-  /// Whether a final block is of a view, or the next one after it in its epoch.
+  /// Whether the block is in the statement's epoch, at or after its view.
   package func reaches(_ statement: Statement) -> Bool {
     epoch == statement.epoch && view >= statement.view
   }
 }
 
 extension Block {
-  /// Whether a final chain through this block has another block in a view up to its own, or none.
+  /// Whether a final chain through this block has a different block, or none, in the statement's
+  /// view, which must not exceed the block's.
   func rulesOut(_ statement: Statement) -> Bool {
     if statement.view == header.view { return statement.hash != hash }
     if statement.view == header.parentView { return statement.hash != header.parentHash }
@@ -125,16 +126,16 @@ extension Block {
 }
 
 extension ViewState {
-  /// A certificate of the view that cannot be beside another one.
-  func rival(of certificate: Certificate) -> Certificate? {
-    func isOther(_ known: Certificate) -> Bool {
+  /// Returns a certificate of this view that conflicts with `certificate`.
+  func conflict(of certificate: Certificate) -> Certificate? {
+    func hasOtherHash(_ known: Certificate) -> Bool {
       known.statement.hash != certificate.statement.hash
     }
     let blocks = [notarization, finalization].compactMap(\.self)
     switch certificate.statement.kind {
-    case .notarize: return blocks.first(where: isOther)
+    case .notarize: return blocks.first(where: hasOtherHash)
     case .nullify: return finalization
-    case .finalize: return nullification ?? blocks.first(where: isOther)
+    case .finalize: return nullification ?? blocks.first(where: hasOtherHash)
     case .handover, .reconfigure, .rules: return nil
     }
   }

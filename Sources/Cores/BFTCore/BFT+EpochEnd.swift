@@ -3,20 +3,20 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// The end of an epoch, and the beginning of the next one.
+/// Epoch transitions.
 extension BFT {
-  /// Brings the end of the epoch near: no further change is consented to before it.
+  /// Schedules an early end of the epoch. No further change is accepted before then.
   mutating func endEpoch(afterChangeAt height: UInt64) {
     isEnding = true
     lastHeight = min(lastHeight, height + BFTConfiguration.reconfigurationDelay)
     consents = []
-    rulesConsents = ViewState.Tally()
+    upgradeConsents = ViewState.Tally()
   }
 
   /// Begins the next epoch when the last block of this one is final and executed.
   mutating func beginEpoch(at now: Moment, into effects: inout BFTEffects) {
     guard isEpochOver, let next = nextValidators, next.height == finalized.height else { return }
-    begin(
+    beginHandover(
       EpochEnd(
         chain: configuration.chain, boundary: finalized, validators: validators, next: next.set))
     epoch += 1
@@ -29,18 +29,18 @@ extension BFT {
     convicted.removeAll { epoch - $0.epoch > 2 }
     nextValidators = nil
     resetEpoch()
-    if let ending = earlyHandovers.certificate { takeEnding(ending, into: &effects) }
+    if let ending = earlyHandovers.certificate { receiveHandover(ending, into: &effects) }
     earlyHandovers = (ViewState.Tally(), nil)
     if !laterRecords.isEmpty { restore() }
-    if let memoryQuery { broadcast(memoryQuery, into: &effects) }
+    if let recoveryQuery { broadcast(recoveryQuery, into: &effects) }
     effects.notices.append(.epochBegan(epoch, validators))
-    for index in peers.indices { peers[index].isAskedForFinal = false }
+    for index in peers.indices { peers[index].hasPendingFetch = false }
     fetchFinal(at: now, into: &effects)
   }
 
-  /// Forgets what belongs to the epoch before.
+  /// Discards the previous epoch's state.
   mutating func resetEpoch() {
-    own = validators.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
+    ownIndex = validators.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
     leaderOffset = BFT.leaderOffset(genesis.hash)
     lastHeight = genesis.height + configuration.epochLength
     isEnding = false
@@ -49,7 +49,7 @@ extension BFT {
     openViews = []
     nullifiedRun = (0, 0)
     compacted = 0
-    guardian = SigningGuard(after: guardian.handover)
+    signingGuard = SigningGuard(after: signingGuard.handover)
     ownChange = nil
     blocks = BlockTree(above: finalized.hash)
     changedViews = []
@@ -57,19 +57,21 @@ extension BFT {
     armedAt = nil
     retryAt = nil
     proposedAt = nil
-    lastHeard = SortedMap()
+    lastVotedView = SortedMap()
     consents = []
-    rulesConsents = ViewState.Tally()
-    // The epoch may have ended before the journal was lost, and this node have voted in the next.
+    upgradeConsents = ViewState.Tally()
+    // The epoch may have ended before the journal was lost, and this node may have voted in the
+    // next.
     if amnesia?.isInDoubt == true { amnesia = Amnesia() }
     peersRecoveryView = 0
-    askedBlocks = []
+    requestedBlocks = []
     fetchAt = nil
-    finalAskedAt = nil
+    finalRequestedAt = nil
     for index in peers.indices { peers[index].view = 0 }
   }
 
-  /// Where the rotation of leaders begins: by the epoch's first parent, which nobody chooses alone.
+  /// The starting offset of the leader rotation, derived from the epoch's first parent hash, which
+  /// no single validator chooses.
   static func leaderOffset(_ hash: Digest) -> UInt64 {
     Blake2b.hash(hash.bytes, .seed).words.0 >> 8
   }

@@ -2,25 +2,25 @@ internal import CoreKit
 internal import Primitives
 package import Records
 
-/// Final blocks: they are handed out in order, remembered for peers, and held against execution.
+/// Final blocks: delivered in order, cached for peers, and checked against local execution.
 extension BFT {
-  /// Final blocks that are remembered for peers.
+  /// The number of final blocks cached for peers.
   static let recentMax = 128
 
-  /// Makes a block and its ancestors final, once all are here.
+  /// Finalizes a block and its ancestors, once all are available.
   mutating func finalize(
     _ certificate: Certificate, at now: Moment, into effects: inout BFTEffects
   ) {
     guard breach == nil, certificate.statement.view > finalized.view else { return }
     guard !isEpochOver else {
-      // Blocks above the last one are no part of the chain: whatever is certified there, the epoch
-      // ends where it did, and the next one begins when that is executed.
+      // Blocks above the epoch's last height are not part of the chain. Their certificates do not
+      // move the epoch's end; the next epoch begins once the last block is executed.
       pendingFinalization = nil
-      if isBeside(certificate.statement.hash) { haltBeside(certificate) }
+      if conflictsWithFinal(certificate.statement.hash) { haltOnConflict(certificate) }
       return
     }
     guard let chain = blocks.chain(to: certificate.statement.hash) else {
-      if isBeside(certificate.statement.hash) { return haltBeside(certificate) }
+      if conflictsWithFinal(certificate.statement.hash) { return haltOnConflict(certificate) }
       if pendingFinalization.map({ $0.statement.view < certificate.statement.view }) ?? true {
         pendingFinalization = certificate
       }
@@ -29,7 +29,7 @@ extension BFT {
     if pendingFinalization.map({ $0.statement.view <= certificate.statement.view }) ?? false {
       pendingFinalization = nil
     }
-    handOut(chain, by: certificate, into: &effects)
+    deliver(chain, by: certificate, into: &effects)
     if let last = chain.last?.header {
       let reached = chain.last { $0.header.height <= lastHeight }?.header ?? last
       finalized = BlockReference(
@@ -46,37 +46,39 @@ extension BFT {
     }
     finalizedCertificate = certificate
     if let root = finalizedExecutedRoot {
-      compareOutcome(height: finalizedExecutedHeight, root: root, into: &effects)
+      checkStateRoot(height: finalizedExecutedHeight, root: root, into: &effects)
     }
     if view <= finalized.view { enter(finalized.view + 1, at: now) }
     prune()
   }
 
-  /// Hands out the blocks of the epoch's chain among those that a certificate makes final.
-  private mutating func handOut(
+  /// Delivers the blocks that a certificate finalizes, up to the epoch's last height.
+  private mutating func deliver(
     _ chain: [Block], by certificate: Certificate, into effects: inout BFTEffects
   ) {
     for block in chain where block.header.height <= lastHeight {
-      let own = views[block.header.view]?.finalization
+      let direct = views[block.header.view]?.finalization
       var final = FinalizedBlock(
-        block: block, certificate: own?.statement.hash == block.hash ? own : nil,
+        block: block, certificate: direct?.statement.hash == block.hash ? direct : nil,
         endsEpoch: block.header.height == lastHeight)
       if block.header.height == lastHeight, final.certificate == nil {
-        // What finalizes it is above the epoch's end and no part of the chain: it is kept beside.
+        // The certified descendant is past the epoch's end and not in the chain, so attach it as
+        // proof.
         final = FinalizedBlock(
           block: block, certificate: certificate,
           descendants: chain.filter { $0.header.height > lastHeight }, endsEpoch: true)
       }
       effects.finalized.append(final)
       recent.append(final)
-      note(block)
+      applyTransactions(block)
     }
     if recent.count > 2 * BFT.recentMax { recent.removeFirst(recent.count - BFT.recentMax) }
   }
 
-  /// Final blocks of a peer as the engine hands them out: those of the epoch's chain.
+  /// Converts a peer's final blocks to the form that the engine delivers, up to the epoch's last
+  /// height.
   ///
-  /// - Precondition: they follow each other up to the one that the certificate names.
+  /// - Precondition: the blocks are consecutive and end at the certified block.
   package func finalized(
     _ blocks: ArraySlice<Block>, by certificate: Certificate
   ) -> [FinalizedBlock] {
@@ -91,16 +93,16 @@ extension BFT {
     }
   }
 
-  /// The final blocks from a height on, when memory goes back as far.
-  package func remembered(from height: UInt64) -> ArraySlice<FinalizedBlock> {
+  /// The cached final blocks from `height` on; empty if that height is not cached.
+  package func recentBlocks(from height: UInt64) -> ArraySlice<FinalizedBlock> {
     guard let first = recent.first?.block.header.height, height >= first,
       height - first < UInt64(recent.count)
     else { return [] }
     return recent[Int(height - first)...]
   }
 
-  /// Takes note of what a final block says beside the cut.
-  private mutating func note(_ block: Block) {
+  /// Applies the validator transactions of a final block.
+  private mutating func applyTransactions(_ block: Block) {
     for transaction in block.body.transactions {
       switch transaction {
       case .evidence(let found, _):
@@ -125,8 +127,8 @@ extension BFT {
     while let first = views.entries.first?.key, first < floor { views[first] = nil }
     openViews.removeAll { $0 <= finalized.view }
     blocks.prune(to: finalized.hash, height: finalized.height)
-    if let pending = pendingFinalization, isBeside(pending.statement.hash) { haltBeside(pending) }
-    guardian.prune(below: min(floor, durableFloor))
+    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) { haltOnConflict(pending) }
+    signingGuard.prune(below: min(floor, durableFloor))
   }
 
   /// The view of the last block that is executed and on the ledger's disk; 0 unless it is of this
@@ -137,21 +139,21 @@ extension BFT {
     return header.flatMap { $0.epoch == epoch ? $0.view : nil } ?? 0
   }
 
-  /// The view below which a journal record cannot matter any more.
+  /// The view below which journal records are obsolete.
   private var durableFloor: UInt64 {
     let last = executedView
     return last - min(last, BFTConfiguration.viewsBehind)
   }
 
-  mutating func take(
+  mutating func recordExecution(
     _ root: Digest, of height: UInt64, next: ValidatorSet?, at now: Moment,
     into effects: inout BFTEffects
   ) {
     if let last = executed.last, height <= last.height { return }
     executed.append((height, root))
     if executed.count > 256 { executed.removeFirst(executed.count - 128) }
-    if height == finalizedExecutedHeight, let theirs = finalizedExecutedRoot {
-      compareOutcome(height: height, root: theirs, into: &effects)
+    if height == finalizedExecutedHeight, let certifiedRoot = finalizedExecutedRoot {
+      checkStateRoot(height: height, root: certifiedRoot, into: &effects)
     }
     if let next, height == lastHeight { nextValidators = (height, next) }
   }

@@ -3,15 +3,15 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// Handover votes: each validator signs how an epoch ended, and later readers rely on a quorum's
-/// certificate. A node without it can prove nothing of what came after.
+/// Handover votes: each validator signs how an epoch ended, and later readers rely on the quorum
+/// certificate. Without it a node cannot prove anything about later epochs.
 ///
-/// A validator that has not heard a quorum repeats its own vote, and whoever has the certificate
-/// answers with it. A node that was away asks for the first blocks of the next epoch: the
-/// certificate comes with them.
+/// A validator resends its vote until it has a quorum, and any peer that has the certificate
+/// responds with it. A node that was down requests the first blocks of the next epoch, which come
+/// with the certificate.
 extension BFT {
   /// An epoch's end with the votes that confirm it.
-  struct Ending: Sendable {
+  struct HandoverTally: Sendable {
     let end: EpochEnd
     var votes = ViewState.Tally()
     var certificate: Certificate?
@@ -19,164 +19,162 @@ extension BFT {
     var epoch: UInt64 { end.epoch }
   }
 
-  /// Ends that are collected at once: of older epochs the verifier knows no validators.
-  static let endingsMax = EpochValidators.epochsKept
+  /// The maximum number of handovers collected at once: the verifier keeps no validator sets for
+  /// older epochs.
+  static let handoversMax = EpochValidators.epochsKept
 
-  /// The certificate for the end of the epoch before, once it is here.
-  var lastEnding: Certificate? {
-    endings.last.flatMap { $0.epoch + 1 == epoch ? $0.certificate : nil }
+  /// The previous epoch's handover certificate, once available.
+  var lastHandover: Certificate? {
+    handovers.last.flatMap { $0.epoch + 1 == epoch ? $0.certificate : nil }
   }
 
-  /// Begins to collect the handover votes on the end of an epoch, and has this node give its own.
-  mutating func begin(_ end: EpochEnd, confirmedBy certificate: Certificate? = nil) {
-    var ending = Ending(end: end)
+  /// Starts collecting handover votes for the end of an epoch, and schedules this node's vote.
+  mutating func beginHandover(_ end: EpochEnd, confirmedBy certificate: Certificate? = nil) {
+    var handover = HandoverTally(end: end)
     if certificate?.statement == end.statement {
-      ending.certificate = certificate
+      handover.certificate = certificate
     } else {
-      ending.votes = earlyHandovers.votes
+      handover.votes = earlyHandovers.votes
       unsignedEnd = end
     }
-    endings.append(ending)
-    trimEndings()
+    handovers.append(handover)
+    trimHandovers()
   }
 
-  /// Takes note of the earliest epoch whose end no quorum has confirmed, by what is on the disk.
-  mutating func note(unconfirmed end: EpochEnd?) {
+  /// Records the earliest epoch end that has no certificate on disk.
+  mutating func track(unconfirmed end: EpochEnd?) {
     unconfirmed = end
-    if let end, end.epoch < epoch, end.epoch + UInt64(BFT.endingsMax) > epoch,
-      !endings.contains(where: { $0.epoch == end.epoch })
+    if let end, end.epoch < epoch, end.epoch + UInt64(BFT.handoversMax) > epoch,
+      !handovers.contains(where: { $0.epoch == end.epoch })
     {
-      // Others may not have heard a quorum either: their votes are collected, too.
-      endings.insert(Ending(end: end), at: 0)
+      // Peers may lack a quorum too, so collect their votes.
+      handovers.insert(HandoverTally(end: end), at: 0)
     }
   }
 
-  /// Tells of the certificate that the disk lacks, or asks for it.
-  mutating func lookForEnding(at now: Moment, into effects: inout BFTEffects) {
+  /// Reports the certificate that is missing on disk if it is known, and otherwise requests it.
+  mutating func resolveUnconfirmedEnd(at now: Moment, into effects: inout BFTEffects) {
     guard let end = unconfirmed else { return }
-    let known = endings.first { $0.end.statement == end.statement }?.certificate
+    let known = handovers.first { $0.end.statement == end.statement }?.certificate
     if let known {
       unconfirmed = nil
       effects.notices.append(.handover(known))
     } else if end.epoch + 1 < epoch {
-      askForEnding(at: now, into: &effects)
+      requestHandover(at: now, into: &effects)
     } else {
-      // The validators' votes on the end of the last epoch are on their way.
-      endingAskedAt = now.instant
+      // The handover votes for the previous epoch are still in flight.
+      handoverRequestedAt = now.instant
     }
   }
 
-  /// Asks one peer after another for the blocks that follow an end without a certificate.
-  mutating func askForEnding(at now: Moment, into effects: inout BFTEffects) {
-    let order = peers.indices.map { (endingAskedOf + 1 + $0) % peers.count }
+  /// Requests the block after an uncertified epoch end, from peers in round-robin.
+  mutating func requestHandover(at now: Moment, into effects: inout BFTEffects) {
+    let order = peers.indices.map { (handoverRequestCursor + 1 + $0) % peers.count }
     guard let end = unconfirmed, let index = order.first(where: { peers[$0].isConnected }) else {
       return
     }
-    endingAskedAt = now.instant
-    endingAskedOf = index
+    handoverRequestedAt = now.instant
+    handoverRequestCursor = index
     effects.sends.append((peers[index].index, .heightRequest(first: end.height + 1, count: 1)))
   }
 
-  /// Whether it is time to ask for an epoch's end again.
-  func isEndingDue(at now: Moment) -> Bool {
-    unconfirmed != nil && now.instant >= endingAskedAt + configuration.statusInterval
+  func isHandoverRequestDue(at now: Moment) -> Bool {
+    unconfirmed != nil && now.instant >= handoverRequestedAt + configuration.statusInterval
   }
 
   // MARK: Votes
 
-  /// Takes a validator's handover vote.
-  mutating func takeHandover(
+  mutating func receiveHandoverVote(
     _ vote: Vote, from peer: PeerIndex? = nil, into effects: inout BFTEffects
   ) {
     guard vote.statement.kind == .handover else { return }
-    if let place = endings.firstIndex(where: { $0.epoch == vote.statement.epoch }) {
-      if let certificate = endings[place].certificate {
-        // Who still says it has not heard the others.
-        if let peer { effects.sends.append((peer, .ending(certificate))) }
-      } else if endings[place].votes.vote(of: vote.signer) == nil {
-        endings[place].votes.insert(vote)
+    if let index = handovers.firstIndex(where: { $0.epoch == vote.statement.epoch }) {
+      if let certificate = handovers[index].certificate {
+        // A peer that still sends its vote lacks the certificate.
+        if let peer { effects.sends.append((peer, .handoverCertificate(certificate))) }
+      } else if handovers[index].votes.vote(of: vote.signer) == nil {
+        handovers[index].votes.insert(vote)
       }
     } else if vote.statement.epoch == epoch, earlyHandovers.votes.vote(of: vote.signer) == nil {
-      // It counts once this node is there itself.
+      // Buffer the vote until this node reaches the end of the epoch.
       earlyHandovers.votes.insert(vote)
     }
   }
 
-  /// Takes note when a quorum has said how an epoch ended.
-  mutating func settleEndings(into effects: inout BFTEffects) {
-    // By index: this runs after every event, and an ending is large to copy.
-    guard endings.indices.contains(where: { endings[$0].isDue }) else { return }
-    for ending in endings where ending.isDue {
-      let certificate = ending.votes.certificate(
-        for: ending.end.statement.hash, quorum: ending.end.validators.quorum)
-      if let certificate { takeEnding(certificate, into: &effects) }
+  /// Forms a certificate for each handover that has a quorum of votes.
+  mutating func certifyHandovers(into effects: inout BFTEffects) {
+    // By index: this runs after every event, and a handover is expensive to copy.
+    guard handovers.indices.contains(where: { handovers[$0].isCertifiable }) else { return }
+    for handover in handovers where handover.isCertifiable {
+      let certificate = handover.votes.certificate(
+        for: handover.end.statement.hash, quorum: handover.end.validators.quorum)
+      if let certificate { receiveHandover(certificate, into: &effects) }
     }
   }
 
-  /// Takes a quorum's handover certificate.
-  mutating func takeEnding(_ certificate: Certificate, into effects: inout BFTEffects) {
+  /// Handles a handover certificate.
+  mutating func receiveHandover(_ certificate: Certificate, into effects: inout BFTEffects) {
     let statement = certificate.statement
     if statement.epoch == epoch { earlyHandovers.certificate = certificate }
-    let place = endings.firstIndex { $0.epoch == statement.epoch }
-    guard let expected = place.map({ endings[$0].end }) ?? unconfirmed,
+    let index = handovers.firstIndex { $0.epoch == statement.epoch }
+    guard let expected = index.map({ handovers[$0].end }) ?? unconfirmed,
       expected.epoch == statement.epoch
     else { return }
     guard expected.statement == statement else {
-      if let place, let known = endings[place].certificate { halt(by: [known, certificate]) }
+      if let index, let known = handovers[index].certificate { halt(by: [known, certificate]) }
       return
     }
-    if let place {
-      guard endings[place].certificate == nil else { return }
-      endings[place].certificate = certificate
-      trimEndings()
+    if let index {
+      guard handovers[index].certificate == nil else { return }
+      handovers[index].certificate = certificate
+      trimHandovers()
     }
     if unconfirmed?.epoch == statement.epoch { unconfirmed = nil }
     effects.notices.append(.handover(certificate))
   }
 
-  /// Keeps the last end, which others may ask for, and of earlier ones those without certificate.
-  private mutating func trimEndings() {
-    let last = endings.last?.epoch
-    endings.removeAll { $0.certificate != nil && $0.epoch != last }
-    if endings.count > BFT.endingsMax { endings.removeFirst() }
+  /// Keeps the latest handover, which peers may request, and earlier ones that lack a certificate.
+  private mutating func trimHandovers() {
+    let last = handovers.last?.epoch
+    handovers.removeAll { $0.certificate != nil && $0.epoch != last }
+    if handovers.count > BFT.handoversMax { handovers.removeFirst() }
     ownHandovers.removeAll { vote in
-      endings.contains { $0.epoch == vote.statement.epoch && $0.certificate != nil }
+      handovers.contains { $0.epoch == vote.statement.epoch && $0.certificate != nil }
     }
   }
 
-  /// Keeps an own handover vote.
-  mutating func keepOwnHandover(_ vote: Vote) {
+  mutating func storeOwnHandover(_ vote: Vote) {
     ownHandovers.removeAll { $0.statement.epoch == vote.statement.epoch }
-    if ownHandovers.count == BFT.endingsMax { ownHandovers.removeFirst() }
+    if ownHandovers.count == BFT.handoversMax { ownHandovers.removeFirst() }
     ownHandovers.append(vote)
   }
 
-  /// Gives the handover vote that is due, or repeats the one that was given before a restart.
+  /// Signs the pending handover vote, or resends the one signed before a restart.
   mutating func signHandover(into effects: inout BFTEffects) {
-    guard let end = unsignedEnd, standstill == nil, !isAmnesiac else { return }
+    guard let end = unsignedEnd, haltReason == nil, !isAmnesiac else { return }
     unsignedEnd = nil
-    guard lastEnding == nil else { return }
+    guard lastHandover == nil else { return }
     let node = NodeID(key: configuration.key.publicKey)
-    guard let place = end.validators.index(of: node) else { return }
-    if let vote = guardian.sign(end.statement, as: UInt16(place), with: configuration.key) {
-      keepOwnHandover(vote)
+    guard let index = end.validators.index(of: node) else { return }
+    if let vote = signingGuard.sign(end.statement, as: UInt16(index), with: configuration.key) {
+      storeOwnHandover(vote)
       hold(vote, of: end.validators, into: &effects)
-    } else if let said = ownHandovers.first(where: { $0.statement == end.statement }) {
-      broadcast(.handover(said), into: &effects)
-      takeHandover(said, into: &effects)
+    } else if let signed = ownHandovers.first(where: { $0.statement == end.statement }) {
+      broadcast(.handover(signed), into: &effects)
+      receiveHandoverVote(signed, into: &effects)
     }
   }
 
-  /// Own handover votes on ends that no quorum has confirmed yet, as far as they are durable.
+  /// This node's durable handover votes that have no certificate yet.
   var unconfirmedHandovers: [FinalityMessage] {
     ownHandovers.filter { vote in
       isReleased(vote)
-        && endings.contains { $0.end.statement == vote.statement && $0.certificate == nil }
+        && handovers.contains { $0.end.statement == vote.statement && $0.certificate == nil }
     }.map { .handover($0) }
   }
 }
 
-extension BFT.Ending {
-  /// Whether its votes may make the certificate that it lacks.
-  fileprivate var isDue: Bool { certificate == nil && votes.votes.count >= end.validators.quorum }
+extension BFT.HandoverTally {
+  /// Whether the handover has no certificate but possibly enough votes for one.
+  fileprivate var isCertifiable: Bool { certificate == nil && votes.votes.count >= end.validators.quorum }
 }

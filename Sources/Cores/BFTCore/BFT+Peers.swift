@@ -3,11 +3,11 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// Messages of peers, and the answers to them.
+/// Peer message handling.
 extension BFT {
-  /// Wishes of a peer that are answered at once, and how soon another one is.
-  static let answersMax: UInt64 = 32
-  static let answerInterval = TimeSpan.milliseconds(20)
+  /// The token bucket that rate-limits each peer's requests: its capacity and refill interval.
+  static let requestTokensMax: UInt64 = 32
+  static let tokenRefillInterval = TimeSpan.milliseconds(20)
 
   mutating func connect(
     _ peer: PeerIndex, _ node: NodeID, at now: Moment, into effects: inout BFTEffects
@@ -16,16 +16,16 @@ extension BFT {
       peers[index].isConnected = true
       peers[index].view = 0
       peers[index].status = nil
-      peers[index].helpedAt = nil
+      peers[index].catchUpSentAt = nil
     } else {
       peers.append(PeerState(index: peer, node: node))
     }
-    // Its vote for an earlier proposal would measure its absence, and lengthen every timeout.
+    // The peer's vote on an earlier proposal would measure its downtime and inflate every timeout.
     proposedAt = nil
     effects.sends.append((peer, .status(status)))
-    if let lastEnding { effects.sends.append((peer, .ending(lastEnding))) }
+    if let lastHandover { effects.sends.append((peer, .handoverCertificate(lastHandover))) }
     for message in repeatedMessages { effects.sends.append((peer, message)) }
-    if let memoryQuery { effects.sends.append((peer, memoryQuery)) }
+    if let recoveryQuery { effects.sends.append((peer, recoveryQuery)) }
   }
 
   var status: FinalityStatus {
@@ -38,152 +38,152 @@ extension BFT {
     _ message: Verified<FinalityMessage>, from peer: PeerIndex, at now: Moment,
     into effects: inout BFTEffects
   ) {
-    guard breach == nil || message.value.isWish else { return }
+    guard breach == nil || message.value.isRequest else { return }
     switch message.value {
     case .proposal(let proposal):
-      see(peer, in: proposal.block.header.view, epoch: proposal.block.header.epoch)
-      take(proposal, at: now, into: &effects)
+      observe(peer, in: proposal.block.header.view, epoch: proposal.block.header.epoch)
+      receive(proposal, at: now, into: &effects)
     case .vote(let vote):
 
-      see(peer, in: vote.statement.view, epoch: vote.statement.epoch)
+      observe(peer, in: vote.statement.view, epoch: vote.statement.epoch)
       add(vote, at: now, into: &effects)
     case .certificate(let certificate):
-      see(peer, in: certificate.statement.view + 1, epoch: certificate.statement.epoch)
-      if isBeforeMemory(certificate.statement), mayAnswer(peer, at: now) {
-        effects.comparisonsWanted.append(certificate)
+      observe(peer, in: certificate.statement.view + 1, epoch: certificate.statement.epoch)
+      if predatesRecentBlocks(certificate.statement), admitRequest(peer, at: now) {
+        effects.comparisonRequests.append(certificate)
       }
       add(certificate, at: now, into: &effects)
-    case .status(let status): take(status, from: peer, at: now, into: &effects)
-    case .certificateRequest(let wanted, let first, let last):
-      guard wanted == epoch, mayAnswer(peer, at: now) else { return }
+    case .status(let status): process(status, from: peer, at: now, into: &effects)
+    case .certificateRequest(let messageEpoch, let first, let last):
+      guard messageEpoch == epoch, admitRequest(peer, at: now) else { return }
       for number in first...last {
         for certificate in views[number]?.certificates ?? [] {
           effects.sends.append((peer, .certificate(certificate)))
         }
       }
     case .blockRequest(let hash):
-      guard mayAnswer(peer, at: now) else { return }
+      guard admitRequest(peer, at: now) else { return }
       let known = blocks[hash] ?? recent.last { $0.block.hash == hash }?.block
       if let known {
         effects.sends.append((peer, .block(known)))
       } else {
-        effects.blocksWanted.append(BlocksWanted(hash, peer: peer))
+        effects.loadRequests.append(BlockLoadRequest(hash, peer: peer))
       }
     case .heightRequest(let first, let count):
-      guard mayAnswer(peer, costing: 4, at: now) else { return }
+      guard admitRequest(peer, costing: 4, at: now) else { return }
       sendHeights(from: first, Int(count), to: peer, into: &effects)
-    case .block(let block): takeNamed(block, at: now, into: &effects)
+    case .block(let block): receiveReferencedBlock(block, at: now, into: &effects)
     case .segment(let blocks, let certificate):
-      take(blocks, certificate, from: peer, at: now, into: &effects)
-    case .memoryQuery(let nonce, let wanted):
-      guard mayAnswer(peer, at: now) else { return }
-      tellMemory(nonce, of: wanted, to: peer, into: &effects)
-    case .memoryReply(let nonce, let wanted, let highest):
-      guard wanted == epoch else { return }
-      takeMemory(highest, nonce: nonce, from: peer, at: now, into: &effects)
+      process(blocks, certificate, from: peer, at: now, into: &effects)
+    case .recoveryQuery(let nonce, let messageEpoch):
+      guard admitRequest(peer, at: now) else { return }
+      handleRecoveryQuery(nonce, of: messageEpoch, to: peer, into: &effects)
+    case .recoveryReply(let nonce, let messageEpoch, let highest):
+      guard messageEpoch == epoch else { return }
+      handleRecoveryReply(highest, nonce: nonce, from: peer, at: now, into: &effects)
     case .consent(let vote, let added, let removed):
-      takeConsent(vote, added: added, removed: removed)
+      receiveConsent(vote, added: added, removed: removed)
     case .wanted: break  // The owner decides when there is work.
-    case .rulesConsent(let vote): takeRulesConsent(vote)
-    case .handover(let vote): takeHandover(vote, from: peer, into: &effects)
-    case .ending(let certificate): takeEnding(certificate, into: &effects)
+    case .upgradeConsent(let vote): receiveUpgradeConsent(vote)
+    case .handover(let vote): receiveHandoverVote(vote, from: peer, into: &effects)
+    case .handoverCertificate(let certificate): receiveHandover(certificate, into: &effects)
     }
   }
 
-  /// Takes final blocks in order, and what finalizes the last one.
-  private mutating func take(
+  /// Handles consecutive final blocks with the certificate of the last one.
+  private mutating func process(
     _ blocks: [Block], _ certificate: Certificate, from peer: PeerIndex, at now: Moment,
     into effects: inout BFTEffects
   ) {
     guard certificate.statement.epoch == epoch else { return }
     let height = finalized.height
-    if isBeside(blocks) { return haltBeside(certificate) }
-    for block in blocks { keep(block) }
+    if conflictsWithFinal(blocks) { return haltOnConflict(certificate) }
+    for block in blocks { store(block) }
     add(certificate, at: now, into: &effects)
     finalize(certificate, at: now, into: &effects)
     if finalized.height > height { fetchMore(from: peer, at: now, into: &effects) }
   }
 
-  /// Whether a peer's wish is answered: a few at once, and then so many in a second.
-  private mutating func mayAnswer(
+  /// Charges a request to the peer's token bucket; returns false if it is rate-limited.
+  private mutating func admitRequest(
     _ peer: PeerIndex, costing cost: UInt64 = 1, at now: Moment
   ) -> Bool {
     guard let index = peers.firstIndex(where: { $0.index == peer }) else { return false }
-    let passed = now.instant.since(peers[index].answersAt).nanoseconds
-    let earned = passed / BFT.answerInterval.nanoseconds
+    let elapsed = now.instant.since(peers[index].refilledAt).nanoseconds
+    let earned = elapsed / BFT.tokenRefillInterval.nanoseconds
     if earned > 0 {
-      peers[index].answers = min(peers[index].answers + min(earned, BFT.answersMax), BFT.answersMax)
-      peers[index].answersAt = now.instant
+      peers[index].requestTokens = min(peers[index].requestTokens + min(earned, BFT.requestTokensMax), BFT.requestTokensMax)
+      peers[index].refilledAt = now.instant
     }
-    guard peers[index].answers >= cost else { return false }
-    peers[index].answers -= cost
+    guard peers[index].requestTokens >= cost else { return false }
+    peers[index].requestTokens -= cost
     return true
   }
 
-  private mutating func see(_ peer: PeerIndex, in place: UInt64, epoch: UInt64) {
+  private mutating func observe(_ peer: PeerIndex, in number: UInt64, epoch: UInt64) {
     guard epoch == self.epoch, let index = peers.firstIndex(where: { $0.index == peer }),
-      place > peers[index].view, place <= view + BFTConfiguration.viewsAhead
+      number > peers[index].view, number <= view + BFTConfiguration.viewsAhead
     else { return }
-    peers[index].view = place
+    peers[index].view = number
   }
 
-  private mutating func take(
+  private mutating func process(
     _ status: FinalityStatus, from peer: PeerIndex, at now: Moment, into effects: inout BFTEffects
   ) {
     guard let index = peers.firstIndex(where: { $0.index == peer }) else { return }
     peers[index].status = status
-    peers[index].isAskedForFinal = false
+    peers[index].hasPendingFetch = false
     fetchFinal(at: now, into: &effects)
     let isBehind =
       status.finalizedHeight < finalized.height
       || status.epoch == epoch && status.view < view
-    // Who has another final block at this height must see what made this one final.
-    let isElsewhere =
+    // A peer with a different final block at this height must see this node's finalization.
+    let hasDiverged =
       status.epoch == epoch && status.finalizedHeight == finalized.height
       && status.finalizedHash != finalized.hash
-    guard isBehind || isElsewhere else { return }
-    if let helped = peers[index].helpedAt, now.instant < helped + BFT.helpInterval { return }
-    peers[index].helpedAt = now.instant
+    guard isBehind || hasDiverged else { return }
+    if let last = peers[index].catchUpSentAt, now.instant < last + BFT.syncInterval { return }
+    peers[index].catchUpSentAt = now.instant
     effects.sends.append((peer, .status(self.status)))
     for message in retryMessages { effects.sends.append((peer, message)) }
   }
 
-  /// Own votes that are told again at once.
+  /// The maximum number of own votes per retransmission.
   static let repeatedVotesMax = 64
 
-  /// Messages for a node that is behind, and for everybody when a view takes long: own votes, the
-  /// highest certificates, and all of the view before.
+  /// The messages to resend to a lagging peer, or when a view stalls: this node's votes, the
+  /// highest certificates, and all certificates of the previous view.
   var retryMessages: [FinalityMessage] {
     var messages: [FinalityMessage] = []
-    var told: [Statement] = []
-    func tell(_ certificate: Certificate?) {
-      guard let certificate, !told.contains(certificate.statement) else { return }
-      told.append(certificate.statement)
+    var included: [Statement] = []
+    func include(_ certificate: Certificate?) {
+      guard let certificate, !included.contains(certificate.statement) else { return }
+      included.append(certificate.statement)
       messages.append(.certificate(certificate))
     }
     let last = views[finalized.view]
     let open = openViews.reversed()
-    tell(
+    include(
       open.lazy.compactMap { views[$0]?.finalization }.first
         ?? (finalized.view > 0 ? finalizedCertificate : nil))
-    tell(open.lazy.compactMap { views[$0]?.notarization }.first ?? last?.notarization)
-    tell(views.entries.last { $0.value.nullification != nil }?.value.nullification)
-    for certificate in views[view - 1]?.certificates ?? [] { tell(certificate) }
-    if let own, let proposal = views[view]?.proposal, leader(of: view) == own,
+    include(open.lazy.compactMap { views[$0]?.notarization }.first ?? last?.notarization)
+    include(views.entries.last { $0.value.nullification != nil }?.value.nullification)
+    for certificate in views[view - 1]?.certificates ?? [] { include(certificate) }
+    if let ownIndex, let proposal = views[view]?.proposal, leader(of: view) == ownIndex,
       isReleased(proposal.leaderVote)
     {
       messages.append(.proposal(proposal))
     }
     let floor = finalized.view + 1
     let latest = view - min(view, BFTConfiguration.viewsBehind - 1)
-    let votes = guardian.votes(from: max(floor, latest), finalizing: floor)
+    let votes = signingGuard.votes(from: max(floor, latest), finalizing: floor)
     for vote in votes.suffix(BFT.repeatedVotesMax) where isReleased(vote) {
       messages.append(.vote(vote))
     }
     return messages
   }
 
-  /// Whether an own vote is durable (B1).
+  /// Whether one of this node's votes is durable (B1).
   func isReleased(_ vote: Vote) -> Bool {
     !held.contains { $0.vote.value == vote }
       && !stepsInFlight.contains { $0.votes.contains { $0.vote.value == vote } }
@@ -192,22 +192,22 @@ extension BFT {
   private func sendHeights(
     from first: UInt64, _ count: Int, to peer: PeerIndex, into effects: inout BFTEffects
   ) {
-    if first == genesis.height + 1, let lastEnding {
-      effects.sends.append((peer, .ending(lastEnding)))
+    if first == genesis.height + 1, let lastHandover {
+      effects.sends.append((peer, .handoverCertificate(lastHandover)))
     }
     guard first <= finalized.height else { return }
     guard let start = recent.firstIndex(where: { $0.block.header.height == first }) else {
-      return effects.blocksWanted.append(BlocksWanted(first: first, count: count, peer: peer))
+      return effects.loadRequests.append(BlockLoadRequest(first: first, count: count, peer: peer))
     }
     let header = recent[start].block.header
-    // What begins an epoch goes behind the end of the one before, which of older epochs the disk
-    // has. It has their last blocks, too: those are final by one that is none of the chain's.
+    // An epoch's first block must follow the previous epoch's handover, which for older epochs is
+    // only on disk. So are their last blocks, when finalized by a descendant outside the chain.
     let isOld = header.epoch < epoch
     guard !(isOld && header.parentView == 0),
       let segment = FinalSegment(recent[start...], count: count)
     else {
       if isOld {
-        effects.blocksWanted.append(BlocksWanted(first: first, count: count, peer: peer))
+        effects.loadRequests.append(BlockLoadRequest(first: first, count: count, peer: peer))
       }
       return
     }

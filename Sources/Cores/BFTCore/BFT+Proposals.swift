@@ -3,18 +3,18 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Proposing blocks, and taking those of others.
+/// Proposing blocks and receiving proposals.
 extension BFT {
-  /// The last view between two of which no nullification is here. What was found whole is not
-  /// looked through again: after a long outage thousands of views lie between.
+  /// Returns the highest view between `parent` and `end` that lacks a nullification. A complete
+  /// range is cached, since after a long outage it can span thousands of views.
   mutating func gap(below end: UInt64, above parent: UInt64) -> UInt64? {
-    var place = end
-    while place > parent + 1 {
-      place -= 1
-      if place > nullifiedRun.numerator && place < nullifiedRun.below {
-        place = max(nullifiedRun.numerator, parent) + 1
-      } else if views[place]?.nullification == nil {
-        return place
+    var number = end
+    while number > parent + 1 {
+      number -= 1
+      if number > nullifiedRun.numerator && number < nullifiedRun.below {
+        number = max(nullifiedRun.numerator, parent) + 1
+      } else if views[number]?.nullification == nil {
+        return number
       }
     }
     if end > nullifiedRun.below { nullifiedRun = (parent, end) }
@@ -25,15 +25,15 @@ extension BFT {
   /// not nullified, and the latest certificates in between.
   func justifiedParent() -> (certificate: Certificate?, view: UInt64, nullified: [Certificate])? {
     var nullified: [Certificate] = []
-    var place = view - 1
-    while place > finalized.view {
-      let state = views[place]
+    var number = view - 1
+    while number > finalized.view {
+      let state = views[number]
       if let certificate = state?.finalization ?? state?.notarization {
-        return (certificate, place, nullified.reversed())
+        return (certificate, number, nullified.reversed())
       }
       guard let certificate = state?.nullification else { return nil }
       if nullified.count < Proposal.carriedMax { nullified.append(certificate) }
-      place -= 1
+      number -= 1
     }
     guard finalized.view > 0 else { return (nil, 0, nullified.reversed()) }
     let state = views[finalized.view]
@@ -42,26 +42,26 @@ extension BFT {
     return own.map { ($0, finalized.view, nullified.reversed()) }
   }
 
-  /// The latest view without a certificate that keeps a leader from knowing its parent.
+  /// The latest view whose missing certificate prevents the leader from choosing a parent.
   private var missingView: UInt64 {
-    var place = view - 1
-    while place > finalized.view, let state = views[place], !state.certificates.isEmpty {
-      place -= 1
+    var number = view - 1
+    while number > finalized.view, let state = views[number], !state.certificates.isEmpty {
+      number -= 1
     }
-    return place
+    return number
   }
 
-  /// Whether a notarized block waits for a descendant to become final by.
+  /// Whether a notarized block is not yet final and may need a descendant to finalize it.
   package var hasUnfinalized: Bool {
     openViews.contains { views[$0]?.notarization != nil }
   }
 
-  /// When a leader without work proposes nevertheless, because a notarized block has not become
-  /// final by itself: not at once, or every block would call for the next.
+  /// The time at which an idle leader proposes a descendant of a notarized block that has not
+  /// become final. Without the delay, every block would trigger another.
   var descendantDueAt: Instant? {
-    guard !hasWork, hasUnfinalized, canVoteNow, let own, leader(of: view) == own,
-      guardian[view].notarize == nil, guardian[view].nullify == nil,
-      !(views[view]?.isBodyWanted ?? false)
+    guard !hasWork, hasUnfinalized, canVoteNow, let ownIndex, leader(of: view) == ownIndex,
+      signingGuard[view].notarize == nil, signingGuard[view].nullify == nil,
+      !(views[view]?.isBodyRequested ?? false)
     else { return nil }
     return armedAt.map { $0 + assumedDelay }
   }
@@ -70,40 +70,40 @@ extension BFT {
     descendantDueAt.map { $0 <= now.instant } ?? false
   }
 
-  /// Asks for a body when this node leads and there is something to agree on.
-  mutating func askForBody(at now: Moment, into effects: inout BFTEffects) {
-    guard canVoteNow, let own, leader(of: view) == own, hasWork || isDescendantDue(at: now),
-      guardian[view].notarize == nil, guardian[view].nullify == nil,
-      !(views[view]?.isBodyWanted ?? false)
+  /// Requests a body if this node is the leader and there is work.
+  mutating func requestBody(at now: Moment, into effects: inout BFTEffects) {
+    guard canVoteNow, let ownIndex, leader(of: view) == ownIndex, hasWork || isDescendantDue(at: now),
+      signingGuard[view].notarize == nil, signingGuard[view].nullify == nil,
+      !(views[view]?.isBodyRequested ?? false)
     else { return }
-    // What was looked for in vain is looked for again once something came, or after a while.
-    if let lacked = parentLackedAt, now.instant < lacked + BFT.helpInterval { return }
+    // After a failed parent lookup, retry only on new data or after a delay.
+    if let missedAt = parentMissedAt, now.instant < missedAt + BFT.syncInterval { return }
     guard let parent = justifiedParent() else {
-      parentLackedAt = now.instant
+      parentMissedAt = now.instant
       return fetchCertificates(through: missingView, at: now, into: &effects)
     }
     let hash =
       parent.view == finalized.view ? finalized.hash : parent.certificate?.statement.hash
     guard let hash else {
-      parentLackedAt = now.instant
+      parentMissedAt = now.instant
       return
     }
     guard let chain = blocks.chain(to: hash) else {
-      parentLackedAt = now.instant
+      parentMissedAt = now.instant
       return fetchMissing(to: hash, at: now, into: &effects)
     }
-    withView(view) { $0.isBodyWanted = true }
+    withView(view) { $0.isBodyRequested = true }
     let reference = chain.last?.header.reference ?? finalized
-    effects.bodyWanted.append(BodyWanted(view: view, parent: reference, parentChain: chain))
+    effects.bodyRequests.append(BodyRequest(view: view, parent: reference, parentChain: chain))
   }
 
   mutating func propose(
-    _ wanted: BlockBody, after hash: Digest, in place: UInt64, at now: Moment,
+    _ content: BlockBody, after hash: Digest, in number: UInt64, at now: Moment,
     into effects: inout BFTEffects
   ) {
-    guard place == view, canVoteNow, let own, leader(of: view) == own else { return }
-    // Whatever becomes of this body, another may be asked for.
-    withView(view) { $0.isBodyWanted = false }
+    guard number == view, canVoteNow, let ownIndex, leader(of: view) == ownIndex else { return }
+    // Allow another body request, whether or not this body is used.
+    withView(view) { $0.isBodyRequested = false }
     guard let parent = justifiedParent(), let chain = blocks.chain(to: hash) else { return }
     let parentHash =
       parent.view == finalized.view ? finalized.hash : parent.certificate?.statement.hash
@@ -112,29 +112,29 @@ extension BFT {
     let height = (last?.height ?? finalized.height) + 1
     let known: (height: UInt64, root: Digest) =
       executed.last { $0.height <= finalized.height } ?? (0, .zero)
-    // While this node executes again what it held already, its parent vouches for more than it can.
-    let before =
+    // While this node re-executes blocks, the parent may attest a greater height than it can.
+    let inherited =
       last.map { (height: $0.executedHeight, root: $0.executedRoot) }
       ?? finalizedExecutedRoot.map { (height: finalizedExecutedHeight, root: $0) }
-    let vouched = before.map { $0.height > known.height ? $0 : known } ?? known
+    let attested = inherited.map { $0.height > known.height ? $0 : known } ?? known
     let mustBeEmpty =
-      height > lastHeight || height - 1 - vouched.height > BFTConfiguration.executionLagMax
+      height > lastHeight || height - 1 - attested.height > BFTConfiguration.executionLagMax
     let body =
       mustBeEmpty
       ? BlockBody()
-      : fitting(
-        wanted, transactions(after: chain), beside: parent.nullified + [parent.certificate])
+      : fittedBody(
+        content, transactions(after: chain), alongside: parent.nullified + [parent.certificate])
     let header = BlockHeader(
       chain: configuration.chain, epoch: epoch, height: height, view: view,
-      parentView: parent.view, parentHash: hash, proposer: own,
+      parentView: parent.view, parentHash: hash, proposer: ownIndex,
       timestamp: max(now.wallMilliseconds, (last?.timestamp ?? finalizedTimestamp) + 1),
       bodyRoot: body.root, bodyByteCount: UInt32(body.encoded.count),
-      entryCount: UInt32(body.entryCount), executedHeight: vouched.height,
-      executedRoot: vouched.root, validatorSetHash: validators.hash)
+      entryCount: UInt32(body.entryCount), executedHeight: attested.height,
+      executedRoot: attested.root, validatorSetHash: validators.hash)
     let block = Block(header: header, body: body)
     insert(block)
-    blocks.judge(block.hash, .valid)
-    guard let vote = guardian.sign(block.notarizeStatement, as: own, with: configuration.key)
+    blocks.setVerdict(block.hash, .valid)
+    guard let vote = signingGuard.sign(block.notarizeStatement, as: ownIndex, with: configuration.key)
     else { return }
     let proposal = Proposal(
       block: block, leaderSignature: vote.signature,
@@ -144,13 +144,14 @@ extension BFT {
     hold(vote, proposal, into: &effects)
   }
 
-  /// The body with what validators say, as much as a message holds beside the certificates.
-  private func fitting(
-    _ wanted: BlockBody, _ said: [ValidatorTransaction], beside certificates: [Certificate?]
+  /// Adds validator transactions to a body, up to their limit. Returns an empty body if the result
+  /// would not fit in a message with the certificates.
+  private func fittedBody(
+    _ content: BlockBody, _ extra: [ValidatorTransaction], alongside certificates: [Certificate?]
   ) -> BlockBody {
-    let room = BlockLimits.transactionsMax - wanted.transactions.count
+    let capacity = BlockLimits.transactionsMax - content.transactions.count
     let body = BlockBody(
-      advances: wanted.advances, transactions: wanted.transactions + said.prefix(max(room, 0)))
+      advances: content.advances, transactions: content.transactions + extra.prefix(max(capacity, 0)))
     let justification = certificates.compactMap(\.self).reduce(0) { $0 + $1.encoded.count }
     let byteCount = body.encoded.count + justification + FinalityMessage.headBytesMax
     let fits =
@@ -158,20 +159,21 @@ extension BFT {
     return fits ? body : BlockBody()
   }
 
-  /// Takes a proposal that the verifier has checked: its certificates count whatever becomes of it.
-  mutating func take(_ proposal: Proposal, at now: Moment, into effects: inout BFTEffects) {
+  /// Handles a verified proposal. Its certificates count even if its block is dropped.
+  mutating func receive(_ proposal: Proposal, at now: Moment, into effects: inout BFTEffects) {
     let header = proposal.block.header
     guard header.epoch == epoch, header.view > finalized.view,
       header.proposer == leader(of: header.view)
     else { return }
     for certificate in proposal.nullifications { add(certificate, at: now, into: &effects) }
     if let certificate = proposal.parentCertificate { add(certificate, at: now, into: &effects) }
-    // What justifies a block leads to its view, so that none further ahead is to be remembered.
+    // A proposal's certificates advance this node to its view, so none further ahead needs
+    // buffering.
     guard header.epoch == epoch, header.view > finalized.view,
       header.view <= view + BFTConfiguration.viewsAhead
     else { return }
-    // One block per view: another is asked for by name once a quorum stands behind it.
-    if views[header.view]?.proposal == nil { keep(proposal.block) }
+    // Store one block per view; a second is fetched by hash if it gets certified.
+    if views[header.view]?.proposal == nil { store(proposal.block) }
     withView(header.view) { state in
       state.isActive = true
       if state.proposal == nil { state.proposal = proposal }
@@ -179,10 +181,10 @@ extension BFT {
     add(proposal.leaderVote, at: now, into: &effects)
   }
 
-  /// Blocks that are kept above the final one.
+  /// The maximum number of blocks stored above the final one.
   package static let blocksMax = 1_024
 
-  mutating func keep(_ block: Block) {
+  mutating func store(_ block: Block) {
     guard block.header.epoch == epoch, block.header.height > finalized.height,
       blocks.count < BFT.blocksMax
     else { return }
@@ -191,7 +193,7 @@ extension BFT {
 
   private mutating func insert(_ block: Block) {
     changedViews += blocks.insert(block)
-    parentLackedAt = nil
-    if let pending = pendingFinalization, isBeside(pending.statement.hash) { haltBeside(pending) }
+    parentMissedAt = nil
+    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) { haltOnConflict(pending) }
   }
 }

@@ -4,9 +4,9 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The start of an engine from its journal and the executed chain.
+/// Startup from the journal and the executed chain.
 extension BFT {
-  /// Makes the engine from what was stored; fails when a journal record is not one.
+  /// Restores the engine from stored state; throws if a journal record is malformed.
   package init(_ configuration: BFTConfiguration, recovery: BFTRecovery, at now: Moment) throws {
     self.configuration = configuration
     epoch = recovery.epoch
@@ -15,7 +15,7 @@ extension BFT {
       recovery.genesis
       ?? BlockReference(epoch: recovery.epoch, view: 0, height: 0, hash: configuration.chain.digest)
     genesis = start
-    own = validators.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
+    ownIndex = validators.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
     leaderOffset = BFT.leaderOffset(start.hash)
     lastHeight = start.height + configuration.epochLength
     finalized = recovery.tip?.header.reference ?? start
@@ -42,28 +42,28 @@ extension BFT {
     if let ended = recovery.earlierSets.last, ended.epoch + 1 == epoch, start.height > 0 {
       let boundary = BlockReference(
         epoch: ended.epoch, view: 0, height: start.height, hash: start.hash)
-      begin(
+      beginHandover(
         EpochEnd(
           chain: configuration.chain, boundary: boundary, validators: ended.set, next: validators),
-        confirmedBy: recovery.ending)
+        confirmedBy: recovery.handover)
     }
-    note(unconfirmed: recovery.unconfirmed)
+    track(unconfirmed: recovery.unconfirmed)
     laterRecords = try recovery.journal.map { (bytes) throws in try JournalRecord(decoding: bytes) }
-    restoreLasting()
+    restoreCrossEpochState()
     restore()
   }
 
-  /// Takes what the journal holds that counts in every epoch.
-  private mutating func restoreLasting() {
+  /// Replays the journal records that apply in every epoch.
+  private mutating func restoreCrossEpochState() {
     for record in laterRecords {
       signedEpoch = max(signedEpoch, record.reachedEpoch)
       if case .vote(let vote, _) = record, vote.statement.kind == .handover {
-        guardian.restore(vote)
-        keepOwnHandover(vote)
+        signingGuard.restore(vote)
+        storeOwnHandover(vote)
       }
       if case .breach(let found) = record {
         breach = found
-        standstill = found.reason
+        haltReason = found.reason
       }
     }
     laterRecords.removeAll {
@@ -72,8 +72,8 @@ extension BFT {
     }
   }
 
-  /// Counts own votes of the epoch again, as if they had just come: every tally would else be one
-  /// short for ever after a crash of everybody.
+  /// Replays the current epoch's records and recounts this node's votes. Otherwise every tally
+  /// would stay one vote short after a crash of all nodes.
   mutating func restore() {
     var last = finalized.view
     let records = laterRecords
@@ -82,36 +82,36 @@ extension BFT {
       switch record {
       case .vote(let vote, _) where vote.statement.kind == .handover: break
       case .consent(let vote, let added, let removed):
-        guardian.restore(vote)
+        signingGuard.restore(vote)
         ownChange = (added, removed)
-        takeConsent(vote, added: added, removed: removed)
+        receiveConsent(vote, added: added, removed: removed)
       case .vote(let vote, let block):
-        if let block { keep(block) }
-        guardian.restore(vote)
+        if let block { store(block) }
+        signingGuard.restore(vote)
         last = max(last, vote.statement.view - 1)
       case .certificate(let certificate):
         last = max(last, certificate.statement.view)
-        if let rival = rival(of: certificate) { halt(by: [rival, certificate]) }
+        if let conflicting = conflict(of: certificate) { halt(by: [conflicting, certificate]) }
         withView(certificate.statement.view) { _ = $0.insert(certificate) }
-      case .abstain(_, let view): guardian.abstain(through: view)
-      case .remembered(_, let view):
+      case .abstain(_, let view): signingGuard.abstain(through: view)
+      case .peersHighest(_, let view):
         amnesia = Amnesia(phase: .abstaining(through: view + BFT.doubtfulViews))
       case .breach: break
       }
     }
-    // A vote without a doubtful view in its epoch was given after the doubt had been settled.
-    if isAmnesiac, !guardian.isEmpty { amnesia?.phase = .settled }
+    // A vote in an epoch with no doubtful view must have been cast after recovery.
+    if isAmnesiac, !signingGuard.isEmpty { amnesia?.phase = .settled }
     view = last + 1
-    // With the first event: what follows from them is for the owner, too.
-    uncounted = guardian.votes(above: 0)
+    // Counted with the first event, so that the owner receives the resulting effects.
+    uncounted = signingGuard.votes(above: 0)
     for entry in views.entries {
-      for certificate in entry.value.certificates { noteOpen(certificate) }
+      for certificate in entry.value.certificates { trackOpenView(certificate) }
       if let certificate = entry.value.finalization {
         pendingFinalization = certificate.statement.view > finalized.view ? certificate : nil
       }
     }
-    // Whoever restarts may be one of many, and the view they were in has to end.
-    let hasVoted = !guardian.isEmpty
+    // Many nodes may have restarted together, and the view that they were in must still end.
+    let hasVoted = !signingGuard.isEmpty
     withView(view) { $0.isActive = $0.isActive || hasVoted }
   }
 }

@@ -1,32 +1,30 @@
 internal import Primitives
 internal import Records
 
-/// Leaders that have not been heard for long: each of their views would cost its whole time-out,
-/// and nobody has to wait for who will not speak. Only timing follows from this, so nodes may
-/// differ.
+/// Skipping of long-silent leaders, each of whose views would otherwise cost a full timeout. This
+/// affects only timing, so nodes need not agree on it.
 extension BFT {
-  /// Views after which a validator that was not heard counts as silent.
+  /// The number of views without a vote after which a validator counts as silent.
   static let silentViews: UInt64 = 10
 
-  /// Takes note of a validator's vote.
-  mutating func hear(_ vote: Vote) {
-    let place = min(vote.statement.view, view)
-    lastHeard[vote.signer] = max(lastHeard[vote.signer] ?? 0, place)
+  mutating func recordActivity(_ vote: Vote) {
+    let number = min(vote.statement.view, view)
+    lastVotedView[vote.signer] = max(lastVotedView[vote.signer] ?? 0, number)
   }
 
-  /// Whether the leader of the current view is silent while a quorum is not. A node that was cut
-  /// off itself has heard nobody of late, and waits for everybody.
+  /// Whether the current leader is silent while a quorum is active. A node that was itself
+  /// partitioned sees no active quorum, so it skips no leader.
   var isLeaderSilent: Bool {
     let leader = leader(of: view)
-    guard leader != own, isSilent(leader) else { return false }
-    var speaking = own == nil ? 0 : 1
-    for place in 0..<UInt16(validators.count) where place != own && !isSilent(place) {
-      speaking += 1
+    guard leader != ownIndex, isSilent(leader) else { return false }
+    var activeCount = ownIndex == nil ? 0 : 1
+    for validator in 0..<UInt16(validators.count) where validator != ownIndex && !isSilent(validator) {
+      activeCount += 1
     }
-    return speaking >= validators.quorum
+    return activeCount >= validators.quorum
   }
 
   private func isSilent(_ validator: UInt16) -> Bool {
-    view > (lastHeard[validator] ?? 0) + BFT.silentViews
+    view > (lastVotedView[validator] ?? 0) + BFT.silentViews
   }
 }

@@ -4,25 +4,25 @@ internal import Records
 
 /// View timeouts, which follow measured delays and back off.
 extension BFT {
-  /// The most consecutive timeouts that lengthen the next one.
+  /// The maximum backoff exponent.
   static let backoffMax = 12
 
   /// The time that a message is assumed to take until the response to it is durable.
   package var assumedDelay: TimeSpan {
     let observed =
-      quorumTime.map { $0.nanoseconds / 4 * 3 } ?? configuration.delayAtFirst.nanoseconds
+      quorumTime.map { $0.nanoseconds / 4 * 3 } ?? configuration.initialDelay.nanoseconds
     // These are measured even while no view succeeds. A vote waits for its bundles and the journal.
     let parts = networkRoundTrip.nanoseconds / 4 * 3 + syncTime.nanoseconds * 2
     let delay = TimeSpan(nanoseconds: max(observed, parts))
     return min(max(delay, configuration.delayMin), configuration.delayMax)
   }
 
-  /// The time after arming at which a view is given up: sooner when its leader is silent.
-  var patience: TimeSpan {
+  /// The time from arming until this node votes to nullify the view; zero if its leader is silent.
+  var currentTimeout: TimeSpan {
     if views[view]?.proposal == nil, isLeaderSilent { return .zero }
     let usual = viewTimeout(views[view]?.proposal == nil ? 2 : 3, backoff: timeouts)
-    // After a day without a block another view would help as little as the last: room runs out.
-    return view - min(view, finalized.view) > BFT.skippedPatientlyMax ? usual * 60 : usual
+    // After a day without a block, more views are unlikely to help and would exhaust `skippedMax`.
+    return view - min(view, finalized.view) > BFT.slowdownThreshold ? usual * 60 : usual
   }
 
   var retryInterval: TimeSpan { timer(2, backoff: timeouts) }
@@ -40,7 +40,7 @@ extension BFT {
   /// backoff stays for as long as views need it.
   mutating func measureView(at now: Moment) {
     let elapsed = armedAt.map(now.instant.since) ?? .zero
-    guard guardian[view].nullify == nil, elapsed <= viewTimeout(3, backoff: timeouts) else {
+    guard signingGuard[view].nullify == nil, elapsed <= viewTimeout(3, backoff: timeouts) else {
       return
     }
     if let proposed = proposedAt.take(), proposed.view == view {
@@ -53,7 +53,7 @@ extension BFT {
   private func viewTimeout(_ delays: UInt64, backoff: Int) -> TimeSpan {
     TimeSpan(
       nanoseconds: timer(delays, backoff: backoff).nanoseconds
-        + configuration.gatherDelay.nanoseconds)
+        + configuration.batchDelay.nanoseconds)
   }
 
   private func timer(_ delays: UInt64, backoff: Int) -> TimeSpan {

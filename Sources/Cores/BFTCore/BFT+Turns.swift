@@ -3,39 +3,39 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Turns: the rules after each event, timers, and the step of the journal.
+/// Processing after each event, timers, and the journal write that ends an event loop iteration.
 extension BFT {
-  /// Applies the rules until nothing follows any more.
-  mutating func settle(at now: Moment, into effects: inout BFTEffects) {
+  /// Applies every protocol rule that the last event may have enabled.
+  mutating func advance(at now: Moment, into effects: inout BFTEffects) {
     if !uncounted.isEmpty {
       let votes = uncounted
       uncounted = []
       for vote in votes { add(vote, at: now, into: &effects) }
     }
-    settleDoubt()
+    resolveDoubt()
     beginEpoch(at: now, into: &effects)
     signHandover(into: &effects)
-    settleEndings(into: &effects)
-    tellBreach(into: &effects)
+    certifyHandovers(into: &effects)
+    reportBreach(into: &effects)
     if let pending = pendingFinalization {
       if blocks.isLinked(pending.statement.hash) {
         finalize(pending, at: now, into: &effects)
       } else {
-        fetchLater(at: now)
+        scheduleFetch(at: now)
       }
     }
-    consider(at: now, into: &effects)
-    voteDespiteDoubt(at: now, into: &effects)
-    settleChangedViews(at: now, into: &effects)
-    askForBody(at: now, into: &effects)
+    voteOnProposal(at: now, into: &effects)
+    voteInDoubtfulView(at: now, into: &effects)
+    processChangedViews(at: now, into: &effects)
+    requestBody(at: now, into: &effects)
     arm(at: now)
   }
 
-  /// A view runs out only while there is something to agree on.
+  /// Arms the view timer if there is work, and disarms it otherwise.
   private mutating func arm(at now: Moment) {
     let isWanted =
       hasWork || hasUnfinalized || (views[view]?.isActive ?? false) || pendingFinalization != nil
-    if isWanted || finalized.view != statusSaid.view {
+    if isWanted || finalized.view != lastStatus.view {
       statusAt = min(statusAt, now.instant + configuration.statusInterval)
     }
     guard isWanted, !isEpochOver, breach == nil else {
@@ -49,71 +49,72 @@ extension BFT {
     }
   }
 
-  /// Equal statuses after which one can be lost without harm: whoever is behind has heard another.
-  private static let statusesUntilCalm = 5
+  /// The number of identical statuses after which the idle interval applies: by then a lagging peer
+  /// has received at least one.
+  private static let statusesUntilIdle = 5
 
   mutating func tick(at now: Moment, into effects: inout BFTEffects) {
     if now.instant >= statusAt {
       let repeated = repeatedMessages
-      let isCalm = armedAt == nil && repeated.isEmpty && unconfirmed == nil && !isRecovering
-      statusSaid = (
-        finalized.view, isCalm && statusSaid.view == finalized.view ? statusSaid.times + 1 : 0
+      let isIdle = armedAt == nil && repeated.isEmpty && unconfirmed == nil && !isRecovering
+      lastStatus = (
+        finalized.view, isIdle && lastStatus.view == finalized.view ? lastStatus.times + 1 : 0
       )
       statusAt =
         now.instant
-        + (statusSaid.times >= BFT.statusesUntilCalm
-          ? configuration.calmInterval : configuration.statusInterval)
-      tellStatus(into: &effects)
+        + (lastStatus.times >= BFT.statusesUntilIdle
+          ? configuration.idleStatusInterval : configuration.statusInterval)
+      sendStatus(into: &effects)
       for message in repeated { broadcast(message, into: &effects) }
-      if let memoryQuery { broadcast(memoryQuery, into: &effects) }
-      if isEndingDue(at: now) { askForEnding(at: now, into: &effects) }
+      if let recoveryQuery { broadcast(recoveryQuery, into: &effects) }
+      if isHandoverRequestDue(at: now) { requestHandover(at: now, into: &effects) }
     }
     if let due = fetchAt, now.instant >= due { fetchBlocks(at: now, into: &effects) }
     guard let armed = armedAt else { return }
-    if now.instant >= armed + patience, canVoteNow, mayGiveUp, guardian[view].nullify == nil,
-      guardian[view].finalize == nil
+    if now.instant >= armed + currentTimeout, canVoteNow, mayNullify, signingGuard[view].nullify == nil,
+      signingGuard[view].finalize == nil
     {
-      // Who is silent says nothing of how long messages take.
+      // A silent leader is no evidence of network delay, so do not back off.
       if !isLeaderSilent { timeouts = min(timeouts + 1, BFT.backoffMax) }
       vote(.nullify, in: view, for: .zero, into: &effects)
     }
     if let retry = retryAt, now.instant >= retry {
       retryAt = now.instant + retryInterval
-      tellStatus(into: &effects)
-      // Who only follows has nothing that a view waits for, and is helped when its status is heard.
+      sendStatus(into: &effects)
+      // Views never wait for a non-validator, and its status alone triggers catch-up.
       if isValidator {
-        for message in retryMessages { tellValidators(message, into: &effects) }
+        for message in retryMessages { sendToValidators(message, into: &effects) }
       }
     }
   }
 
-  /// Peers that hear a status in their turn.
+  /// The number of additional peers, chosen round-robin, that receive each status.
   private static let statusFanout = 3
 
-  /// Says where this node stands: a validator to all others, and anybody to a few more in turn.
+  /// Sends this node's status to `statusFanout` peers and, from a validator, to all validators.
   ///
-  /// It is said when a view takes long, and who is ahead answers with certificates. From everybody
-  /// to everybody that would be what makes the next view take long.
-  private mutating func tellStatus(into effects: inout BFTEffects) {
+  /// A status is sent when a view stalls, and peers that are ahead respond with certificates. An
+  /// all-to-all exchange would itself stall the next view.
+  private mutating func sendStatus(into effects: inout BFTEffects) {
     let message = FinalityMessage.status(status)
-    if isValidator { tellValidators(message, into: &effects) }
-    var left = BFT.statusFanout
-    for _ in peers.indices where left > 0 {
-      statusToldTo = (statusToldTo + 1) % peers.count
-      let peer = peers[statusToldTo]
+    if isValidator { sendToValidators(message, into: &effects) }
+    var remaining = BFT.statusFanout
+    for _ in peers.indices where remaining > 0 {
+      statusCursor = (statusCursor + 1) % peers.count
+      let peer = peers[statusCursor]
       guard peer.isConnected, !isValidator || validators.index(of: peer.node) == nil else {
         continue
       }
       effects.sends.append((peer.index, message))
-      left -= 1
+      remaining -= 1
     }
   }
 
-  /// Hands the journal what the turn's votes rest on.
+  /// Emits the journal step that this iteration's votes depend on.
   mutating func endTurn(at now: Moment, into effects: inout BFTEffects) {
     let endsAmnesia = amnesia?.phase == .settled && stepsInFlight.isEmpty
     guard !records.isEmpty || endsAmnesia else {
-      if let notarization = unpassed.take() { pass(notarization, into: &effects) }
+      if let notarization = unforwarded.take() { forward(notarization, into: &effects) }
       return
     }
     if endsAmnesia { amnesia?.phase = .saving(step: nextStep) }
@@ -128,29 +129,29 @@ extension BFT {
     }
     effects.journal = VoteStep(
       sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
-    stepsInFlight.append((nextStep, held, unpassed.take(), now.instant))
+    stepsInFlight.append((nextStep, held, unforwarded.take(), now.instant))
     nextStep += 1
     records = []
     held = []
   }
 
-  /// Everything that must still be known: votes of views that are not final on this node's disk,
-  /// and the certificates above.
+  /// Returns the records that are still needed: the votes of views that are not durably final on
+  /// this node, and the certificates above.
   private func checkpoint() -> [[UInt8]] {
-    // Always: without votes it says which epoch was reached (B7).
-    var kept = [JournalRecord.abstain(epoch: epoch, view: guardian.abstainThrough)] + laterRecords
+    // Always written: it records the epoch reached even if there are no votes (B7).
+    var kept = [JournalRecord.abstain(epoch: epoch, view: signingGuard.abstainThrough)] + laterRecords
     if let breach { kept.append(.breach(breach)) }
     if let last = lastDoubtfulView {
-      kept.append(.remembered(epoch: epoch, view: last - BFT.doubtfulViews))
+      kept.append(.peersHighest(epoch: epoch, view: last - BFT.doubtfulViews))
     }
-    // The last one counts for the guard.
-    for said in ownHandovers where said != guardian.handover { kept.append(.vote(said, nil)) }
-    if let handover = guardian.handover { kept.append(.vote(handover, nil)) }
-    if let consent = guardian.consent, let change = ownChange {
+    // The signing guard restores the last handover vote, so write its own last.
+    for handoverVote in ownHandovers where handoverVote != signingGuard.handover { kept.append(.vote(handoverVote, nil)) }
+    if let handover = signingGuard.handover { kept.append(.vote(handover, nil)) }
+    if let consent = signingGuard.consent, let change = ownChange {
       kept.append(.consent(consent, added: change.added, removed: change.removed))
     }
     for entry in views.entries { kept += entry.value.certificates.map { .certificate($0) } }
-    for vote in guardian.votes(above: 0) {
+    for vote in signingGuard.votes(above: 0) {
       kept.append(.vote(vote, blocks[vote.statement.hash] ?? finalBlock(vote.statement.hash)))
     }
     return kept.map(\.encoded)

@@ -4,22 +4,22 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Votes and certificates: counting them, and what they lead to.
+/// Vote counting and certificate handling.
 extension BFT {
-  /// Signs what the guard permits and keeps it until its record is durable.
+  /// Signs a vote if the signing guard permits it, and holds it until its record is durable.
   mutating func vote(
     _ kind: StatementKind, in view: UInt64, for hash: Digest, isProven: Bool = false,
     into effects: inout BFTEffects
   ) {
-    guard canVote, let own, kind != .nullify || mayGiveUp else { return }
+    guard canVote, let ownIndex, kind != .nullify || mayNullify else { return }
     let statement = Statement(
       kind: kind, chain: configuration.chain, epoch: epoch, view: view, hash: hash)
-    guard let vote = guardian.sign(statement, as: own, with: configuration.key, isProven: isProven)
+    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key, isProven: isProven)
     else { return }
     hold(vote, into: &effects)
   }
 
-  /// Keeps an own vote until it is durable.
+  /// Journals one of this node's votes and holds it until it is durable.
   mutating func hold(
     _ vote: Vote, _ proposal: Proposal? = nil,
     change: (added: [NodeID], removed: [NodeID])? = nil, of set: ValidatorSet? = nil,
@@ -37,7 +37,7 @@ extension BFT {
     held.append(HeldVote(vote: verified, proposal: proposal, change: change ?? ([], [])))
   }
 
-  /// What entitles this node to vote in a view: others rely on its having kept that.
+  /// The certificates that entitle this node to cast a vote. Peers rely on their being journaled.
   private func entryCertificates(of statement: Statement) -> [Certificate] {
     if statement.kind == .finalize {
       return [views[statement.view]?.notarization].compactMap(\.self)
@@ -46,7 +46,7 @@ extension BFT {
     return [before.finalization ?? before.notarization ?? before.nullification].compactMap(\.self)
   }
 
-  /// The records up to a step are durable: counts and sends what waited for them.
+  /// Sends and counts the votes held for journal steps up to `sequence`, which are now durable.
   mutating func release(
     through sequence: UInt64, at now: Moment, into effects: inout BFTEffects
   ) {
@@ -54,7 +54,7 @@ extension BFT {
       stepsInFlight.removeFirst()
       measureSync(now.instant.since(first.start))
       if amnesia?.phase == .saving(step: first.sequence) { amnesia = nil }
-      if let notarization = first.notarization { pass(notarization, into: &effects) }
+      if let notarization = first.notarization { forward(notarization, into: &effects) }
       for waiting in first.votes { release(waiting, at: now, into: &effects) }
     }
   }
@@ -65,13 +65,13 @@ extension BFT {
     let vote = waiting.vote.value
     if vote.statement.kind == .handover {
       send(waiting, into: &effects)
-      takeHandover(vote, into: &effects)
+      receiveHandoverVote(vote, into: &effects)
       return
     }
     guard vote.statement.epoch == epoch else { return }
     send(waiting, into: &effects)
     if vote.statement.kind == .reconfigure {
-      takeConsent(vote, added: waiting.change.added, removed: waiting.change.removed)
+      receiveConsent(vote, added: waiting.change.added, removed: waiting.change.removed)
       return
     }
     if waiting.proposal != nil { proposedAt = (vote.statement.view, now.instant) }
@@ -86,13 +86,13 @@ extension BFT {
       let change = waiting.change
       broadcast(
         .consent(vote, added: change.added, removed: change.removed), into: &effects)
-    case .rules: broadcast(.rulesConsent(vote), into: &effects)
+    case .rules: broadcast(.upgradeConsent(vote), into: &effects)
     case .notarize, .nullify, .finalize:
       if let proposal = waiting.proposal {
         broadcast(.proposal(proposal), into: &effects)
       } else {
-        // Who only follows is told what the votes amount to.
-        tellValidators(.vote(vote), into: &effects)
+        // Non-validators receive only the resulting certificates.
+        sendToValidators(.vote(vote), into: &effects)
       }
     }
   }
@@ -107,7 +107,7 @@ extension BFT {
   }
 
   /// Sends a message to every connected validator.
-  package func tellValidators(_ message: FinalityMessage, into effects: inout BFTEffects) {
+  package func sendToValidators(_ message: FinalityMessage, into effects: inout BFTEffects) {
     for peer in peers where peer.isConnected && validators.index(of: peer.node) != nil {
       effects.sends.append((peer.index, message))
     }
@@ -116,21 +116,21 @@ extension BFT {
   /// Counts a vote; a second, different one of its signer is evidence and does not count.
   mutating func add(_ vote: Vote, at now: Moment, into effects: inout BFTEffects) {
     let statement = vote.statement
-    guard statement.epoch == epoch, statement.kind.isOfView, statement.view > 0,
+    guard statement.epoch == epoch, statement.kind.isViewScoped, statement.view > 0,
       statement.view + BFTConfiguration.viewsBehind > finalized.view,
       statement.view <= view + BFTConfiguration.viewsAhead, statement.view > compacted
     else { return }
-    hear(vote)
+    recordActivity(vote)
     let isNew = withView(statement.view) { state in
       state.isActive = true
       return state.insert(vote)
     }
-    noteContradiction(vote, into: &effects)
+    detectEquivocation(vote, into: &effects)
     guard isNew, let state = views[statement.view] else { return }
     if vote.signer == leader(of: statement.view) || needsEveryValidator,
-      statement.kind == .nullify, statement.view == view, vote.signer != own
+      statement.kind == .nullify, statement.view == view, vote.signer != ownIndex
     {
-      // The view cannot become final without that validator: nothing is to be waited for.
+      // The view cannot become final without that validator, so do not wait.
       self.vote(.nullify, in: view, for: .zero, into: &effects)
     }
     let certificate = state.certificate(
@@ -138,7 +138,7 @@ extension BFT {
     if let certificate { add(certificate, at: now, into: &effects) }
   }
 
-  private mutating func noteContradiction(_ vote: Vote, into effects: inout BFTEffects) {
+  private mutating func detectEquivocation(_ vote: Vote, into effects: inout BFTEffects) {
     guard let found = views[vote.statement.view]?.contradiction(to: vote) else { return }
     if found.first.statement.kind == .notarize,
       vote.signer == leader(of: vote.statement.view)
@@ -156,59 +156,59 @@ extension BFT {
     effects.notices.append(.evidence(found))
   }
 
-  /// Takes a quorum's votes, which end their view or make its block final.
+  /// Adds a certificate, which ends its view or finalizes its block.
   mutating func add(_ certificate: Certificate, at now: Moment, into effects: inout BFTEffects) {
     let statement = certificate.statement
     guard breach == nil, statement.epoch <= epoch, statement.view > 0 else { return }
-    if let rival = rival(of: certificate) { return halt(by: [rival, certificate]) }
+    if let conflicting = conflict(of: certificate) { return halt(by: [conflicting, certificate]) }
     guard statement.epoch == epoch,
       statement.view + BFTConfiguration.viewsBehind > finalized.view
     else { return }
     let isNew = withView(statement.view) { $0.insert(certificate) }
     guard isNew else { return }
-    parentLackedAt = nil
-    noteOpen(certificate)
+    parentMissedAt = nil
+    trackOpenView(certificate)
     if statement.view == view, statement.kind != .nullify { measureView(at: now) }
-    if statement.kind == .notarize, case nil = unpassed {
-      unpassed = certificate
+    if statement.kind == .notarize, case nil = unforwarded {
+      unforwarded = certificate
     } else {
-      pass(certificate, into: &effects)
+      forward(certificate, into: &effects)
     }
     if statement.kind == .finalize { finalize(certificate, at: now, into: &effects) }
     guard statement.view >= view, statement.epoch == epoch else { return }
     enter(statement.view + 1, at: now)
   }
 
-  /// Passes a new certificate on to those who may not come to it by themselves and wait for it.
+  /// Forwards a new certificate to the peers that need it and may not form it themselves.
   ///
-  /// Every validator counts votes, so that most have it at the same moment. Whoever lacks a vote
-  /// learns of a notarization or a finalization with the next proposal, or asks after a while. Only
-  /// the next leader gets a notarization. Non-validators get a finalization from f + 1 validators,
-  /// of which one is honest. All validators get a nullification, since their timers differ.
-  func pass(_ certificate: Certificate, into effects: inout BFTEffects) {
+  /// Every validator counts votes, so most form it at the same time. One that missed a vote gets a
+  /// notarization or finalization with the next proposal, or requests it later. Only the next
+  /// leader is sent a notarization. Non-validators are sent a finalization by f + 1 validators, of
+  /// which one is honest. All validators are sent a nullification, since their timers differ.
+  func forward(_ certificate: Certificate, into effects: inout BFTEffects) {
     let statement = certificate.statement
-    guard let own, statement.epoch == epoch else { return }
+    guard let ownIndex, statement.epoch == epoch else { return }
     let next = leader(of: statement.view + 1)
     // A finalize vote shows that its signer has the notarization.
     if statement.kind == .notarize, views[statement.view]?.finalizes.vote(of: next) != nil {
       return
     }
     for peer in peers where peer.isConnected && peer.view <= statement.view {
-      let isTold =
+      let isRecipient =
         switch (statement.kind, validators.index(of: peer.node)) {
         case (.nullify, .some): true
-        case (.notarize, .some(let place)): UInt16(place) == next
-        case (.finalize, nil): isTeller(own, of: peer.node)
+        case (.notarize, .some(let index)): UInt16(index) == next
+        case (.finalize, nil): isRelay(ownIndex, of: peer.node)
         // open set: the others count votes themselves, or need no more than finalizations
         default: false
         }
-      if isTold { effects.sends.append((peer.index, .certificate(certificate))) }
+      if isRecipient { effects.sends.append((peer.index, .certificate(certificate))) }
     }
   }
 
-  /// Whether a validator is one of those that tell a node what is final: as many as may lie, and
-  /// one more, from a place on that follows from the node's name.
-  private func isTeller(_ validator: UInt16, of node: NodeID) -> Bool {
+  /// Whether a validator is one of the f + 1 that forward finalizations to `node`. They are
+  /// consecutive, starting at an index derived from the node's key.
+  private func isRelay(_ validator: UInt16, of node: NodeID) -> Bool {
     let count = validators.count
     let first = Int(node.key.words.0 % UInt64(count))
     return (Int(validator) + count - first) % count <= validators.faultsTolerated
@@ -217,41 +217,42 @@ extension BFT {
   mutating func enter(_ next: UInt64, at now: Moment) {
     precondition(next > view, "B5: from view \(view) to \(next)")
     view = next
-    parentLackedAt = nil
+    parentMissedAt = nil
     armedAt = nil
     retryAt = nil
     compact()
   }
 
-  /// Keeps the list of views above the final one that have a notarization or a finalization.
-  mutating func noteOpen(_ certificate: Certificate) {
-    let place = certificate.statement.view
-    guard certificate.statement.kind != .nullify, place > finalized.view else { return }
-    changedViews.append(place)
+  /// Updates the list of views above the final one that have a notarization or a finalization.
+  mutating func trackOpenView(_ certificate: Certificate) {
+    let number = certificate.statement.view
+    guard certificate.statement.kind != .nullify, number > finalized.view else { return }
+    changedViews.append(number)
     // Nearly always the last one.
-    let before = openViews.lastIndex { $0 <= place }
-    if let before, openViews[before] == place { return }
-    openViews.insert(place, at: before.map { $0 + 1 } ?? 0)
+    let before = openViews.lastIndex { $0 <= number }
+    if let before, openViews[before] == number { return }
+    openViews.insert(number, at: before.map { $0 + 1 } ?? 0)
   }
 
-  /// Views below the current one whose votes are kept; of earlier ones that were nullified only the
-  /// certificate is, which leaders and voters need.
+  /// The number of views below the current one whose votes are retained. Older nullified views
+  /// retain only their certificate, which leaders and voters need.
   static let votedViewsMax: UInt64 = 64
-  /// Nullified views above the final one: beyond, a view ends by its block alone. It takes weeks.
+  /// The maximum number of nullified views above the final one; beyond it, only a notarized block
+  /// ends a view. Reaching it takes weeks.
   static let skippedMax: UInt64 = 16_384
-  /// Nullified views above which a view is waited for much longer.
-  static let skippedPatientlyMax: UInt64 = 12_288
+  /// The number of nullified views above which the view timeout is much longer.
+  static let slowdownThreshold: UInt64 = 12_288
 
   /// Whether another view may be nullified.
-  var mayGiveUp: Bool { view - min(view, finalized.view) <= BFT.skippedMax }
+  var mayNullify: Bool { view - min(view, finalized.view) <= BFT.skippedMax }
 
   private mutating func compact() {
     guard view > BFT.votedViewsMax else { return }
     compacted = max(compacted, finalized.view)
     while compacted + BFT.votedViewsMax < view {
-      let place = compacted + 1
-      compacted = place
-      guard let state = views[place], let nullification = state.nullification,
+      let number = compacted + 1
+      compacted = number
+      guard let state = views[number], let nullification = state.nullification,
         state.notarization == nil, state.finalization == nil
       else { continue }
       if let hash = state.proposal?.block.hash {
@@ -259,13 +260,13 @@ extension BFT {
       }
       var kept = ViewState()
       kept.nullification = nullification
-      views[place] = kept
+      views[number] = kept
     }
   }
 }
 
 extension ViewState {
-  /// Takes a vote of a signer that has none of its kind; false when it has.
+  /// Adds a vote; returns false if its signer already has one of that kind.
   mutating func insert(_ vote: Vote) -> Bool {
     switch vote.statement.kind {
     case .notarize: return ViewState.insert(vote, into: &notarizes)
@@ -281,7 +282,7 @@ extension ViewState {
     return true
   }
 
-  /// A vote of the same signer that no honest one makes beside `vote`.
+  /// Returns evidence if the signer of `vote` also cast a conflicting vote.
   func contradiction(to vote: Vote) -> VoteEvidence? {
     for tally in [notarizes, nullifies, finalizes] {
       if let other = tally.vote(of: vote.signer), let found = VoteEvidence(other, vote) {
@@ -291,7 +292,7 @@ extension ViewState {
     return nil
   }
 
-  /// The certificate for a hash, once a quorum says so.
+  /// The certificate for a hash, once a quorum has voted for it.
   func certificate(_ kind: StatementKind, for hash: Digest, quorum: Int) -> Certificate? {
     switch kind {
     case .notarize: notarizes.certificate(for: hash, quorum: quorum)
@@ -301,7 +302,7 @@ extension ViewState {
     }
   }
 
-  /// Takes a certificate; false when one of its kind is here.
+  /// Adds a certificate; returns false if the view already has one of that kind.
   mutating func insert(_ certificate: Certificate) -> Bool {
     switch certificate.statement.kind {
     case .notarize:

@@ -10,34 +10,33 @@ package struct BFTConfiguration: Sendable {
   package static let reconfigurationDelay: UInt64 = 8
   /// Milliseconds by which a leader's clock may run ahead.
   package static let aheadMillisecondsMax: UInt64 = 2_000
-  /// Views beyond its own of which a node takes votes.
+  /// The number of views beyond the current one for which a node accepts votes.
   package static let viewsAhead: UInt64 = 8
-  /// Views below the final one that are remembered.
+  /// The number of views retained below the final one.
   package static let viewsBehind: UInt64 = 8
 
-  /// The chain.
   package var chain: ChainID
   /// The validators of the first epoch.
   package var genesis: ValidatorSet
-  /// The node's key; a node whose key is no validator's only follows.
+  /// The node's key. A node outside the validator set follows the chain without voting.
   package var key: SigningKey
-  /// Heights of an epoch.
+  /// The number of blocks per epoch.
   package var epochLength: UInt64 = 1_000
-  /// The assumed time for a message to arrive before any was measured.
-  package var delayAtFirst = TimeSpan.milliseconds(100)
-  /// The least that is assumed.
+  /// The assumed message delay before the first measurement.
+  package var initialDelay = TimeSpan.milliseconds(100)
+  /// The lower bound of the assumed delay.
   package var delayMin = TimeSpan.milliseconds(20)
-  /// The most that is assumed.
+  /// The upper bound of the assumed delay.
   package var delayMax = TimeSpan.seconds(2)
-  /// The longest that back-off makes a timer.
+  /// The upper bound of a timer after backoff.
   package var timerMax = TimeSpan.seconds(10)
-  /// How long a leader lets work gather that was there before the last block was final: then there
-  /// is more to come, and a block costs every validator the same whatever it carries.
-  package var gatherDelay = TimeSpan.milliseconds(25)
-  /// How often a node says where it stands.
+  /// The time for which a leader batches work that was pending before the last block became final.
+  /// More is then likely to arrive, and a block's cost to validators is independent of its content.
+  package var batchDelay = TimeSpan.milliseconds(25)
+  /// The interval between status messages.
   package var statusInterval = TimeSpan.seconds(1)
-  /// The same once it has said the same a few times, and nothing waits.
-  package var calmInterval = TimeSpan.seconds(5)
+  /// The status interval once the status has been unchanged a few times and nothing is pending.
+  package var idleStatusInterval = TimeSpan.seconds(5)
   /// Records after which the journal is rewritten.
   package var checkpointRecords = 1_024
 
@@ -48,21 +47,20 @@ package struct BFTConfiguration: Sendable {
   }
 }
 
-/// The stored state that an engine starts from: the journal, and the last executed block with all
-/// that it rests on.
+/// The stored state that an engine starts from: the journal, and the last executed block with the
+/// state that it depends on.
 package struct BFTRecovery: Sendable {
   /// The records of the vote journal, in order.
   package var journal: [[UInt8]] = []
-  /// Whether the journal was lost after the key had signed, and no step has ended that amnesia.
+  /// Whether the journal was lost after the key had signed, and recovery has not completed.
   package var isAmnesiac = false
-  /// The epoch.
   package var epoch: UInt64 = 1
   /// The validators of the epoch; `nil` for the first epoch's.
   package var validators: ValidatorSet?
-  /// The sets of earlier epochs that are remembered, ascending.
+  /// The retained validator sets of earlier epochs, ascending.
   package var earlierSets: [(epoch: UInt64, set: ValidatorSet)] = []
-  /// A quorum's word on the end of the epoch before, when it is stored.
-  package var ending: Certificate?
+  /// The previous epoch's handover certificate, if stored.
+  package var handover: Certificate?
   /// The earliest epoch whose end no quorum has confirmed, if there is one.
   package var unconfirmed: EpochEnd?
   /// The block that the epoch follows; `nil` for the chain's beginning.
@@ -76,12 +74,11 @@ package struct BFTRecovery: Sendable {
   package var certificate: Certificate?
   /// The height that execution has reached, and the root there.
   package var executed: (height: UInt64, root: Digest) = (0, .zero)
-  /// Roots of the latest heights before, ascending.
+  /// The state roots of the preceding heights, ascending.
   package var earlierRoots: [(height: UInt64, root: Digest)] = []
   /// The latest final blocks, ascending, for peers.
   package var recent: [FinalizedBlock] = []
-  /// The first height of the epoch that changes the validators, when that is executed: it may lie
-  /// below every block that is known.
+  /// The height of the epoch's first executed validator change. It may be below every cached block.
   package var changeHeight: UInt64?
 
   /// The state of a node that never ran.

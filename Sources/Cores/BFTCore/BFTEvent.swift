@@ -7,58 +7,57 @@ package import Records
 package enum BlockVerdict: Hashable, Sendable {
   /// This node holds everything below the cut.
   case valid
-  /// It breaks a rule that every node checks alike.
+  /// The body violates a rule that every node checks identically.
   case invalid(String)
-  /// Something is missing here; another verdict follows.
+  /// This node lacks data to decide; another verdict follows.
   case missing
 }
 
-/// Something that happened to the engine.
+/// An input to the BFT engine.
 package enum BFTEvent: Sendable {
   /// An authenticated connection to a member is up.
   case connected(PeerIndex, NodeID)
-  /// The connection is gone.
+  /// The connection was closed.
   case disconnected(PeerIndex)
   /// A message that the verifier has checked.
   case received(Verified<FinalityMessage>, from: PeerIndex)
   /// Every record of the journal up to this step is durable.
   case journalled(through: UInt64)
-  /// The application has, or has not, something to finalize.
+  /// Whether the application has something to finalize.
   case work(Bool)
-  /// A body that was wanted.
+  /// The response to a `BodyRequest`.
   case body(BlockBody, parent: Digest, view: UInt64)
-  /// The application's verdict on a block it was asked about.
+  /// The response to a `ValidationRequest`.
   case verdict(Digest, BlockVerdict)
   /// A block was executed, and its effects are durable; the next validators, if it ends its epoch.
   case executed(height: UInt64, root: Digest, validators: ValidatorSet?)
-  /// Blocks that a peer asked for, from the disk; one without a certificate was asked for by name.
+  /// Blocks loaded from disk for a peer; a block without a certificate was requested by hash.
   case blocksLoaded(
-    first: UInt64, [Block], Certificate?, ending: Certificate?, to: PeerIndex)
+    first: UInt64, [Block], Certificate?, handover: Certificate?, to: PeerIndex)
   /// The stored final block of the view of an old finalization, or the next one after it.
   indirect case compared(Certificate, with: Block)
-  /// The earliest epoch whose end no quorum has confirmed, by what is on the disk, if there is one.
+  /// The earliest epoch end that has no certificate on disk, if any.
   indirect case unconfirmed(EpochEnd?)
   /// This node's operator consents to a change of validators.
   case proposeChange(added: [NodeID], removed: [NodeID])
-  /// Every member knows these rules, which are higher than those in force.
-  case consentToRules(UInt16)
-  /// This node's operator has it nullify the views in which it may have voted before it lost its
-  /// journal.
+  /// Every member supports this protocol version, which is higher than the active one.
+  case consentToVersion(UInt16)
+  /// The operator instructs this node to nullify the views in which it may have voted before it
+  /// lost its journal.
   case resumeVoting
-  /// An instant that the core asked for has come.
+  /// `nextDeadline` has passed.
   case deadline
-  /// The driver has no more events at hand.
+  /// The event loop iteration has ended.
   case turnEnded
 }
 
 /// A block that is final.
 package struct FinalizedBlock: Hashable, Sendable {
-  /// The block.
   package let block: Block
   /// The certificate that finalizes it; `nil` when only a descendant has a certificate.
   package let certificate: Certificate?
-  /// The blocks between it and the one that the certificate names: empty but at an epoch's end,
-  /// where they are no part of the chain.
+  /// The blocks after it, up to the certified one. Empty except at an epoch's end, where they are
+  /// not part of the chain.
   package let descendants: [Block]
   /// Whether it is the last one of its epoch.
   package let endsEpoch: Bool
@@ -73,11 +72,9 @@ package struct FinalizedBlock: Hashable, Sendable {
   }
 }
 
-/// A body that the engine wants, to propose a block.
-package struct BodyWanted: Hashable, Sendable {
-  /// The view.
+/// A request for the body of a block that the engine will propose.
+package struct BodyRequest: Hashable, Sendable {
   package let view: UInt64
-  /// The parent.
   package let parent: BlockReference
   /// The blocks above the final one, up to the parent, ascending.
   package let parentChain: [Block]
@@ -89,9 +86,8 @@ package struct BodyWanted: Hashable, Sendable {
   }
 }
 
-/// A block whose body the engine wants judged.
-package struct CheckWanted: Hashable, Sendable {
-  /// The block.
+/// A request to validate a block's body.
+package struct ValidationRequest: Hashable, Sendable {
   package let block: Block
   /// The blocks above the final one, up to its parent, ascending.
   package let parentChain: [Block]
@@ -102,15 +98,13 @@ package struct CheckWanted: Hashable, Sendable {
   }
 }
 
-/// Final blocks that a peer wants and memory no longer has.
-package struct BlocksWanted: Hashable, Sendable {
-  /// The one block that is wanted by its name; `nil` when heights are.
+/// A request to load final blocks that a peer needs and that are no longer cached.
+package struct BlockLoadRequest: Hashable, Sendable {
+  /// The hash of a single requested block; `nil` for a height range.
   package let hash: Digest?
   /// The first height.
   package let first: UInt64
-  /// How many.
   package let count: Int
-  /// The peer.
   package let peer: PeerIndex
 
   package init(first: UInt64, count: Int, peer: PeerIndex) {
@@ -128,18 +122,18 @@ package struct BlocksWanted: Hashable, Sendable {
   }
 }
 
-/// News from the engine for operators and others.
+/// A notification from the engine to its owner.
 package enum BFTNotice: Hashable, Sendable {
   /// An epoch began with these validators: the verifier must know them.
   case epochBegan(UInt64, ValidatorSet)
   /// A quorum confirmed the end of an epoch.
   indirect case handover(Certificate)
-  /// More validators lie than can be tolerated. The engine stands still, also after a restart,
-  /// and says so in each run.
+  /// More than f validators are Byzantine. The engine stays halted across restarts, and reports
+  /// this once per run.
   indirect case halted(SafetyBreach)
-  /// A block vouches for another outcome of execution than this node's. The node votes no more.
+  /// A certified block's state root differs from this node's. The node stops voting.
   case diverged(height: UInt64, own: Digest, theirs: Digest)
-  /// A validator signed what no honest one signs both of.
+  /// A validator signed two conflicting votes.
   indirect case evidence(VoteEvidence)
   /// The node that lost its journal votes again above this view.
   case amnesiaOver(view: UInt64)
@@ -151,31 +145,28 @@ package struct BFTEffects: Sendable {
   package var sends: [(peer: PeerIndex, message: FinalityMessage)] = []
   /// A step to make durable, after all earlier ones.
   package var journal: VoteStep?
-  /// Bodies wanted.
-  package var bodyWanted: [BodyWanted] = []
-  /// Blocks to be judged.
-  package var checkWanted: [CheckWanted] = []
+  package var bodyRequests: [BodyRequest] = []
+  package var validationRequests: [ValidationRequest] = []
   /// Blocks that became final, in order of height without gaps; the last one has a certificate.
   package var finalized: [FinalizedBlock] = []
   /// Blocks to be read for peers.
-  package var blocksWanted: [BlocksWanted] = []
-  /// Finalizations of views that memory no longer has, each to be compared with the first stored
-  /// block of its epoch that is of its view or a later one.
-  package var comparisonsWanted: [Certificate] = []
-  /// News for operators and others.
+  package var loadRequests: [BlockLoadRequest] = []
+  /// Finalizations of views that are no longer cached. Each must be compared with the first stored
+  /// block of its epoch at or after its view.
+  package var comparisonRequests: [Certificate] = []
   package var notices: [BFTNotice] = []
 
   package init() {}
 
-  /// Forgets everything and keeps the room.
+  /// Clears all effects, keeping their capacity.
   package mutating func removeAll() {
     sends.removeAll(keepingCapacity: true)
     journal = nil
-    bodyWanted.removeAll(keepingCapacity: true)
-    checkWanted.removeAll(keepingCapacity: true)
+    bodyRequests.removeAll(keepingCapacity: true)
+    validationRequests.removeAll(keepingCapacity: true)
     finalized.removeAll(keepingCapacity: true)
-    blocksWanted.removeAll(keepingCapacity: true)
-    comparisonsWanted.removeAll(keepingCapacity: true)
+    loadRequests.removeAll(keepingCapacity: true)
+    comparisonRequests.removeAll(keepingCapacity: true)
     notices.removeAll(keepingCapacity: true)
   }
 }

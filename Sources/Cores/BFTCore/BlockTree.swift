@@ -1,48 +1,46 @@
 internal import Primitives
 internal import Records
 
-/// The blocks above the final one that are here, and how they hang together.
+/// The tree of known blocks above the final one.
 ///
-/// What follows from a block is found by looking at it and at those that waited for it: a step
-/// costs the same however many blocks wait to become final.
+/// An insertion visits only the block and the descendants that it links, so its cost does not
+/// depend on the number of non-final blocks.
 struct BlockTree: Sendable {
   private struct Entry: Sendable {
     let block: Block
-    /// Whether the final block leads to it and nothing between is missing.
+    /// Whether the block descends from the final block with no ancestor missing.
     var isLinked = false
-    /// The application's verdict on the body; `nil` until it is asked.
+    /// The application's verdict on the body; `nil` until it is requested.
     var verdict: BlockVerdict?
   }
 
   /// The final block.
   private(set) var root: Digest
   private var entries = SortedMap<Digest, Entry>()
-  /// Blocks that are here, by the parent that they name.
+  /// The known blocks, by parent hash.
   private var children = SortedMap<Digest, [Digest]>()
 
   init(above root: Digest) {
     self.root = root
   }
 
-  /// How many blocks are here.
   var count: Int { entries.count }
 
   /// A block above the final one.
   subscript(hash: Digest) -> Block? { entries[hash]?.block }
 
-  /// Whether the final block leads to this one, or it is that itself.
+  /// Whether a block is the final block or descends from it with no ancestor missing.
   func isLinked(_ hash: Digest) -> Bool {
     hash == root || entries[hash]?.isLinked ?? false
   }
 
-  /// Whether a block that is here names this one as its parent.
+  /// Whether a known block has `hash` as its parent.
   func hasChild(of hash: Digest) -> Bool { children[hash] != nil }
 
   /// The application's verdict on a block's body.
   func verdict(on hash: Digest) -> BlockVerdict? { entries[hash]?.verdict }
 
-  /// Takes note of what the application says of a body.
-  mutating func judge(_ hash: Digest, _ verdict: BlockVerdict) {
+  mutating func setVerdict(_ hash: Digest, _ verdict: BlockVerdict) {
     entries[hash]?.verdict = verdict
   }
 
@@ -62,7 +60,7 @@ struct BlockTree: Sendable {
 
   // MARK: Changes
 
-  /// Takes a block; the views of those that the final block leads to since then.
+  /// Adds a block, and returns the views of the blocks that became linked.
   mutating func insert(_ block: Block) -> [UInt64] {
     guard entries[block.hash] == nil else { return [] }
     entries[block.hash] = Entry(block: block)
@@ -71,7 +69,6 @@ struct BlockTree: Sendable {
     return isLinked(parent) ? setLinked(true, from: block.hash) : []
   }
 
-  /// Lets go of a block.
   mutating func remove(_ hash: Digest) {
     guard let block = self[hash] else { return }
     _ = setLinked(false, from: hash)
@@ -82,7 +79,7 @@ struct BlockTree: Sendable {
     }
   }
 
-  /// Takes another block for the final one, and lets go of all that are no higher.
+  /// Makes `root` the final block, and drops all blocks at or below its height.
   mutating func prune(to root: Digest, height: UInt64) {
     self.root = root
     let kept = entries.entries.filter { $0.value.block.header.height > height }
@@ -96,7 +93,7 @@ struct BlockTree: Sendable {
     for hash in children[root] ?? [] { _ = setLinked(true, from: hash) }
   }
 
-  /// Says of a block and of all above it whether they are linked; their views.
+  /// Marks a block and its descendants as linked or unlinked, and returns their views.
   private mutating func setLinked(_ isLinked: Bool, from hash: Digest) -> [UInt64] {
     var views: [UInt64] = []
     var next = [hash]

@@ -1,6 +1,6 @@
 package import Records
 
-/// The end of an epoch, by what this node has executed.
+/// The end of an epoch, as derived from local execution.
 package struct EpochEnd: Hashable, Sendable {
   /// The statement that the epoch's validators sign.
   package let statement: Statement
@@ -9,7 +9,7 @@ package struct EpochEnd: Hashable, Sendable {
   /// Its validators.
   package let validators: ValidatorSet
 
-  /// The end of the epoch of `boundary`, its last block, after which `next` are the validators.
+  /// Creates the end of the epoch whose last block is `boundary`; `next` is the next validator set.
   package init(
     chain: ChainID, boundary: BlockReference, validators: ValidatorSet, next: ValidatorSet
   ) {
@@ -18,6 +18,5 @@ package struct EpochEnd: Hashable, Sendable {
     self.validators = validators
   }
 
-  /// The epoch.
   package var epoch: UInt64 { statement.epoch }
 }

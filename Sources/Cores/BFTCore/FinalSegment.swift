@@ -1,24 +1,24 @@
 package import Records
 internal import Wire
 
-/// Final blocks for a peer as one message holds them: linked, of one epoch, and the last one
-/// certified.
+/// A run of final blocks that fits in one message: linked, within one epoch, and ending in a
+/// certified block.
 package struct FinalSegment: Hashable, Sendable {
-  /// The blocks, and those above an epoch's end by which it is final.
+  /// The blocks, followed by any descendants past the epoch's end that finalize them.
   package let blocks: [Block]
   /// The certificate that finalizes the last one.
   package let certificate: Certificate
 
-  /// Bytes of a message that are left for the certificate.
+  /// The message bytes reserved for the certificate.
   private static let certificateBytesMax = 1 << 13
 
-  /// Takes blocks up to the last certified one among the first `count`, as far as a message holds
-  /// them, or else up to the first certified one; `nil` when none is certified.
+  /// Selects blocks up to the last certified one among the first `count` that fit in a message, or
+  /// else up to the first certified one; `nil` if none is certified.
   ///
-  /// One certificate can make more blocks final than a message holds. Then the upper ones are here,
-  /// and whoever gets them asks for the others by name.
+  /// One certificate can finalize more blocks than fit in a message. The segment then has the
+  /// highest ones, and the receiver requests the rest by hash.
   package init?(_ final: some Sequence<FinalizedBlock>, count: Int) {
-    let room = FinalityMessage.bytesMax - FinalSegment.certificateBytesMax
+    let capacity = FinalityMessage.bytesMax - FinalSegment.certificateBytesMax
     var blocks: [Block] = []
     var byteCount = 0
     var end: (count: Int, byteCount: Int, final: FinalizedBlock)?
@@ -28,14 +28,14 @@ package struct FinalSegment: Hashable, Sendable {
       blocks.append(next.block)
       byteCount += next.block.encoded.count
       guard next.certificate != nil else { continue }
-      let all = next.descendants.reduce(byteCount) { $0 + $1.encoded.count }
-      if end != nil, all > room { break }
-      end = (blocks.count, all, next)
+      let total = next.descendants.reduce(byteCount) { $0 + $1.encoded.count }
+      if end != nil, total > capacity { break }
+      end = (blocks.count, total, next)
     }
     guard let end, let certificate = end.final.certificate else { return nil }
     var chosen = blocks.prefix(end.count)
-    var left = end.byteCount
-    while left > room, chosen.count > 1 { left -= chosen.removeFirst().encoded.count }
+    var remainingBytes = end.byteCount
+    while remainingBytes > capacity, chosen.count > 1 { remainingBytes -= chosen.removeFirst().encoded.count }
     self.blocks = chosen + end.final.descendants
     self.certificate = certificate
   }

@@ -37,18 +37,18 @@ extension FinalityMessage: WireCodable {
       writer.writeVariable(UInt64(blocks.count))
       for block in blocks { block.encode(into: &writer) }
       certificate.encode(into: &writer)
-    case .memoryQuery, .memoryReply, .consent, .handover, .ending, .rulesConsent, .wanted:
+    case .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
       encodeRare(into: &writer)
     }
   }
 
   private func encodeRare(into writer: inout WireWriter) {
     switch self {
-    case .memoryQuery(let nonce, let epoch):
+    case .recoveryQuery(let nonce, let epoch):
       writer.write(UInt8(10))
       writer.write(nonce)
       writer.writeVariable(epoch)
-    case .memoryReply(let nonce, let epoch, let highest):
+    case .recoveryReply(let nonce, let epoch, let highest):
       writer.write(UInt8(11))
       writer.write(nonce)
       writer.writeVariable(epoch)
@@ -64,10 +64,10 @@ extension FinalityMessage: WireCodable {
     case .handover(let vote):
       writer.write(UInt8(13))
       vote.encode(into: &writer)
-    case .ending(let certificate):
+    case .handoverCertificate(let certificate):
       writer.write(UInt8(14))
       certificate.encode(into: &writer)
-    case .rulesConsent(let vote):
+    case .upgradeConsent(let vote):
       writer.write(UInt8(15))
       vote.encode(into: &writer)
     case .wanted(let demand):
@@ -127,15 +127,15 @@ extension FinalityMessage: WireCodable {
     let limit = BlockLimits.numberMax
     switch tag {
     case 10:
-      return .memoryQuery(
+      return .recoveryQuery(
         nonce: try cursor.readUInt64(span), epoch: try cursor.readVariable(span, limit: limit))
     case 11:
       let nonce = try cursor.readUInt64(span)
       let epoch = try cursor.readVariable(span, limit: limit)
       switch try cursor.readUInt8(span) {
-      case 0: return .memoryReply(nonce: nonce, epoch: epoch, highest: nil)
+      case 0: return .recoveryReply(nonce: nonce, epoch: epoch, highest: nil)
       case 1:
-        return .memoryReply(
+        return .recoveryReply(
           nonce: nonce, epoch: epoch, highest: try Certificate(from: span, at: &cursor))
       case let other: throw .unknownTag(other)
       }
@@ -145,8 +145,8 @@ extension FinalityMessage: WireCodable {
         added: try cursor.readNodes(span, limit: Reconfiguration.nodesMax),
         removed: try cursor.readNodes(span, limit: Reconfiguration.nodesMax))
     case 13: return .handover(try Vote(from: span, at: &cursor))
-    case 14: return .ending(try Certificate(from: span, at: &cursor))
-    case 15: return .rulesConsent(try Vote(from: span, at: &cursor))
+    case 14: return .handoverCertificate(try Certificate(from: span, at: &cursor))
+    case 15: return .upgradeConsent(try Vote(from: span, at: &cursor))
     case 20:
       let (lane, number) = try (cursor.readDigest(span), cursor.readVariable(span))
       return .wanted(

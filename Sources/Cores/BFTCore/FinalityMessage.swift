@@ -3,15 +3,12 @@ package import Records
 
 /// The view and the final block that a node has reached.
 package struct FinalityStatus: Hashable, Sendable {
-  /// The epoch.
   package let epoch: UInt64
-  /// The view it is in.
+  /// The node's current view.
   package let view: UInt64
   /// The view of its last final block; 0 when that begins the epoch.
   package let finalizedView: UInt64
-  /// That block's height.
   package let finalizedHeight: UInt64
-  /// That block.
   package let finalizedHash: Digest
 
   package init(
@@ -33,62 +30,62 @@ package enum BlockDemand: Hashable, Sendable {
   /// A header is to certify the state root at a height, or a later one.
   case root(height: UInt64)
 
-  /// The first rules under which blocks wait for demand.
-  package static let rules: UInt16 = 7
+  /// The first protocol version in which blocks wait for demand.
+  package static let requiredVersion: UInt16 = 7
 }
 
-/// A message between nodes that agree on blocks.
+/// A BFT consensus message.
 package enum FinalityMessage: Hashable, Sendable {
-  /// A block and why it may follow its parent.
+  /// A block with the certificates that justify its parent.
   indirect case proposal(Proposal)
   /// A vote.
   case vote(Vote)
   /// A quorum's votes.
   case certificate(Certificate)
-  /// Where the sender stands.
+  /// The sender's progress.
   case status(FinalityStatus)
-  /// A wish for certificates of views that the sender lacks.
+  /// A request for certificates of views that the sender lacks.
   case certificateRequest(epoch: UInt64, first: UInt64, last: UInt64)
-  /// A wish for a block that is not final at the sender.
+  /// A request for a block that is not final at the sender.
   case blockRequest(hash: Digest)
-  /// A wish for final blocks.
+  /// A request for final blocks.
   case heightRequest(first: UInt64, count: UInt64)
-  /// A block that was wished for.
+  /// The response to a `blockRequest`.
   indirect case block(Block)
   /// Final blocks in order, the last of which the certificate finalizes.
   indirect case segment([Block], Certificate)
-  /// A wish, by a node that lost its journal, to hear the highest certificate of an epoch.
-  case memoryQuery(nonce: UInt64, epoch: UInt64)
-  /// The highest certificate held; `nil` when none is. With the nonce inverted it also says that
-  /// the sender has notarized nothing above that view.
-  indirect case memoryReply(nonce: UInt64, epoch: UInt64, highest: Certificate?)
+  /// A request for an epoch's highest certificate, from a node that lost its journal.
+  case recoveryQuery(nonce: UInt64, epoch: UInt64)
+  /// The sender's highest certificate, if any. An inverted nonce also attests that the sender cast
+  /// no notarize vote above that view.
+  indirect case recoveryReply(nonce: UInt64, epoch: UInt64, highest: Certificate?)
   /// A validator's consent to a change of validators.
   case consent(Vote, added: [NodeID], removed: [NodeID])
-  /// A validator's word on the end of an epoch.
+  /// A validator's vote on the end of an epoch.
   case handover(Vote)
-  /// A quorum's word on the end of an epoch: goes before the first blocks of the next one, to those
-  /// who were not there.
-  case ending(Certificate)
-  /// A validator's consent to higher rules from the next epoch on.
-  case rulesConsent(Vote)
+  /// The certificate of an epoch's end, sent to lagging peers before the next epoch's first blocks.
+  case handoverCertificate(Certificate)
+  /// A validator's consent to a higher protocol version from the next epoch on.
+  case upgradeConsent(Vote)
   /// A request for a block without delay.
   case wanted(BlockDemand)
 
   /// The largest encoded message that is accepted, in bytes.
   package static let bytesMax = 1 << 20
-  /// More than what a proposal holds beside body and certificates, in bytes.
+  /// An upper bound on a proposal's size without its body and certificates, in bytes.
   static let headBytesMax = 512
-  /// Views asked for at once.
+  /// The maximum number of views per certificate request.
   package static let certificatesMax: UInt64 = 64
-  /// Final blocks asked for at once.
+  /// The maximum number of final blocks per request.
   package static let segmentMax: UInt64 = 64
-  /// Final blocks sent at once: those asked for, and what one certificate can make final.
+  /// The maximum number of blocks per segment: those requested, plus as many as one certificate can
+  /// finalize.
   package static let segmentBlocksMax = Int(segmentMax) + BFT.blocksMax + 1
 }
 
 extension StatementKind {
   /// Whether it is a vote on a view.
-  var isOfView: Bool {
+  var isViewScoped: Bool {
     switch self {
     case .notarize, .nullify, .finalize: true
     case .handover, .reconfigure, .rules: false
@@ -101,46 +98,46 @@ extension FinalityMessage {
   package var statedEpoch: UInt64? {
     switch self {
     case .proposal(let proposal): proposal.block.header.epoch
-    case .vote(let vote), .handover(let vote), .consent(let vote, _, _), .rulesConsent(let vote):
+    case .vote(let vote), .handover(let vote), .consent(let vote, _, _), .upgradeConsent(let vote):
       vote.statement.epoch
-    case .certificate(let certificate), .segment(_, let certificate), .ending(let certificate):
+    case .certificate(let certificate), .segment(_, let certificate), .handoverCertificate(let certificate):
       certificate.statement.epoch
-    case .memoryReply(_, let epoch, let highest): highest == nil ? nil : epoch
-    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .memoryQuery, .wanted:
+    case .recoveryReply(_, let epoch, let highest): highest == nil ? nil : epoch
+    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .recoveryQuery, .wanted:
       nil
     }
   }
 }
 
 extension FinalityMessage {
-  /// Whether it asks for something that the receiver holds, and tells nothing.
-  var isWish: Bool {
+  /// Whether the message only requests data from the receiver.
+  var isRequest: Bool {
     switch self {
-    case .certificateRequest, .blockRequest, .heightRequest, .memoryQuery: true
-    case .proposal, .vote, .certificate, .status, .block, .segment, .memoryReply, .consent,
-      .handover, .ending, .rulesConsent, .wanted:
+    case .certificateRequest, .blockRequest, .heightRequest, .recoveryQuery: true
+    case .proposal, .vote, .certificate, .status, .block, .segment, .recoveryReply, .consent,
+      .handover, .handoverCertificate, .upgradeConsent, .wanted:
       false
     }
   }
 }
 
 extension FinalityMessage {
-  /// The rules that one has to know to read it: consent to higher ones is told to those who know
-  /// them.
-  package var rules: UInt16 {
+  /// The protocol version needed to decode the message. Consent to a higher version is sent only to
+  /// peers that support it.
+  package var requiredVersion: UInt16 {
     switch self {
-    case .proposal(let proposal): FinalityMessage.rules(of: [proposal.block])
-    case .block(let block): FinalityMessage.rules(of: [block])
-    case .segment(let blocks, _): FinalityMessage.rules(of: blocks)
-    case .wanted: BlockDemand.rules
-    case .rulesConsent(let vote): vote.statement.protocolVersion ?? ProtocolVersion.initial
+    case .proposal(let proposal): FinalityMessage.requiredVersion(of: [proposal.block])
+    case .block(let block): FinalityMessage.requiredVersion(of: [block])
+    case .segment(let blocks, _): FinalityMessage.requiredVersion(of: blocks)
+    case .wanted: BlockDemand.requiredVersion
+    case .upgradeConsent(let vote): vote.statement.protocolVersion ?? ProtocolVersion.initial
     case .vote, .certificate, .status, .certificateRequest, .blockRequest, .heightRequest,
-      .memoryQuery, .memoryReply, .consent, .handover, .ending:
+      .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate:
       ProtocolVersion.initial
     }
   }
 
-  private static func rules(of blocks: [Block]) -> UInt16 {
+  private static func requiredVersion(of blocks: [Block]) -> UInt16 {
     var highest = ProtocolVersion.initial
     for block in blocks {
       for case .upgrade(let consent) in block.body.transactions {

@@ -3,24 +3,24 @@ package import CoreKit
 internal import Primitives
 package import Records
 
-/// The verifier of all messages to the engine: it checks every signature they rest on.
+/// The verifier of all messages to the engine: it checks every signature that they contain.
 package struct FinalityVerifier: Sendable {
   private var epochs: EpochValidators
   private var surplus = SurplusVotes()
-  /// Signatures that were checked.
+  /// The cache of verified signatures.
   package private(set) var memo = SignatureCache()
 
-  /// Makes the verifier of a chain; it refuses everything signed until it knows validators.
+  /// Creates a chain's verifier, which rejects all signed messages until it has a validator set.
   package init(chain: ChainID) { epochs = EpochValidators(chain: chain) }
 
-  /// Takes note of an epoch's validators.
+  /// Records an epoch's validators.
   package mutating func learn(_ set: ValidatorSet, epoch: UInt64) {
     epochs.learn(set, epoch: epoch)
   }
 
-  /// Lets pass what this node lacks of an earlier epoch; of one at a time.
-  package mutating func lack(_ set: ValidatorSet, epoch: UInt64) {
-    epochs.lack(set, epoch: epoch)
+  /// Accepts messages of an old epoch from which this node lacks data; one such epoch at a time.
+  package mutating func pin(_ set: ValidatorSet, epoch: UInt64) {
+    epochs.pin(set, epoch: epoch)
   }
 
   /// Whether the validators of an epoch are known.
@@ -32,7 +32,7 @@ package struct FinalityVerifier: Sendable {
     surplus.count(vote)
   }
 
-  /// Returns the messages that have to be checked now that one has arrived: usually itself, see
+  /// Returns the messages to verify on the arrival of `message`: usually just that one, see
   /// `SurplusVotes`.
   package mutating func screen(_ message: FinalityMessage, from peer: PeerIndex) -> [(
     message: FinalityMessage, peer: PeerIndex
@@ -49,25 +49,24 @@ package struct FinalityVerifier: Sendable {
   }
 }
 
-/// The validators of the epochs whose messages a node can judge.
+/// The validator sets of the epochs whose messages a node can verify.
 package struct EpochValidators: Sendable {
-  /// Epochs that are remembered: evidence counts for two more.
+  /// The number of epochs retained; evidence stays valid for two epochs after its own.
   static let epochsKept = 4
 
-  /// The chain.
   package let chain: ChainID
   private var sets = SortedMap<UInt64, ValidatorSet>()
-  /// The validators of an earlier epoch of which this node lacks something.
-  private var lacking: (epoch: UInt64, set: ValidatorSet)?
+  /// The validator set of an old epoch from which this node lacks data.
+  private var pinned: (epoch: UInt64, set: ValidatorSet)?
 
   package init(chain: ChainID) { self.chain = chain }
 
-  /// The validators of an epoch, when it is one of the latest or something of it is lacking.
+  /// The validators of a recent or pinned epoch.
   package subscript(epoch: UInt64) -> ValidatorSet? {
-    sets[epoch] ?? lacking.flatMap { $0.epoch == epoch ? $0.set : nil }
+    sets[epoch] ?? pinned.flatMap { $0.epoch == epoch ? $0.set : nil }
   }
 
-  /// Takes note of an epoch's validators.
+  /// Records an epoch's validators.
   package mutating func learn(_ set: ValidatorSet, epoch: UInt64) {
     sets[epoch] = set
     while sets.count > EpochValidators.epochsKept, let oldest = sets.entries.first?.key {
@@ -75,8 +74,8 @@ package struct EpochValidators: Sendable {
     }
   }
 
-  /// Lets messages of an epoch pass, however old it is; only of the last one that is named here.
-  package mutating func lack(_ set: ValidatorSet, epoch: UInt64) { lacking = (epoch, set) }
+  /// Retains an epoch's validators regardless of its age, replacing the previously pinned epoch.
+  package mutating func pin(_ set: ValidatorSet, epoch: UInt64) { pinned = (epoch, set) }
 }
 
 extension FinalityMessage: ListedSignedValue {
@@ -84,12 +83,12 @@ extension FinalityMessage: ListedSignedValue {
     switch self {
     case .proposal(let proposal): return FinalityMessage.parts(proposal, epochs)
     case .vote(let vote):
-      guard vote.statement.kind.isOfView else { return nil }
+      guard vote.statement.kind.isViewScoped else { return nil }
       return FinalityMessage.parts(vote, epochs)
     case .certificate(let certificate):
-      guard certificate.statement.kind.isOfView else { return nil }
+      guard certificate.statement.kind.isViewScoped else { return nil }
       return FinalityMessage.parts(certificate, epochs)
-    case .status, .blockRequest, .block, .memoryQuery, .wanted: return []
+    case .status, .blockRequest, .block, .recoveryQuery, .wanted: return []
     case .certificateRequest(_, let first, let last):
       return last >= first && last - first < FinalityMessage.certificatesMax ? [] : nil
     case .heightRequest(let first, let count):
@@ -99,12 +98,12 @@ extension FinalityMessage: ListedSignedValue {
         return nil
       }
       return FinalityMessage.parts(certificate, epochs)
-    case .memoryReply(_, let epoch, let highest):
+    case .recoveryReply(_, let epoch, let highest):
       guard let highest else { return [] }
-      guard highest.statement.epoch == epoch, highest.statement.kind.isOfView else { return nil }
+      guard highest.statement.epoch == epoch, highest.statement.kind.isViewScoped else { return nil }
       return FinalityMessage.parts(highest, epochs)
     case .consent(let vote, let added, let removed):
-      // A statement of another view with the same hash would spoil the others' certificate.
+      // A statement of another view with the same hash would invalidate the others' certificate.
       guard vote.statement.kind == .reconfigure, vote.statement.view == 0,
         !(added.isEmpty && removed.isEmpty),
         vote.statement.hash == Reconfiguration.hash(added: added, removed: removed)
@@ -113,10 +112,10 @@ extension FinalityMessage: ListedSignedValue {
     case .handover(let vote):
       guard vote.statement.kind == .handover, vote.statement.view == 0 else { return nil }
       return FinalityMessage.parts(vote, epochs)
-    case .ending(let certificate):
+    case .handoverCertificate(let certificate):
       guard certificate.statement.kind == .handover else { return nil }
       return FinalityMessage.parts(certificate, epochs)
-    case .rulesConsent(let vote):
+    case .upgradeConsent(let vote):
       guard vote.statement.protocolVersion != nil else { return nil }
       return FinalityMessage.parts(vote, epochs)
     }

@@ -2,36 +2,35 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// One fact that must survive a crash, because something was or will be said because of it.
+/// A fact that must survive a crash, because a sent or pending message depends on it.
 package enum JournalRecord: Hashable, Sendable {
-  /// An own vote, with the block that it notarizes: bodies are only cuts, and a power loss of
-  /// everybody must not lose one that is final.
+  /// One of this node's votes, with the block that it notarizes. Bodies are only cuts, and a
+  /// cluster-wide power loss must not lose a final one.
   indirect case vote(Vote, Block?)
-  /// A certificate that moved this node into a view: whoever helps a node that lost its journal
-  /// vouches by it.
+  /// A certificate that moved this node into a view. Replies to a peer that lost its journal rely
+  /// on it.
   case certificate(Certificate)
-  /// The own consent to a change of validators.
+  /// This node's consent to a validator set change.
   case consent(Vote, added: [NodeID], removed: [NodeID])
-  /// No vote in an epoch at or below a view: what a node without memory may have said.
+  /// A ban on voting at or below a view of an epoch, where this node's earlier votes are unknown.
   case abstain(epoch: UInt64, view: UInt64)
-  /// The highest view of an epoch that others knew of when this node had lost its journal.
-  case remembered(epoch: UInt64, view: UInt64)
-  /// Proof that more validators lie than can be tolerated: nothing is signed any more.
+  /// The highest view of an epoch that peers reported after this node lost its journal.
+  case peersHighest(epoch: UInt64, view: UInt64)
+  /// Proof that more than f validators are Byzantine; the node signs nothing more.
   indirect case breach(SafetyBreach)
 }
 
 extension JournalRecord {
-  /// The epoch that it is about.
   var epoch: UInt64 {
     switch self {
     case .vote(let vote, _), .consent(let vote, _, _): vote.statement.epoch
     case .certificate(let certificate): certificate.statement.epoch
-    case .abstain(let epoch, _), .remembered(let epoch, _): epoch
+    case .abstain(let epoch, _), .peersHighest(let epoch, _): epoch
     case .breach(let breach): breach.certificates[0].statement.epoch
     }
   }
 
-  /// The epoch in which the node was when it wrote it: the end of one is told in the next.
+  /// The node's epoch when it wrote the record. A handover vote is signed in the next epoch.
   var reachedEpoch: UInt64 {
     if case .vote(let vote, _) = self, vote.statement.kind == .handover { return epoch + 1 }
     return epoch
@@ -50,13 +49,13 @@ extension JournalRecord: WireCodable {
       certificate.encode(into: &writer)
     case .consent(let vote, let added, let removed):
       writer.write(UInt8(5))
-      // The message says the same and has its rules of form.
+      // Reuses the encoding and validation of the equivalent message.
       FinalityMessage.consent(vote, added: added, removed: removed).encode(into: &writer)
     case .abstain(let epoch, let view):
       writer.write(UInt8(4))
       writer.write(epoch)
       writer.write(view)
-    case .remembered(let epoch, let view):
+    case .peersHighest(let epoch, let view):
       writer.write(UInt8(6))
       writer.write(epoch)
       writer.write(view)
@@ -80,7 +79,7 @@ extension JournalRecord: WireCodable {
     case 4:
       self = .abstain(epoch: try cursor.readUInt64(span), view: try cursor.readUInt64(span))
     case 6:
-      self = .remembered(
+      self = .peersHighest(
         epoch: try cursor.readUInt64(span), view: try cursor.readUInt64(span))
     case 5:
       guard
@@ -104,8 +103,8 @@ extension JournalRecord: WireCodable {
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> Vote {
     let vote = try Vote(from: span, at: &cursor)
-    let isOfView = vote.statement.kind.isOfView && vote.statement.view > 0
-    guard isOfView || vote.statement.kind == .handover && vote.statement.view == 0 else {
+    let isViewScoped = vote.statement.kind.isViewScoped && vote.statement.view > 0
+    guard isViewScoped || vote.statement.kind == .handover && vote.statement.view == 0 else {
       throw .invalid("an own vote on no view")
     }
     return vote

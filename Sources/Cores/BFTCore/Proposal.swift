@@ -3,20 +3,19 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// A block as its leader sends it, with everything that shows that it may follow its parent: no
-/// voter has to fetch anything before it votes.
+/// A leader's block with the certificates that justify its parent, so that voters need not fetch
+/// anything first.
 package struct Proposal: Hashable, Sendable {
-  /// The block.
   package let block: Block
-  /// The leader's vote to notarize it.
+  /// The signature of the leader's notarize vote.
   package let leaderSignature: Signature
-  /// That the parent was notarized or finalized; `nil` when the parent begins the epoch.
+  /// The parent's notarization or finalization; `nil` if the parent begins the epoch.
   package let parentCertificate: Certificate?
-  /// That the latest views between the parent's and the block's were nullified, ascending: all of
-  /// them, or as many as are carried. Voters hold the earlier ones, or ask for them.
+  /// The nullifications of the views between the parent and the block, ascending, limited to the
+  /// latest `carriedMax`. Voters already have the earlier ones or request them.
   package let nullifications: [Certificate]
 
-  /// Nullifications that a proposal carries.
+  /// The maximum number of nullifications in a proposal.
   package static let carriedMax = 64
 
   package init(
@@ -29,7 +28,6 @@ package struct Proposal: Hashable, Sendable {
     self.nullifications = nullifications
   }
 
-  /// The leader's vote.
   package var leaderVote: Vote {
     Vote(
       statement: block.notarizeStatement, signer: block.header.proposer,
@@ -41,7 +39,7 @@ package struct Proposal: Hashable, Sendable {
     let header = block.header
     guard header.view > header.parentView else { return false }
     if let parent = parentCertificate {
-      guard header.parentView > 0, isOfEpoch(parent), parent.statement.view == header.parentView,
+      guard header.parentView > 0, isInSameEpoch(parent), parent.statement.view == header.parentView,
         parent.statement.hash == header.parentHash,
         parent.statement.kind == .notarize || parent.statement.kind == .finalize
       else { return false }
@@ -51,21 +49,21 @@ package struct Proposal: Hashable, Sendable {
     let carried = min(header.view - header.parentView - 1, UInt64(Proposal.carriedMax))
     guard UInt64(nullifications.count) == carried else { return false }
     for (offset, certificate) in nullifications.enumerated() {
-      guard isOfEpoch(certificate), certificate.statement.kind == .nullify,
+      guard isInSameEpoch(certificate), certificate.statement.kind == .nullify,
         certificate.statement.view == header.view - carried + UInt64(offset)
       else { return false }
     }
     return true
   }
 
-  private func isOfEpoch(_ certificate: Certificate) -> Bool {
+  private func isInSameEpoch(_ certificate: Certificate) -> Bool {
     certificate.statement.chain == block.header.chain
       && certificate.statement.epoch == block.header.epoch
   }
 }
 
 extension Block {
-  /// What notarizing the block signs.
+  /// The statement that a notarize vote for the block signs.
   var notarizeStatement: Statement {
     Statement(
       kind: .notarize, chain: header.chain, epoch: header.epoch, view: header.view, hash: hash)

@@ -1,14 +1,12 @@
 package import Records
 
-/// Certificates that cannot be beside each other while at most f validators lie.
+/// Certificates that cannot coexist unless more than f validators are Byzantine.
 ///
-/// Whoever holds them knows that there is more than one final chain, or may be, and that nothing
-/// which is called final is worth that name any more.
+/// They prove that there is or may be more than one final chain, so finality no longer holds.
 package struct SafetyBreach: Hashable, Sendable {
-  /// The most certificates of one proof.
   static let certificatesMax = 2
 
-  /// The certificate that this node's chain rests on, if it has one, and the one against it.
+  /// The certificate that backs this node's chain, if any, and the conflicting one.
   package let certificates: [Certificate]
 
   package init(certificates: [Certificate]) {
@@ -18,20 +16,20 @@ package struct SafetyBreach: Hashable, Sendable {
     self.certificates = certificates
   }
 
-  /// The contradiction in words.
+  /// A human-readable description of the conflict.
   package var reason: String {
     let last = certificates[certificates.count - 1].statement
     let first = certificates[0].statement
-    let place = "view \(last.view) of epoch \(last.epoch)"
+    let location = "view \(last.view) of epoch \(last.epoch)"
     if certificates.count == 1 {
-      return "the block finalized in \(place) does not descend from the start of the chain"
+      return "the block finalized in \(location) does not descend from the start of the chain"
     }
     if last.kind == .handover { return "epoch \(last.epoch) has two conflicting handovers" }
     guard first.view == last.view, first.epoch == last.epoch else {
-      return "the blocks finalized in view \(first.view) of epoch \(first.epoch) and in \(place) "
+      return "the blocks finalized in view \(first.view) of epoch \(first.epoch) and in \(location) "
         + "are not on one chain"
     }
     return first.kind == .nullify || last.kind == .nullify
-      ? "\(place) is both finalized and nullified" : "\(place) has two certified blocks"
+      ? "\(location) is both finalized and nullified" : "\(location) has two certified blocks"
   }
 }

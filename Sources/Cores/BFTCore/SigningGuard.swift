@@ -2,13 +2,12 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// The guard over this node's key: it keeps the votes of the current epoch, and signs no other that
-/// contradicts them.
+/// Double-signing protection: it stores this node's votes of the current epoch and refuses to sign
+/// conflicting ones.
 ///
-/// Every vote is made here and nowhere else, re-sent ones included: they are kept and sent again
-/// as they are.
+/// Every vote is signed here. Retransmissions reuse the stored vote.
 struct SigningGuard: Sendable {
-  /// The own votes of one view.
+  /// This node's votes in one view.
   struct OwnVotes: Sendable {
     var notarize: Vote?
     var nullify: Vote?
@@ -19,29 +18,29 @@ struct SigningGuard: Sendable {
 
   private var votes = SortedMap<UInt64, OwnVotes>()
 
-  /// Begins an epoch; what was said on the end of the one before stays said.
+  /// Starts an epoch, retaining the handover vote for the previous one.
   init(after handover: Vote? = nil) {
     self.handover = handover
   }
 
   /// The view up to which own votes are unknown: they were pruned, or lost with the journal.
   private(set) var abstainThrough: UInt64 = 0
-  /// The own word on the end of the latest epoch that ended.
+  /// This node's latest handover vote.
   private(set) var handover: Vote?
-  /// The own consent to a change of validators; another one takes its place.
+  /// This node's latest consent to a validator set change.
   private(set) var consent: Vote?
-  /// Whether some vote was ever restored or made.
+  /// Whether no view has a stored vote.
   var isEmpty: Bool { votes.isEmpty }
 
-  /// The own votes of a view.
+  /// This node's votes in a view.
   subscript(view: UInt64) -> OwnVotes { votes[view] ?? OwnVotes() }
 
-  /// Every own vote above a view.
+  /// All of this node's votes above a view.
   func votes(above view: UInt64) -> [Vote] {
     votes(from: view + 1)
   }
 
-  /// Every own vote of a view and those above, and the votes to finalize in the ones before.
+  /// All of this node's votes from `view` on, plus its earlier finalize votes from `floor` on.
   func votes(from view: UInt64, finalizing floor: UInt64? = nil) -> [Vote] {
     let entries = votes.entries
     let first = votes.position(of: view)
@@ -58,7 +57,7 @@ struct SigningGuard: Sendable {
   /// Whether a vote may be signed.
   private func permits(_ statement: Statement, isProven: Bool) -> Bool {
     let view = statement.view
-    guard !statement.kind.isOfView || view > abstainThrough || isProven else { return false }
+    guard !statement.kind.isViewScoped || view > abstainThrough || isProven else { return false }
     let own = self[view]
     switch statement.kind {
     case .notarize: return own.notarize == nil && own.nullify == nil
@@ -68,13 +67,13 @@ struct SigningGuard: Sendable {
       return own.notarize.map { $0.statement.hash == statement.hash } ?? true
     case .handover: return handover.map { $0.statement.epoch < statement.epoch } ?? true
     case .reconfigure: return consent?.statement.hash != statement.hash
-    // No two of them contradict each other.
+    // Consents to protocol versions never conflict.
     case .rules: return true
     }
   }
 
-  /// Signs a statement that is permitted. Where own votes are unknown, only one that `isProven` to
-  /// contradict none of them is.
+  /// Signs a statement if permitted. In views where this node's earlier votes are unknown,
+  /// `isProven` must assert that it conflicts with none of them.
   mutating func sign(
     _ statement: Statement, as signer: UInt16, with key: SigningKey, isProven: Bool = false
   ) -> Vote? {
@@ -84,10 +83,10 @@ struct SigningGuard: Sendable {
     return vote
   }
 
-  /// Takes note of a vote of this node's.
+  /// Records one of this node's votes.
   mutating func restore(_ vote: Vote) {
     let view = vote.statement.view
-    if vote.statement.kind.isOfView, votes[view] == nil { votes[view] = OwnVotes() }
+    if vote.statement.kind.isViewScoped, votes[view] == nil { votes[view] = OwnVotes() }
     switch vote.statement.kind {
     case .notarize: votes[view]?.notarize = vote
     case .nullify: votes[view]?.nullify = vote
@@ -98,12 +97,12 @@ struct SigningGuard: Sendable {
     }
   }
 
-  /// Votes at or below `view` are not given any more.
+  /// Forbids further votes at or below `view`.
   mutating func abstain(through view: UInt64) {
     abstainThrough = max(abstainThrough, view)
   }
 
-  /// Forgets votes below a view that is final and durable, and signs no more there.
+  /// Discards the votes below a durably final view, and forbids further votes there.
   mutating func prune(below view: UInt64) {
     while let first = votes.entries.first?.key, first < view { votes[first] = nil }
     if view > 0 { abstain(through: view - 1) }

@@ -34,7 +34,7 @@ package struct SurplusVotes: Sendable {
     if let index = index(of: statement) { views[index].verified[vote.signer] = statement }
   }
 
-  /// Takes an unverified message, and returns those to verify: usually itself.
+  /// Returns the messages to verify on the arrival of `message`: usually just that one.
   package mutating func screen(
     _ message: FinalityMessage, from peer: PeerIndex, in epochs: EpochValidators
   ) -> [(message: FinalityMessage, peer: PeerIndex)] {

@@ -7,16 +7,14 @@ struct ViewState: Sendable {
   struct Tally: Sendable {
     private(set) var votes: [Vote] = []
 
-    /// The vote of a validator.
     func vote(of signer: UInt16) -> Vote? { votes.first { $0.signer == signer } }
 
-    /// Takes a vote of a validator that has none yet.
+    /// Adds a vote; its signer must not have one yet.
     mutating func insert(_ vote: Vote) { votes.append(vote) }
 
-    /// Takes back the vote of a validator.
     mutating func remove(_ signer: UInt16) { votes.removeAll { $0.signer == signer } }
 
-    /// The certificate of the first `quorum` validators by place that say the same.
+    /// Builds a certificate from the `quorum` lowest-indexed validators that voted for `hash`.
     func certificate(for hash: Digest, quorum: Int) -> Certificate? {
       let agreeing = votes.filter { $0.statement.hash == hash }.sorted { $0.signer < $1.signer }
       guard agreeing.count >= quorum, let statement = agreeing.first?.statement else { return nil }
@@ -26,7 +24,7 @@ struct ViewState: Sendable {
     }
   }
 
-  /// The leader's first proposal that came.
+  /// The first proposal received from the leader.
   var proposal: Proposal?
   /// Whether the leader signed two blocks.
   var leaderEquivocated = false
@@ -39,12 +37,11 @@ struct ViewState: Sendable {
   var nullification: Certificate?
   var finalization: Certificate?
 
-  /// Whether this node asked for a body, to propose.
-  var isBodyWanted = false
-  /// Whether somebody said something in this view.
+  /// Whether this node has requested a body to propose.
+  var isBodyRequested = false
+  /// Whether any proposal or vote was seen in this view.
   var isActive = false
 
-  /// The certificates held.
   var certificates: [Certificate] {
     [notarization, nullification, finalization].compactMap(\.self)
   }

@@ -37,7 +37,7 @@ extension NodeHost {
     guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")
     }
-    if let reason = engine.consentHindrance { throw AdminCommandError(reason) }
+    if let reason = engine.consentBlocker { throw AdminCommandError(reason) }
     let turn: ValidatorTurn
     do throws(ValidatorChange.Fault) {
       turn = try change.turn(
@@ -120,7 +120,7 @@ extension NodeHost {
     guard swarm.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
     let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
     if isAbstaining {
-      if let reason = engine.resumeHindrance { throw AdminCommandError(reason) }
+      if let reason = engine.resumeBlocker { throw AdminCommandError(reason) }
       swarm.step(.finality(.resumeVoting))
       logger.log(
         .warning, "nullifying views in which this node may have voted, at the operator's request",

@@ -103,7 +103,7 @@ extension FinalityPlane {
       refetchAt = nil
       return
     }
-    for final in engine.remembered(from: lastKept.height + 1) { append(final) }
+    for final in engine.recentBlocks(from: lastKept.height + 1) { append(final) }
     guard lastKept.height < engine.finalized.height, isRefilling, !peers.isEmpty else {
       refetchAt = nil
       return

@@ -24,20 +24,20 @@ extension FinalityPlane {
     guard demand.recent.count > 1, operations >= BatchWait.concurrencyMin else { return nil }
     return BatchWait(
       operations: min(operations, BatchWait.operationsMax),
-      until: now.instant + configuration.engine.gatherDelay)
+      until: now.instant + configuration.engine.batchDelay)
   }
 
   /// Defers a block that has something to carry if more is likely to follow. Not when a view was
   /// lost, which this block may have to make good.
   mutating func beginBatch(
-    _ wanted: BodyWanted, _ advances: [CutAdvance], _ gossip: borrowing Gossip, at now: Moment
+    _ wanted: BodyRequest, _ advances: [CutAdvance], _ gossip: borrowing Gossip, at now: Moment
   ) -> Bool {
     guard wanted.parentChain.count <= 1, wanted.parent.view + 1 == wanted.view else { return false }
     let load = CutBuilder.load(of: advances, over: CutBase(after: wanted.parentChain), windows)
     let isParentFinal = wanted.parent.height <= engine.finalized.height
     var wait = isParentFinal ? demand.returning : waitForWriters(at: now)
     if wait == nil, deferred == nil, !wanted.parentChain.isEmpty, load.bundles > 1 {
-      wait = BatchWait(operations: .max, until: now.instant + configuration.engine.gatherDelay)
+      wait = BatchWait(operations: .max, until: now.instant + configuration.engine.batchDelay)
     }
     guard let wait, now.instant < wait.until,
       (1..<BatchWait.operationsMax).contains(load.operations),

@@ -36,7 +36,7 @@ extension FinalityPlane {
 
   /// Takes note of demand, which the validators are told if it is new and `isAnnounced`.
   mutating func want(_ wanted: BlockDemand, isAnnounced: Bool) {
-    guard rules.number >= BlockDemand.rules else { return }
+    guard rules.number >= BlockDemand.requiredVersion else { return }
     switch wanted {
     case .bundle(let end):
       guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
@@ -61,7 +61,7 @@ extension FinalityPlane {
       {
         demand.unsent.append(wanted)
       } else {
-        engine.tellValidators(.wanted(wanted), into: &effects)
+        engine.sendToValidators(.wanted(wanted), into: &effects)
       }
     }
   }
@@ -84,7 +84,7 @@ extension FinalityPlane {
   /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
   mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
     guard hasAdvance else { return false }
-    if rules.number < BlockDemand.rules || demand.isOverdue && chain.isEmpty { return true }
+    if rules.number < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty { return true }
     let base = CutBase(after: chain)
     var room = CutRoom(operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)
     for (lane, window) in windows.entries where window.count > 0 {

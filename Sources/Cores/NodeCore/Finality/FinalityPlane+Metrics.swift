@@ -21,7 +21,7 @@ extension FinalityPlane: MetricSource {
     ) { $0.engine.isValidator ? 1 : 0 },
     "swarmoracle_finality_stands_still": Metric(
       "Whether this node stopped voting after it detected a safety violation: 1 or 0."
-    ) { $0.engine.standstill == nil ? 0 : 1 },
+    ) { $0.engine.haltReason == nil ? 0 : 1 },
     "swarmoracle_finality_blocks_total": Metric(
       "Blocks finalized since the node started.", \.counters.blocksFinalized),
     "swarmoracle_finality_bundles_total": Metric(

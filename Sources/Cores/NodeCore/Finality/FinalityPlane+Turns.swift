@@ -21,8 +21,8 @@ extension FinalityPlane {
       fork = unsaidFork(gossip)
       judgeAwaited(gossip, at: now)
     }
-    if commonRules > rules.number, engine.owesConsent(toRules: commonRules) {
-      engine.handle(.consentToRules(commonRules), at: now, into: &effects)
+    if commonRules > rules.number, engine.owesConsent(toVersion: commonRules) {
+      engine.handle(.consentToVersion(commonRules), at: now, into: &effects)
     }
     announceDemand(gossip)
     updateLazyTimer(at: now)
@@ -38,20 +38,20 @@ extension FinalityPlane {
     refetch(at: now, into: &out)
     handOut(gossip, into: &out)
     out.sends.append(contentsOf: effects.sends)
-    out.blocksWanted.append(contentsOf: effects.blocksWanted)
-    out.comparisonsWanted.append(contentsOf: effects.comparisonsWanted)
+    out.blocksWanted.append(contentsOf: effects.loadRequests)
+    out.comparisonsWanted.append(contentsOf: effects.comparisonRequests)
     out.notices.append(contentsOf: effects.notices)
     if let step = effects.journal {
       precondition(out.journal == nil, "a journal step is made before the last one was taken")
       out.journal = step
     }
     effects.sends.clear()
-    effects.blocksWanted.clear()
-    effects.comparisonsWanted.clear()
+    effects.loadRequests.clear()
+    effects.comparisonRequests.clear()
     effects.notices.clear()
     effects.journal = nil
     unansweredAt =
-      effects.checkWanted.isEmpty && effects.bodyWanted.isEmpty && effects.finalized.isEmpty
+      effects.validationRequests.isEmpty && effects.bodyRequests.isEmpty && effects.finalized.isEmpty
       ? nil : now.instant
     armDue(at: now)
   }
@@ -74,8 +74,8 @@ extension FinalityPlane {
 
   /// Answers what the engine wants to know; true when it wanted something.
   private mutating func answer(_ gossip: borrowing Gossip, at now: Moment) -> Bool {
-    let checks = exchange(&effects.checkWanted, with: [])
-    let bodies = exchange(&effects.bodyWanted, with: [])
+    let checks = exchange(&effects.validationRequests, with: [])
+    let bodies = exchange(&effects.bodyRequests, with: [])
     let finalized = exchange(&effects.finalized, with: [])
     for block in finalized { take(block, at: now) }
     if !finalized.isEmpty {
@@ -111,7 +111,7 @@ extension FinalityPlane {
       nextDue = nil
     }
     if lastChange > change {
-      let isLazy = rules.number >= BlockDemand.rules
+      let isLazy = rules.number >= BlockDemand.requiredVersion
       vouchAt = now.instant + (isLazy ? configuration.lazyVouchDelay : configuration.vouchDelay)
     }
     satisfyDemand(by: block.block)
@@ -152,7 +152,7 @@ extension FinalityPlane {
   }
 
   private mutating func propose(
-    _ wanted: BodyWanted, _ gossip: borrowing Gossip, at now: Moment
+    _ wanted: BodyRequest, _ gossip: borrowing Gossip, at now: Moment
   ) {
     (deferred, deferredUntil, batchTarget) = (nil, nil, nil)
     if isBacklogged {
@@ -173,12 +173,12 @@ extension FinalityPlane {
 
   /// Whether execution is so far behind that a block after this parent must be empty
   /// (back-pressure).
-  private mutating func isBehind(_ wanted: BodyWanted) -> Bool {
+  private mutating func isBehind(_ wanted: BodyRequest) -> Bool {
     wanted.parent.height > executedHeight + BFTConfiguration.executionLagMax
   }
 
   /// What a block after this parent can move.
-  private mutating func advances(_ wanted: BodyWanted, _ gossip: borrowing Gossip) -> [CutAdvance] {
+  private mutating func advances(_ wanted: BodyRequest, _ gossip: borrowing Gossip) -> [CutAdvance] {
     if isBehind(wanted) { return [] }
     // Once a view was lost, bundles that others lack may have been the reason.
     let isCautious = wanted.parent.view + 1 < wanted.view
@@ -187,7 +187,7 @@ extension FinalityPlane {
       validators: isCautious ? engine.validators : nil)
   }
 
-  private mutating func offer(_ wanted: BodyWanted, _ advances: [CutAdvance], at now: Moment) {
+  private mutating func offer(_ wanted: BodyRequest, _ advances: [CutAdvance], at now: Moment) {
     let said = wanted.parentChain.flatMap(\.body.transactions).map(\.equivocator)
     let transactions = [fork].compactMap(\.self).filter { !said.contains($0.equivocator) }
     engine.handle(

@@ -89,7 +89,7 @@ package struct FinalityPlane: Sendable {
   var forksSaid: (lanes: [LaneID], nodes: [NodeID])
   /// A body that the engine wants and that has nothing to carry, and until when it is put off;
   /// `nil` when it waits for work.
-  var deferred: BodyWanted?
+  var deferred: BodyRequest?
   var deferredUntil: Instant?
   /// The wanted operations that it waits for, if it has something to carry; see `BatchWait`.
   var batchTarget: Int?
@@ -229,7 +229,7 @@ package struct FinalityPlane: Sendable {
     case .blocksLoaded(let blocks, let peer):
       engine.handle(
         .blocksLoaded(
-          first: blocks.first, blocks.blocks, blocks.certificate, ending: blocks.ending, to: peer),
+          first: blocks.first, blocks.blocks, blocks.certificate, handover: blocks.ending, to: peer),
         at: now, into: &effects)
     case .compared(let certificate, let block):
       engine.handle(.compared(certificate, with: block), at: now, into: &effects)

@@ -158,7 +158,7 @@ package struct FinalityPlaneEffects: Sendable {
   /// Outlines to be read.
   package var outlinesWanted: [OutlinesWanted] = []
   /// Blocks to be read for peers.
-  package var blocksWanted: [BlocksWanted] = []
+  package var blocksWanted: [BlockLoadRequest] = []
   /// Finalizations to be compared with the first stored block of their epoch that is of their view
   /// or a later one; nothing is to be said when there is none.
   package var comparisonsWanted: [Certificate] = []

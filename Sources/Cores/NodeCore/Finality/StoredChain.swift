@@ -72,7 +72,7 @@ package struct StoredChain: Sendable {
     engine.startTimestamp = startTimestamp
     engine.epoch = epoch.epoch
     engine.validators = epoch.validators
-    engine.ending = epoch.handover
+    engine.handover = epoch.handover
     engine.unconfirmed = unconfirmed
     if epoch.parent.height > 0 { engine.genesis = epoch.parent }
     for earlier in epochs where earlier.epoch < epoch.epoch && epoch.epoch - earlier.epoch <= 3 {

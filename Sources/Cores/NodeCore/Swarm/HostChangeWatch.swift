@@ -72,7 +72,7 @@ package struct HostChangeWatch: Sendable {
     -> FinalityPlaneEvent?
   {
     guard swarm.genesis.followsHosts, machine.gossip.voters?.index == swarm.version,
-      let engine = machine.finality?.engine, engine.consentHindrance == nil
+      let engine = machine.finality?.engine, engine.consentBlocker == nil
     else { return nil }
     let (own, validators) = (machine.node, engine.validators.members)
     let removed = Array(

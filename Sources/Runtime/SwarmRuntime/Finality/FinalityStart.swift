@@ -62,7 +62,7 @@ enum FinalityStart {
     var engine = BFTConfiguration(
       chain: chain, genesis: founders, key: setup.configuration.nodeKey.signingKey)
     engine.epochLength = epochLength
-    if !setup.isMain { engine.calmInterval = .seconds(30) }
+    if !setup.isMain { engine.idleStatusInterval = .seconds(30) }
     let gate = FinalityVerifierWorker(chain: chain)
     let recovery: FinalityRecovery
     do {

@@ -98,7 +98,7 @@ final class FinalityVerifierWorker: Sendable {
         for job in jobs {
           switch job {
           case .learn(let set, let epoch): verifier.withLock { $0.learn(set, epoch: epoch) }
-          case .lack(let set, let epoch): verifier.withLock { $0.lack(set, epoch: epoch) }
+          case .lack(let set, let epoch): verifier.withLock { $0.pin(set, epoch: epoch) }
           case .frame(let bytes, let peer):
             for finding in judge(bytes, from: peer) { inbox.post(.finality(finding)) }
           }

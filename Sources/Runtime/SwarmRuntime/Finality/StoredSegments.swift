@@ -11,7 +11,7 @@ enum StoredSegments {
 
   /// Final blocks for a peer, all of one epoch, up to one that has a certificate.
   static func range(
-    _ wanted: BlocksWanted, in reads: LedgerReads
+    _ wanted: BlockLoadRequest, in reads: LedgerReads
   ) throws(LedgerError) -> BlockRange {
     if let hash = wanted.hash {
       let found = try reads.block(named: hash)

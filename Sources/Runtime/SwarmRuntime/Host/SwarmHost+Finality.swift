@@ -99,7 +99,7 @@ extension SwarmHost {
   }
 
   /// Reads blocks for a peer, who asks again for what is not read.
-  private func load(_ wanted: BlocksWanted) {
+  private func load(_ wanted: BlockLoadRequest) {
     readLedger { (reads) throws(LedgerError) in
       try StoredSegments.range(wanted, in: reads)
     } end: { host, result in

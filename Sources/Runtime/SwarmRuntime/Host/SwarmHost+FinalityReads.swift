@@ -390,5 +390,5 @@ extension FinalityPlane {
       standstill: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
       validators: ValidatorSet
     )
-  { (engine.standstill, engine.breach != nil, engine.isAmnesiac, waitingSince, engine.validators) }
+  { (engine.haltReason, engine.breach != nil, engine.isAmnesiac, waitingSince, engine.validators) }
 }

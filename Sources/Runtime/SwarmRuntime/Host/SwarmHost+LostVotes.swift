@@ -14,7 +14,7 @@ extension SwarmHost {
       return "this node lost its vote journal and knows no other validator: a cluster of one node "
         + "must be restored from a backup"
     }
-    let (count, needed) = engine.memoryReplies
+    let (count, needed) = engine.recoveryReplies
     return "this node lost its vote journal, and \(count) of the \(needed) other validators that "
       + "it needs have reported which views are in doubt"
   }

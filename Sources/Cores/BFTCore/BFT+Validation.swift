@@ -2,14 +2,14 @@ internal import CoreKit
 internal import Primitives
 internal import Records
 
-/// Judging blocks, and voting for them.
+/// Block validation and voting.
 extension BFT {
-  /// Votes for the current view's block when everything speaks for it.
-  mutating func consider(at now: Moment, into effects: inout BFTEffects) {
+  /// Votes to notarize the current view's proposal if it is valid, or to nullify if it is invalid.
+  mutating func voteOnProposal(at now: Moment, into effects: inout BFTEffects) {
     guard canVote, let state = views[view], let proposal = state.proposal,
-      !state.leaderEquivocated, guardian[view].notarize == nil, guardian[view].nullify == nil
+      !state.leaderEquivocated, signingGuard[view].notarize == nil, signingGuard[view].nullify == nil
     else { return }
-    switch judge(proposal, at: now, into: &effects) {
+    switch validate(proposal, at: now, into: &effects) {
     case .valid: vote(.notarize, in: view, for: proposal.block.hash, into: &effects)
     case .invalid:
       vote(.nullify, in: view, for: .zero, into: &effects)
@@ -17,7 +17,7 @@ extension BFT {
     }
   }
 
-  private mutating func judge(
+  private mutating func validate(
     _ proposal: Proposal, at now: Moment, into effects: inout BFTEffects
   ) -> BlockVerdict {
     let header = proposal.block.header
@@ -38,7 +38,7 @@ extension BFT {
       fetchMissing(to: header.parentHash, at: now, into: &effects)
       return .missing
     }
-    // None when that is the final block.
+    // `nil` if the parent is the final block.
     let parent = blocks[header.parentHash]?.header
     if let parent, parent.view != header.parentView {
       return .invalid("another view of the parent")
@@ -46,22 +46,23 @@ extension BFT {
     guard header.height == (parent?.height ?? finalized.height) + 1 else {
       return .invalid("another height")
     }
-    let before = parent?.timestamp ?? finalizedTimestamp
-    guard header.timestamp > before else { return .invalid("a time that goes back") }
-    // What follows a block that was dated too late must be dated later still.
-    let latest = max(now.wallMilliseconds + BFTConfiguration.aheadMillisecondsMax, before + 1)
+    let previous = parent?.timestamp ?? finalizedTimestamp
+    guard header.timestamp > previous else { return .invalid("a time that goes back") }
+    // Timestamps must increase even after a parent that is dated in the future.
+    let latest = max(now.wallMilliseconds + BFTConfiguration.aheadMillisecondsMax, previous + 1)
     guard header.timestamp <= latest else {
       return .missing
     }
-    if let verdict = judgeExecution(proposal.block, after: parent) { return verdict }
-    return judgeBody(proposal.block, into: &effects)
+    if let verdict = validateExecution(proposal.block, after: parent) { return verdict }
+    return validateBody(proposal.block, into: &effects)
   }
 
-  /// What a block vouches for: only what is final, and what this node found, too.
-  private func judgeExecution(_ block: Block, after parent: BlockHeader?) -> BlockVerdict? {
+  /// Checks that a block's state root is for a final height and matches local execution. Returns
+  /// `nil` if it passes.
+  private func validateExecution(_ block: Block, after parent: BlockHeader?) -> BlockVerdict? {
     let header = block.header
-    let before = parent?.executedHeight ?? finalizedExecutedHeight
-    guard header.executedHeight >= before else { return .invalid("execution goes back") }
+    let previous = parent?.executedHeight ?? finalizedExecutedHeight
+    guard header.executedHeight >= previous else { return .invalid("execution goes back") }
     if header.height - 1 - header.executedHeight > BFTConfiguration.executionLagMax
       || header.height > lastHeight, !block.body.isEmpty
     {
@@ -71,8 +72,8 @@ extension BFT {
       let last = executed.last, last.height >= header.executedHeight
     else { return .missing }
     guard let known = executed.last(where: { $0.height == header.executedHeight }) else {
-      // Older than what is remembered: an ancestor vouched for it, and for the same.
-      guard header.executedHeight == before else { return .missing }
+      // The height is no longer cached, so the parent must carry the same height and root.
+      guard header.executedHeight == previous else { return .missing }
       let root = parent?.executedRoot ?? finalizedExecutedRoot
       return root.map { $0 == header.executedRoot } ?? true ? nil : .invalid("another outcome")
     }
@@ -80,62 +81,61 @@ extension BFT {
     return nil
   }
 
-  /// Stands still when a quorum vouches for another outcome of execution: a leader alone may lie,
-  /// a quorum may not.
-  mutating func compareOutcome(height: UInt64, root: Digest, into effects: inout BFTEffects) {
-    guard standstill == nil, let known = executed.last(where: { $0.height == height }),
+  /// Stops voting if a quorum certifies a different state root: a single leader can be Byzantine,
+  /// but a quorum cannot.
+  mutating func checkStateRoot(height: UInt64, root: Digest, into effects: inout BFTEffects) {
+    guard haltReason == nil, let known = executed.last(where: { $0.height == height }),
       known.root != root
     else { return }
-    standstill = "execution of height \(height) differs"
+    haltReason = "execution of height \(height) differs"
     effects.notices.append(.diverged(height: height, own: known.root, theirs: root))
   }
 
-  /// Asks the application about the body of a block that is linked, once.
-  mutating func judgeBody(
+  /// Requests the application's verdict on the body of a linked block, once.
+  mutating func validateBody(
     _ block: Block, into effects: inout BFTEffects
   ) -> BlockVerdict {
     if let verdict = blocks.verdict(on: block.hash) { return verdict }
-    // There may be no room for it.
+    // The block may have been dropped for lack of capacity.
     guard blocks[block.hash] != nil, let chain = blocks.chain(to: block.header.parentHash) else {
       return .missing
     }
-    blocks.judge(block.hash, .missing)
-    effects.checkWanted.append(CheckWanted(block: block, parentChain: chain))
+    blocks.setVerdict(block.hash, .missing)
+    effects.validationRequests.append(ValidationRequest(block: block, parentChain: chain))
     return .missing
   }
 
-  /// Takes what the application says of a body.
-  mutating func take(_ verdict: BlockVerdict, of hash: Digest) {
-    guard let before = blocks.verdict(on: hash), before != .valid, let block = blocks[hash] else {
+  /// Records the application's verdict on a block body.
+  mutating func recordVerdict(_ verdict: BlockVerdict, of hash: Digest) {
+    guard let previous = blocks.verdict(on: hash), previous != .valid, let block = blocks[hash] else {
       return
     }
-    blocks.judge(hash, verdict)
+    blocks.setVerdict(hash, verdict)
     changedViews.append(block.header.view)
   }
 
-  /// Looks at the notarized views of which something has come since they were looked at last: each
-  /// block is compared with what this node found, and voted to be final when it is held, valid and
-  /// not given up.
-  mutating func settleChangedViews(at now: Moment, into effects: inout BFTEffects) {
+  /// Revisits the notarized views that changed since the last call. Checks each block's state root,
+  /// and votes to finalize it if it is available and valid and this node has not voted to nullify.
+  mutating func processChangedViews(at now: Moment, into effects: inout BFTEffects) {
     guard !changedViews.isEmpty else { return }
-    let places = changedViews.sorted()
+    let numbers = changedViews.sorted()
     changedViews.removeAll(keepingCapacity: true)
-    for place in places where place > finalized.view {
-      guard let hash = views[place]?.notarization?.statement.hash else { continue }
+    for number in numbers where number > finalized.view {
+      guard let hash = views[number]?.notarization?.statement.hash else { continue }
       guard let block = blocks[hash], blocks.isLinked(hash) else {
-        if mayFinalize(place) { fetchLater(at: now) }
+        if mayFinalize(number) { scheduleFetch(at: now) }
         continue
       }
-      compareOutcome(
+      checkStateRoot(
         height: block.header.executedHeight, root: block.header.executedRoot, into: &effects)
-      guard mayFinalize(place), judgeBody(block, into: &effects) == .valid else { continue }
-      vote(.finalize, in: place, for: hash, into: &effects)
+      guard mayFinalize(number), validateBody(block, into: &effects) == .valid else { continue }
+      vote(.finalize, in: number, for: hash, into: &effects)
     }
   }
 
   /// Whether this node may still vote to finalize a notarized view.
-  func mayFinalize(_ place: UInt64) -> Bool {
-    canVote && guardian[place].finalize == nil && guardian[place].nullify == nil
-      && !(views[place]?.leaderEquivocated ?? false)
+  func mayFinalize(_ number: UInt64) -> Bool {
+    canVote && signingGuard[number].finalize == nil && signingGuard[number].nullify == nil
+      && !(views[number]?.leaderEquivocated ?? false)
   }
 }

@@ -4,9 +4,8 @@ import Crypto
 import Primitives
 import Records
 
-/// Four engines whose messages arrive in order and at once, and whose records are durable when the
-/// test says so.
-struct Four {
+/// Four BFT engines with instant, in-order message delivery and journal syncs that a test controls.
+struct BFTCluster {
   static let chain = ChainID(digest: Digest(words: 1, 2, 3, 4))
   static let keys = (1...4).map { SigningKey(seed: Digest(words: UInt64($0), 0, 0, 0)) }
     .sorted { $0.publicKey < $1.publicKey }
@@ -23,7 +22,7 @@ struct Four {
     return configuration
   }
 
-  /// The signatures of the first three under a statement.
+  /// Returns a certificate signed by the first three validators.
   static func certificate(
     _ kind: StatementKind, epoch: UInt64 = 1, view: UInt64, _ hash: Digest
   ) -> Certificate {
@@ -41,28 +40,27 @@ struct Four {
   var queue: [(from: Int, to: Int, message: FinalityMessage)] = []
   var finalized: [[FinalizedBlock]] = [[], [], [], []]
   var journals: [[[UInt8]]] = [[], [], [], []]
-  var unconfirmed: [UInt64?] = [nil, nil, nil, nil]
+  var unsynced: [UInt64?] = [nil, nil, nil, nil]
   var notices: [BFTNotice] = []
-  /// How often an old finalization was held against the stored chain.
-  var compared = 0
-  /// Engines that are cut off.
+  /// The number of old finalizations that were compared with the stored chain.
+  var comparisonCount = 0
+  /// Engines that are partitioned from all others and whose timers do not fire.
   var down: Set<Int> = []
-  /// Messages that nobody gets.
+  /// A filter that selects the messages to drop.
   var isLost: (FinalityMessage) -> Bool = { _ in false }
-  /// Whether records become durable by themselves.
-  var confirms = true
-  /// Engines whose final blocks are not executed by themselves, and those blocks.
+  /// Whether journal records become durable as soon as they are written.
+  var syncsAutomatically = true
+  /// Engines whose final blocks wait in `unexecuted` until the test executes them.
   var slow: Set<Int> = []
   var unexecuted: [[FinalizedBlock]] = [[], [], [], []]
-  /// Engines whose journal was lost, until a step ends that.
+  /// Engines that lost their journal and have not yet recovered.
   var amnesiac: Set<Int> = []
-  /// The settings with which each engine began.
   let configurations: [BFTConfiguration]
 
   /// Starts four engines, of which the first `validators` vote.
   init(epochLength: UInt64 = 1_000, validators: Int = 4) throws {
     configurations = (0..<4).map {
-      Four.configuration($0, epochLength: epochLength, validators: validators)
+      BFTCluster.configuration($0, epochLength: epochLength, validators: validators)
     }
     let first = configurations[0]
     verifier.learn(first.genesis, epoch: 1)
@@ -80,25 +78,25 @@ struct Four {
     for other in 0..<4 where other != index {
       step(
         index,
-        .connected(PeerIndex(UInt16(other)), NodeID(key: Four.keys[other].publicKey)))
+        .connected(PeerIndex(UInt16(other)), NodeID(key: BFTCluster.keys[other].publicKey)))
     }
   }
 
-  /// Gives one engine an event and a turn, and answers what it asks.
+  /// Passes an event to one engine, ends the loop iteration, and performs the effects.
   mutating func step(_ index: Int, _ event: BFTEvent) {
     var effects = BFTEffects()
     engines[index].handle(event, at: now, into: &effects)
     engines[index].handle(.turnEnded, at: now, into: &effects)
-    carryOut(effects, index)
+    perform(effects, index)
   }
 
-  private mutating func carryOut(_ effects: BFTEffects, _ index: Int) {
+  private mutating func perform(_ effects: BFTEffects, _ index: Int) {
     for send in effects.sends {
       queue.append((index, Int(send.peer.value), send.message))
     }
     if let step = effects.journal {
       journals[index] = step.isCheckpoint ? step.records : journals[index] + step.records
-      unconfirmed[index] = step.sequence
+      unsynced[index] = step.sequence
       if step.endsAmnesia { amnesiac.remove(index) }
     }
     notices += effects.notices
@@ -110,12 +108,12 @@ struct Four {
       unexecuted[index].append(final)
     }
     if !slow.contains(index) { execute(index) }
-    for certificate in effects.comparisonsWanted {
-      compared += 1
+    for certificate in effects.comparisonRequests {
+      comparisonCount += 1
       let found = finalized[index].first { $0.block.header.reaches(certificate.statement) }
       if let found { step(index, .compared(certificate, with: found.block)) }
     }
-    for wanted in effects.blocksWanted {
+    for wanted in effects.loadRequests {
       let final = finalized[index].drop { $0.block.header.height < wanted.first }
       guard wanted.hash == nil, let found = FinalSegment(final, count: wanted.count) else {
         continue
@@ -123,16 +121,16 @@ struct Four {
       step(
         index,
         .blocksLoaded(
-          first: wanted.first, found.blocks, found.certificate, ending: nil, to: wanted.peer))
+          first: wanted.first, found.blocks, found.certificate, handover: nil, to: wanted.peer))
     }
-    for wanted in effects.checkWanted { step(index, .verdict(wanted.block.hash, .valid)) }
-    for wanted in effects.bodyWanted {
+    for wanted in effects.validationRequests { step(index, .verdict(wanted.block.hash, .valid)) }
+    for wanted in effects.bodyRequests {
       step(index, .body(BlockBody(), parent: wanted.parent.hash, view: wanted.view))
     }
-    if confirms { confirm(index) }
+    if syncsAutomatically { syncJournal(index) }
   }
 
-  /// Executes what is final at an engine.
+  /// Executes an engine's pending final blocks.
   mutating func execute(_ index: Int) {
     let waiting = unexecuted[index]
     unexecuted[index] = []
@@ -140,32 +138,32 @@ struct Four {
       let height = final.block.header.height
       step(
         index,
-        .executed(height: height, root: Four.root(height), validators: engines[index].validators))
+        .executed(height: height, root: BFTCluster.root(height), validators: engines[index].validators))
     }
   }
 
-  /// What was written last is durable now.
-  mutating func confirm(_ index: Int) {
-    guard let sequence = unconfirmed[index] else { return }
-    unconfirmed[index] = nil
+  /// Makes an engine's journal writes durable.
+  mutating func syncJournal(_ index: Int) {
+    guard let sequence = unsynced[index] else { return }
+    unsynced[index] = nil
     step(index, .journalled(through: sequence))
   }
 
   static func root(_ height: UInt64) -> Digest { Digest(words: height, 7, 7, 7) }
 
-  /// Delivers what is under way, at most so many messages.
-  mutating func deliver(_ most: Int = 4_000) {
+  /// Delivers up to `limit` queued messages.
+  mutating func deliver(_ limit: Int = 4_000) {
     var count = 0
-    // Removed at once in the end: one by one, each would move all that wait.
+    // Removed in one batch, because each single removal would shift the whole queue.
     defer { queue.removeFirst(count) }
-    while count < queue.count, count < most {
+    while count < queue.count, count < limit {
       let next = queue[count]
       count += 1
       guard !down.contains(next.from), !down.contains(next.to), !isLost(next.message) else {
         continue
       }
       guard let verified = verifier.check(next.message) else {
-        // Nobody knows the validators of an epoch long ago.
+        // The verifier has dropped the validator sets of old epochs.
         if let epoch = next.message.statedEpoch, !verifier.knows(epoch: epoch) { continue }
         preconditionFailure("the verifier refuses \(next.message)")
       }
@@ -173,7 +171,7 @@ struct Four {
     }
   }
 
-  /// Lets time pass in steps, with what is due and what arrives.
+  /// Advances time in 10 ms steps, firing timers and delivering messages.
   mutating func run(milliseconds: UInt64) {
     for _ in 0..<milliseconds / 10 {
       now.instant = now.instant + .milliseconds(10)
@@ -185,19 +183,19 @@ struct Four {
     }
   }
 
-  /// Lets time pass until something is so, at most so long.
-  mutating func run(atMost milliseconds: UInt64, until isOver: (Four) -> Bool) {
-    for _ in 0..<milliseconds / 10 where !isOver(self) { run(milliseconds: 10) }
+  /// Advances time until `condition` holds or the limit is reached.
+  mutating func run(atMost milliseconds: UInt64, until condition: (BFTCluster) -> Bool) {
+    for _ in 0..<milliseconds / 10 where !condition(self) { run(milliseconds: 10) }
   }
 
-  /// Starts an engine of the first epoch again from its journal and its final blocks, of which it
-  /// remembers the latest.
-  mutating func restartWithBlocks(_ index: Int, remembered: Int = .max) throws {
+  /// Restarts an engine in the first epoch from its journal and final blocks, with the last
+  /// `recentCount` blocks in memory.
+  mutating func restartWithBlocks(_ index: Int, recentCount: Int = .max) throws {
     let blocks = finalized[index]
     var recovery = BFTRecovery()
     recovery.journal = journals[index]
     recovery.isAmnesiac = amnesiac.contains(index)
-    recovery.recent = Array(blocks.suffix(remembered))
+    recovery.recent = Array(blocks.suffix(recentCount))
     recovery.changeHeight =
       blocks.first { final in
         final.block.body.transactions.contains {
@@ -209,17 +207,17 @@ struct Four {
       let height = last.block.header.height
       recovery.tip = last.block
       recovery.certificate = last.certificate
-      recovery.executed = (height, Four.root(height))
+      recovery.executed = (height, BFTCluster.root(height))
       recovery.earlierRoots =
-        [(0, .zero)] + (1..<max(height, 1)).map { (height: $0, root: Four.root($0)) }
+        [(0, .zero)] + (1..<max(height, 1)).map { (height: $0, root: BFTCluster.root($0)) }
     }
     engines[index] = try BFT(configurations[index], recovery: recovery, at: now)
-    unconfirmed[index] = nil
+    unsynced[index] = nil
     unexecuted[index] = []
     queue.removeAll { $0.from == index || $0.to == index }
   }
 
-  /// Starts an engine again without its journal and its blocks.
+  /// Restarts an engine without its journal and its blocks.
   mutating func replaceDisk(_ index: Int) throws {
     journals[index] = []
     finalized[index] = []
@@ -228,11 +226,11 @@ struct Four {
     connect(index)
   }
 
-  /// Starts an engine again from its journal alone.
+  /// Restarts an engine from its journal alone.
   mutating func restart(_ index: Int) throws {
     var recovery = BFTRecovery()
     recovery.journal = journals[index]
-    engines[index] = try BFT(Four.configuration(index), recovery: recovery, at: now)
+    engines[index] = try BFT(BFTCluster.configuration(index), recovery: recovery, at: now)
     queue.removeAll { $0.from == index || $0.to == index }
     finalized[index] = []
   }
