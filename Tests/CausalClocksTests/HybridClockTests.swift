@@ -3,8 +3,8 @@ import Primitives
 import Records
 import Testing
 
-/// The algorithm of Kulkarni and others (2014), figure 5, with its pair of numbers: independent of
-/// the packed form, the groups and the limit.
+/// A reference implementation of Kulkarni et al. (2014), figure 5. It uses a plain pair of numbers,
+/// without packing, batches or the drift limit.
 private struct PaperClock {
   var milliseconds: UInt64 = 0
   var counter: UInt64 = 0
@@ -38,7 +38,7 @@ extension HybridClock.Stamp {
 }
 
 @Suite struct HybridClockTests {
-  @Test func `a chain of messages from the fastest clock counts up, then time goes on`() {
+  @Test func `messages from the fastest clock raise the counter until wall time catches up`() {
     // In the manner of the paper's figure 6: node 0 runs 10 ms ahead, and its message is passed on
     // from node to node, each of whose clocks is behind.
     var nodes = [HybridClock](repeating: HybridClock(), count: 4)
@@ -57,21 +57,21 @@ extension HybridClock.Stamp {
     #expect(step(3, 11) == [11, 0])
     #expect(step(0, 11) == [11, 0])
     #expect(step(0, 11, receiving: nodes[3].latest) == [11, 1])
-    // A message from a slower past changes nothing.
+    // A message with an older timestamp changes nothing.
     #expect(step(0, 13, receiving: nodes[1].latest) == [13, 0])
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `single stamps are those of the paper's algorithm`(seed: UInt64) {
+  func `single timestamps match the paper's algorithm`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var clocks = [HybridClock](repeating: HybridClock(), count: 4)
     var paper = [PaperClock](repeating: PaperClock(), count: 4)
-    var present: UInt64 = 1_000
+    var now: UInt64 = 1_000
     for _ in 0..<300 {
-      present += random.next(below: UInt64(3))
+      now += random.next(below: UInt64(3))
       let node = random.next(below: 4)
       // Each node's clock is off by at most 60 ms.
-      let wall = present + UInt64(node) * 20
+      let wall = now + UInt64(node) * 20
       if random.chance(Ratio(1, in: 2)) {
         let sender = random.next(below: 4)
         paper[node].receive(paper[sender], wall)
@@ -85,13 +85,13 @@ extension HybridClock.Stamp {
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `every stamp exceeds all that was seen and none is too far ahead`(seed: UInt64) {
+  func `every timestamp exceeds all observed ones and stays within the drift limit`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var clock = HybridClock()
     var latest = HybridTime.zero
     var refusals = 0
     for _ in 0..<400 {
-      // The wall jumps back and forth, and others are up to two seconds ahead of it.
+      // The wall clock jumps back and forth, and peers are up to two seconds ahead of it.
       let wall = 10_000 + random.next(below: UInt64(3_000))
       if random.chance(Ratio(1, in: 4)) {
         let time = HybridTime(
@@ -113,7 +113,7 @@ extension HybridClock.Stamp {
         refusals += 1
         #expect(clock == before)
         #expect(retry > wall)
-        // It succeeds then and not a millisecond earlier.
+        // Stamping succeeds at the retry time and not a millisecond earlier.
         var early = clock
         #expect(early.stamp(count: count, wallMilliseconds: retry - 1).pair == nil)
         #expect(early.stamp(count: count, wallMilliseconds: retry).pair != nil)
@@ -123,7 +123,7 @@ extension HybridClock.Stamp {
     #expect(refusals > 0)
   }
 
-  @Test func `half a second ahead is near enough and a millisecond more is not`() {
+  @Test func `the drift limit is exactly 500 ms`() {
     let time = HybridTime(milliseconds: 1_500, counter: .max)
     #expect(!HybridClock.isTooFarAhead(time, wallMilliseconds: 1_000))
     #expect(HybridClock.isTooFarAhead(time, wallMilliseconds: 999))
@@ -134,7 +134,7 @@ extension HybridClock.Stamp {
     #expect(HybridClock.admissionMilliseconds(of: HybridTime(milliseconds: 3, counter: 0)) == 0)
   }
 
-  @Test func `a group that would end too far ahead waits as a whole`() {
+  @Test func `a batch that would exceed the drift limit is deferred as a whole`() {
     // 65,535 is the last counter of millisecond 1,500: one timestamp still fits, two do not.
     let latest = HybridTime(milliseconds: 1_500, counter: 65_534)
     var clock = HybridClock(latest: latest)
@@ -149,7 +149,7 @@ extension HybridClock.Stamp {
         == .from(HybridTime(milliseconds: 1_501, counter: 0)))
   }
 
-  @Test func `a restarted clock goes on after what is stored`() {
+  @Test func `a restarted clock resumes after the stored timestamp`() {
     let stored = HybridTime(milliseconds: 2_000, counter: 9)
     var clock = HybridClock(latest: stored)
     #expect(clock.stamp(count: 1, wallMilliseconds: 1_900) == .from(stored.next))
@@ -158,7 +158,7 @@ extension HybridClock.Stamp {
         == .from(HybridTime(milliseconds: 2_001, counter: 0)))
   }
 
-  @Test func `impossible groups and an exhausted clock stop the process`() async {
+  @Test func `an invalid batch size or an exhausted clock violates a precondition`() async {
     await #expect(processExitsWith: .failure) {
       var clock = HybridClock()
       _ = clock.stamp(count: 0, wallMilliseconds: 1)

@@ -5,79 +5,80 @@ package import Records
 /// Cluster time: the median of the voters' clocks. Nodes use it to issue and validate timestamps,
 /// end questions and date blocks.
 ///
-/// A clock that is wrong, or jumps, thus does no harm while most are right; and when most were
-/// wrong and are corrected, the time they have written down goes on from where it was.
+/// A wrong or jumping clock is therefore harmless while a majority is right. If a majority was
+/// wrong and is corrected, cluster time continues from the last recorded time.
 ///
 /// ```
-/// host's clock ──► own clock, which is told ──┐
-///                  others' clocks, as told ───┴─ median ──► difference to the own clock
+/// host clock ──► local clock, sent to peers ──┐
+///                     peers' reported clocks ─┴─ median ──► offset from the local clock
 ///                                                                 │
-///                  own clock + difference ──► the cluster's time ◄┘
+///                          local clock + offset ──► cluster time ◄┘
 /// ```
 ///
-/// The own clock starts at the latest of the host's clock and whatever time is stored, and never
-/// goes back (`SteadyClock`). A node that hears no majority keeps the difference that it knew last.
-/// What others tell is kept as a difference, too, so that clocks that all run slower to make good a
-/// lead stay together between two words.
+/// The local clock starts at the later of the host clock and the latest stored time, and is
+/// monotonic (`SteadyClock`). A node that cannot reach a majority keeps its last offset. Peers'
+/// reports are stored as offsets too, so that clocks that are all slewing back stay together
+/// between reports.
 ///
 /// Invariants:
-/// - T1: the time goes back only when a majority tells one that is earlier by more than others
-///   accept: whatever this node stamped would be held back.
-/// - T2: a jump of the host's clock does not move the time of a node that hears a majority.
-/// - T3: while a majority is heard, the own clock is told at most `toleranceMilliseconds` earlier
-///   than the time, and later only as far as the host's clock itself is: the median stays where it
-///   is when somebody falls silent.
+/// - T1: cluster time steps back only when a majority reports a time that is earlier by more than
+///   peers tolerate, since they would hold back everything that this node stamped.
+/// - T2: a jump of the host clock does not move the time of a node that reaches a majority.
+/// - T3: while a majority is reachable, the reported local clock is at most `toleranceMilliseconds`
+///   behind cluster time, and ahead only as far as the host clock is, so the median is stable when
+///   a voter fails.
 ///
 /// `ClusterClockTests` checks T1 to T3 across nodes.
 ///
-/// Voters alone count: they become voters one at a time, and know the cluster's time by then.
+/// Only voters count: nodes are promoted one at a time, and know cluster time by then.
 package struct ClusterClock: Sendable {
-  /// How far a host's clock may be off before somebody should set it; also how far ahead of the
-  /// time a stamp may be.
+  /// The host clock skew above which an operator should correct it; also the maximum lead of a
+  /// stamp over cluster time.
   package static let toleranceMilliseconds = Int64(HybridClock.leadMillisecondsMax)
 
-  /// For how long a majority must tell an earlier time until it is believed. When a cut is healed,
-  /// what was said during it arrives first; everybody speaks again within a second.
-  private static let returnSpan = TimeSpan.milliseconds(1_500)
-  /// Between two looks at the own clock: a difference that is more than time has passed is a jump.
+  /// The time for which a majority must report an earlier time before it is adopted. When a
+  /// partition heals, stale reports arrive first; every node reports again within a second.
+  private static let stepBackDelay = TimeSpan.milliseconds(1_500)
+  /// The advance of the local clock beyond elapsed time, between two reads, that counts as a jump.
   private static let jumpMilliseconds: Int64 = 100
-  /// Words of each node that count. The way only makes a clock seem late, so the earliest does.
-  private static let wordsMax = 3
-  /// No word is so long on its way: the clock was set back.
+  /// The number of samples kept per peer. Network delay only makes a clock seem behind, so the
+  /// largest offset is used.
+  private static let samplesMax = 3
+  /// An upper bound on network delay; a larger drop means that the peer's clock was set back.
   private static let delayMilliseconds: Int64 = 5_000
-  /// How often the median is taken anew.
-  private static let reviewPeriod = TimeSpan.milliseconds(100)
-  /// How long a host's clock must be off, or right again, to be called so.
-  private static let verdictSpan = TimeSpan.seconds(3)
-  /// How much later than all that is stored a host's clock may be at the start to be trusted before
-  /// others were heard.
-  private static let absenceMilliseconds: UInt64 = 5_000
-  /// How long others are waited for to confirm it.
-  private static let patience = TimeSpan.seconds(2)
-  /// No reading is later: what is stamped must fit a `HybridTime`, with room to count on.
+  /// The interval at which the median is recomputed.
+  private static let reviewInterval = TimeSpan.milliseconds(100)
+  /// The time for which skew must persist, or be gone, before `isHostSkewed` changes.
+  private static let skewDebounce = TimeSpan.seconds(3)
+  /// The maximum lead of the host clock over the latest stored time for it to be trusted at startup
+  /// without confirmation by peers.
+  private static let downtimeMilliseconds: UInt64 = 5_000
+  /// The time to wait for that confirmation.
+  private static let confirmationTimeout = TimeSpan.seconds(2)
+  /// The upper bound of a reading: stamps must fit a `HybridTime`, with headroom.
   private static let millisecondsMax: UInt64 = 1 << 47
 
-  private var own: SteadyClock
-  private var common: SteadyClock
-  /// How much the cluster's time is later than the own clock.
-  private var difference: Int64 = 0
-  /// How much others' clocks are later than the own one, as they last told; the latest word last.
-  private var heard = SortedMap<NodeID, [Int64]>()
-  /// Since when a majority tells a time so early that the clock would have to go back.
+  private var local: SteadyClock
+  private var cluster: SteadyClock
+  /// Cluster time minus the local clock, in milliseconds.
+  private var offset: Int64 = 0
+  /// Recent samples of each peer's clock minus the local clock, oldest first.
+  private var peerOffsets = SortedMap<NodeID, [Int64]>()
+  /// The instant since which a majority has reported a time that would require a step back.
   private var earlierSince: Instant?
-  /// Whether the clock has gone by a majority's word before.
-  private var hasAgreed = false
-  /// Whether a majority of the voters was heard when that was last looked at.
-  package private(set) var hearsMajority = false
+  /// Whether the clock has ever adopted a majority's median.
+  private var hasSynchronized = false
+  /// Whether a majority of the voters was reachable at the last review.
+  package private(set) var hasMajority = false
   private var reviewDue: Instant
-  /// Until when nothing should be stamped, unless a majority is heard.
-  package private(set) var doubtEnds: Instant?
+  /// The instant until which nothing should be stamped, unless a majority confirms the time.
+  package private(set) var untrustedUntil: Instant?
 
-  /// How much the host's clock is later than the cluster's time, in milliseconds.
+  /// The host clock minus cluster time, in milliseconds.
   package private(set) var hostOffset: Int64 = 0
   /// Whether the host's clock has been off by more than `toleranceMilliseconds` for a while.
-  package private(set) var isHostOff = false
-  /// Since when it is otherwise than `isHostOff` says.
+  package private(set) var isHostSkewed = false
+  /// The instant since which the measured skew has disagreed with `isHostSkewed`.
   private var changedSince: Instant?
 
   /// Starts the clock of a node whose storage holds stamps and blocks up to a time, in milliseconds
@@ -85,161 +86,162 @@ package struct ClusterClock: Sendable {
   package init(latestStored: UInt64, at host: Moment) {
     let wall = ClusterClock.bounded(host.wallMilliseconds)
     let start = max(wall, ClusterClock.bounded(latestStored))
-    own = SteadyClock(milliseconds: start, at: host.instant)
-    common = own
+    local = SteadyClock(milliseconds: start, at: host.instant)
+    cluster = local
     reviewDue = host.instant
-    let isAway = latestStored > 0 && wall > latestStored + ClusterClock.absenceMilliseconds
-    if isAway { doubtEnds = host.instant + ClusterClock.patience }
+    let wasDown = latestStored > 0 && wall > latestStored + ClusterClock.downtimeMilliseconds
+    if wasDown { untrustedUntil = host.instant + ClusterClock.confirmationTimeout }
   }
 
-  // MARK: The time
+  // MARK: Reading the time
 
-  /// Takes what the host's clocks show; gives the time, and what is to be told of the own clock.
+  /// Advances from the host's clocks, and returns cluster time with the local reading to report to
+  /// peers.
   package mutating func read(_ host: Moment) -> Moment {
     let now = host.instant
     let wall = ClusterClock.bounded(host.wallMilliseconds)
-    let expected = own.reading(at: now)
-    let told = own.follow(wall, at: now)
-    let jump = Int64(told) - Int64(expected)
+    let expected = local.reading(at: now)
+    let reported = local.follow(wall, at: now)
+    let jump = Int64(reported) - Int64(expected)
     if jump >= ClusterClock.jumpMilliseconds {
-      shiftHeard(by: jump)
-      if hearsMajority { difference -= jump }
+      shiftPeerOffsets(by: jump)
+      if hasMajority { offset -= jump }
     }
-    let time = common.follow(ClusterClock.sum(told, difference), at: now)
+    let time = cluster.follow(ClusterClock.sum(reported, offset), at: now)
     hostOffset = Int64(wall) - Int64(time)
-    if let end = doubtEnds, end <= now { doubtEnds = nil }
-    return Moment(instant: now, wallMilliseconds: time, toldMilliseconds: told)
+    if let end = untrustedUntil, end <= now { untrustedUntil = nil }
+    return Moment(instant: now, wallMilliseconds: time, toldMilliseconds: reported)
   }
 
-  /// The time in milliseconds since 1970, for who only looks. A jump of the host's clock shows once
-  /// `read` has judged it.
+  /// Returns cluster time in Unix milliseconds without changing state. A jump of the host clock
+  /// shows only after `read` has processed it.
   package func time(at host: Moment) -> UInt64 {
-    let told = own.reading(at: host.instant)
+    let reported = local.reading(at: host.instant)
     let wall = ClusterClock.bounded(host.wallMilliseconds)
     return max(
-      common.reading(at: host.instant),
-      ClusterClock.sum(hearsMajority ? told : max(told, wall), difference))
+      cluster.reading(at: host.instant),
+      ClusterClock.sum(hasMajority ? reported : max(reported, wall), offset))
   }
 
-  // MARK: Others' clocks
+  // MARK: Peer clocks
 
-  /// Takes what another node tells of its clock.
-  package mutating func hear(_ milliseconds: UInt64, from node: NodeID, at host: Moment) {
-    let told = read(host).toldMilliseconds
-    var words = heard[node] ?? []
-    let word = Int64(ClusterClock.bounded(milliseconds)) - Int64(told)
-    if words.count == ClusterClock.wordsMax { words.removeFirst() }
-    if let last = words.last, last - word > ClusterClock.delayMilliseconds { words.removeAll() }
-    words.append(word)
-    heard[node] = words
-    if !hearsMajority { reviewDue = host.instant }
+  /// Records a peer's clock report.
+  package mutating func record(_ milliseconds: UInt64, from node: NodeID, at host: Moment) {
+    let reported = read(host).toldMilliseconds
+    var samples = peerOffsets[node] ?? []
+    let sample = Int64(ClusterClock.bounded(milliseconds)) - Int64(reported)
+    if samples.count == ClusterClock.samplesMax { samples.removeFirst() }
+    if let last = samples.last, last - sample > ClusterClock.delayMilliseconds { samples.removeAll() }
+    samples.append(sample)
+    peerOffsets[node] = samples
+    if !hasMajority { reviewDue = host.instant }
   }
 
-  /// Forgets what a node told: its process may be another one now.
-  package mutating func forget(_ node: NodeID) { heard[node] = nil }
+  /// Discards a peer's samples, since it may have restarted.
+  package mutating func forget(_ node: NodeID) { peerOffsets[node] = nil }
 
-  /// Whether it is time to look at all clocks.
+  /// Whether the median is due to be recomputed.
   package func isReviewDue(at now: Instant) -> Bool { reviewDue <= now }
 
-  /// Takes the median of the clocks of those voters that live. There is more than one set of voters
-  /// while they change; a majority of each is wanted.
+  /// Recomputes the median of the live voters' clocks. During a membership change there are several
+  /// voter sets, and a majority of each is required.
   package mutating func review(
-    _ voterSets: [[NodeID]], living: [NodeID], node: NodeID, at host: Moment
+    _ voterSets: [[NodeID]], alive: [NodeID], node: NodeID, at host: Moment
   ) {
-    reviewDue = host.instant + ClusterClock.reviewPeriod
+    reviewDue = host.instant + ClusterClock.reviewInterval
     let now = read(host)
     var clocks = SortedMap<NodeID, Int64>()
-    hearsMajority = true
+    hasMajority = true
     for voters in voterSets {
       var count = 0
       for voter in voters {
-        let told = living.contains(voter) ? heard[voter]?.max() : nil
-        guard let told = voter == node ? 0 : told else { continue }
-        clocks[voter] = told
+        let reported = alive.contains(voter) ? peerOffsets[voter]?.max() : nil
+        guard let reported = voter == node ? 0 : reported else { continue }
+        clocks[voter] = reported
         count += 1
       }
-      if count <= voters.count / 2 { hearsMajority = false }
+      if count <= voters.count / 2 { hasMajority = false }
     }
-    if !hearsMajority { earlierSince = nil }
-    if hearsMajority {
-      // Of two in the middle the earlier one: what is stamped too late cannot be taken back.
+    if !hasMajority { earlierSince = nil }
+    if hasMajority {
+      // Use the lower median, because a stamp in the future cannot be retracted.
       let sorted = clocks.entries.map(\.value).sorted()
       let median = sorted[(sorted.count - 1) / 2]
-      if isBelieved(median, now) {
-        doubtEnds = nil
-        difference = median
-        hasAgreed = true
-        agree(host, now)
+      if shouldAdopt(median, now) {
+        untrustedUntil = nil
+        offset = median
+        hasSynchronized = true
+        converge(host, now)
       }
     }
-    judgeHost(at: host.instant)
+    checkHostSkew(at: host.instant)
   }
 
-  /// Whether the clock may go by a difference at once: one that turns it back must last (T1),
-  /// unless it is the first.
-  private mutating func isBelieved(_ difference: Int64, _ now: Moment) -> Bool {
-    let time = ClusterClock.sum(now.toldMilliseconds, difference)
+  /// Whether an offset may be adopted now. One that steps the clock back must persist (T1), unless
+  /// it is the first.
+  private mutating func shouldAdopt(_ offset: Int64, _ now: Moment) -> Bool {
+    let time = ClusterClock.sum(now.toldMilliseconds, offset)
     let tolerance = ClusterClock.toleranceMilliseconds
-    guard hasAgreed, Int64(now.wallMilliseconds) - Int64(time) > tolerance else {
+    guard hasSynchronized, Int64(now.wallMilliseconds) - Int64(time) > tolerance else {
       earlierSince = nil
       return true
     }
     let since = earlierSince ?? now.instant
     earlierSince = since
-    // What is stamped now might have to wait at others until its time has come.
-    doubtEnds = since + ClusterClock.returnSpan
-    guard now.instant.since(since) >= ClusterClock.returnSpan else { return false }
+    // Peers might hold back anything stamped now until their clocks reach it.
+    untrustedUntil = since + ClusterClock.stepBackDelay
+    guard now.instant.since(since) >= ClusterClock.stepBackDelay else { return false }
     earlierSince = nil
     return true
   }
 
   /// Brings both clocks of this node near the median (T1, T3).
-  private mutating func agree(_ host: Moment, _ now: Moment) {
+  private mutating func converge(_ host: Moment, _ now: Moment) {
     let tolerance = ClusterClock.toleranceMilliseconds
-    let time = ClusterClock.sum(now.toldMilliseconds, difference)
+    let time = ClusterClock.sum(now.toldMilliseconds, offset)
     if Int64(now.wallMilliseconds) - Int64(time) > tolerance {
-      common = SteadyClock(milliseconds: time, at: now.instant)
+      cluster = SteadyClock(milliseconds: time, at: now.instant)
     }
-    if difference > tolerance {
-      moveOwn(to: ClusterClock.sum(time, -tolerance), from: now)
-    } else if difference < -tolerance {
-      moveOwn(to: max(time, ClusterClock.bounded(host.wallMilliseconds)), from: now)
+    if offset > tolerance {
+      stepLocalClock(to: ClusterClock.sum(time, -tolerance), from: now)
+    } else if offset < -tolerance {
+      stepLocalClock(to: max(time, ClusterClock.bounded(host.wallMilliseconds)), from: now)
     }
   }
 
-  private mutating func moveOwn(to milliseconds: UInt64, from now: Moment) {
+  private mutating func stepLocalClock(to milliseconds: UInt64, from now: Moment) {
     let step = Int64(milliseconds) - Int64(now.toldMilliseconds)
     guard step != 0 else { return }
-    own = SteadyClock(milliseconds: milliseconds, at: now.instant)
-    shiftHeard(by: step)
-    difference -= step
+    local = SteadyClock(milliseconds: milliseconds, at: now.instant)
+    shiftPeerOffsets(by: step)
+    offset -= step
   }
 
-  /// Keeps what others told where it was while the own clock moves.
-  private mutating func shiftHeard(by step: Int64) {
-    for node in heard.entries.map(\.key) { heard[node] = heard[node]?.map { $0 - step } }
+  /// Compensates the peer samples for a step of the local clock.
+  private mutating func shiftPeerOffsets(by step: Int64) {
+    for node in peerOffsets.entries.map(\.key) { peerOffsets[node] = peerOffsets[node]?.map { $0 - step } }
   }
 
-  private mutating func judgeHost(at now: Instant) {
-    guard isHostOff != (abs(hostOffset) > ClusterClock.toleranceMilliseconds) else {
+  private mutating func checkHostSkew(at now: Instant) {
+    guard isHostSkewed != (abs(hostOffset) > ClusterClock.toleranceMilliseconds) else {
       changedSince = nil
       return
     }
     let since = changedSince ?? now
     changedSince = since
-    guard now.since(since) >= ClusterClock.verdictSpan else { return }
-    isHostOff.toggle()
+    guard now.since(since) >= ClusterClock.skewDebounce else { return }
+    isHostSkewed.toggle()
     changedSince = nil
   }
 
-  // MARK: Numbers from outside
+  // MARK: Untrusted input
 
   private static func bounded(_ milliseconds: UInt64) -> UInt64 {
     min(milliseconds, millisecondsMax)
   }
 
   /// Both are bounded, so that this cannot overflow.
-  private static func sum(_ milliseconds: UInt64, _ difference: Int64) -> UInt64 {
-    UInt64(max(0, Int64(milliseconds) + difference))
+  private static func sum(_ milliseconds: UInt64, _ offset: Int64) -> UInt64 {
+    UInt64(max(0, Int64(milliseconds) + offset))
   }
 }

@@ -1,42 +1,40 @@
 package import Records
 
-/// A hybrid logical clock: timestamps that extend causality and stay close to the time.
+/// A hybrid logical clock: timestamps that respect causality and stay close to wall time.
 ///
 /// Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical physical clocks" (2014). Deviations: the
 /// pair of milliseconds and counter is one 64-bit number, so that a counter beyond 16 bits carries
-/// into the milliseconds; one call stamps a whole group of operations; receiving does not consume
-/// a timestamp, since a lane's next bundle exceeds all that was observed anyway; and the clock
-/// refuses to run more than half a second ahead of the time, where the paper bounds the lead by the
-/// clocks' own error.
+/// into the milliseconds; one call stamps a whole group of operations; receiving does not consume a
+/// timestamp, since a lane's next bundle exceeds all that was observed anyway; and the clock
+/// refuses to run more than half a second ahead of wall time, whereas the paper bounds the lead by
+/// the clocks' own error.
 ///
 /// Invariants:
-/// - C1: `latest` never goes back.
-/// - C2: every timestamp handed out exceeds every one handed out or observed before.
-/// - C3: no timestamp handed out is more than `leadMillisecondsMax` ahead of the time that it was
-///   asked with.
+/// - C1: `latest` never decreases.
+/// - C2: every issued timestamp exceeds every one issued or observed before.
+/// - C3: no issued timestamp is more than `leadMillisecondsMax` ahead of the wall time passed in.
 ///
 /// `HybridClockTests` checks C3.
 ///
-/// The clock reads no time itself: the wall's milliseconds since 1970 are an argument and may jump
+/// The clock reads no time itself: wall time in Unix milliseconds is an argument and may jump
 /// either way.
 package struct HybridClock: Hashable, Sendable {
-  /// How far a timestamp may be ahead of the time, in milliseconds.
+  /// The maximum lead of a timestamp over wall time, in milliseconds.
   package static let leadMillisecondsMax: UInt64 = 500
 
   /// The largest group that is stamped at once: its timestamps span two milliseconds at most.
   package static let groupMax = 65_536
 
-  /// What came of asking for timestamps.
+  /// The result of a request for timestamps.
   package enum Stamp: Hashable, Sendable {
     /// The group may use this timestamp and those that follow it, one per operation.
     case from(HybridTime)
     /// The timestamps would be too far ahead. The clock is unchanged; the same request succeeds
-    /// once the time is this many milliseconds, unless something later is observed
-    /// meanwhile.
+    /// once wall time reaches this value, unless something later is observed meanwhile.
     case notBefore(wallMilliseconds: UInt64)
   }
 
-  /// The latest timestamp handed out or observed.
+  /// The latest timestamp issued or observed.
   package private(set) var latest: HybridTime
 
   /// Starts a clock after `latest`: the latest timestamp in the node's database, or zero.
@@ -44,7 +42,7 @@ package struct HybridClock: Hashable, Sendable {
     self.latest = latest
   }
 
-  /// Takes the next `count` timestamps, 1 to `groupMax`, for operations that happen now.
+  /// Issues the next `count` timestamps, 1 to `groupMax`, for operations that happen now.
   package mutating func stamp(count: Int, wallMilliseconds: UInt64) -> Stamp {
     precondition((1...HybridClock.groupMax).contains(count), "a group of \(count) operations")
     let wall = HybridClock.time(at: wallMilliseconds)
@@ -61,18 +59,18 @@ package struct HybridClock: Hashable, Sendable {
     return .from(first)
   }
 
-  /// Raises the clock to a timestamp of another lane.
+  /// Advances the clock to a timestamp of another lane.
   ///
-  /// The caller has asked `isTooFarAhead` before: a clock that follows a runaway one would have to
-  /// refuse stamps until the wall catches up.
+  /// The caller must check `isTooFarAhead` first: after following a runaway clock, this one could
+  /// issue no stamps until wall time caught up.
   package mutating func observe(_ time: HybridTime) {
     latest = max(latest, time)
   }
 
-  /// Whether a received timestamp is so far ahead that what carries it must wait.
+  /// Whether a received timestamp is so far ahead that its bundle must be deferred.
   ///
-  /// That is never a ground for refusing: nodes know the time a little differently, and would end
-  /// up with different histories.
+  /// It must never be rejected for that: nodes' clocks differ slightly, so their histories would
+  /// diverge.
   package static func isTooFarAhead(_ time: HybridTime, wallMilliseconds: UInt64) -> Bool {
     time.milliseconds > wallMilliseconds
       && time.milliseconds - wallMilliseconds > leadMillisecondsMax
@@ -83,7 +81,7 @@ package struct HybridClock: Hashable, Sendable {
     time.milliseconds > leadMillisecondsMax ? time.milliseconds - leadMillisecondsMax : 0
   }
 
-  /// The first timestamp of a millisecond; the last millisecond that fits for any beyond.
+  /// The first timestamp of a millisecond, clamped to the representable range.
   private static func time(at milliseconds: UInt64) -> HybridTime {
     HybridTime(milliseconds: min(milliseconds, (1 << 48) - 1), counter: 0)
   }

@@ -1,14 +1,14 @@
 package import Primitives
 
-/// A clock that follows another one and never goes back.
+/// A monotonic clock that tracks a reference clock.
 ///
-/// While it is ahead of the other one, it runs at nine tenths of the speed: deadlines still come,
-/// and an hour is made good in ten.
+/// While ahead of the reference, it slews at 90% speed: deadlines still expire, and a one-hour lead
+/// is absorbed in ten hours.
 package struct SteadyClock: Hashable, Sendable {
-  /// What the clock showed at an instant, in milliseconds since 1970; it has run evenly since.
+  /// The reading at `instant`, in Unix milliseconds. The rate has been constant since.
   private var milliseconds: UInt64
   private var instant: Instant
-  /// Whether it waits for the other clock.
+  /// Whether the clock is slewing until the reference catches up.
   package private(set) var isAhead = false
 
   package init(milliseconds: UInt64, at instant: Instant) {
@@ -16,20 +16,19 @@ package struct SteadyClock: Hashable, Sendable {
     self.instant = instant
   }
 
-  /// What the clock shows, in milliseconds since 1970, at an instant that is not earlier than the
-  /// last one it was given.
+  /// Returns the reading in Unix milliseconds. `now` must not precede the last update.
   package func reading(at now: Instant) -> UInt64 {
     let elapsed = now.since(instant).nanoseconds
     return milliseconds + (isAhead ? elapsed - elapsed / 10 : elapsed) / 1_000_000
   }
 
-  /// Takes note of what the other clock shows, and what this one shows then.
-  package mutating func follow(_ other: UInt64, at now: Instant) -> UInt64 {
-    let shown = reading(at: now)
-    if other > shown || isAhead != (other < shown) {
-      self = SteadyClock(milliseconds: max(other, shown), at: now)
-      isAhead = other < shown
+  /// Updates the clock from a reading of the reference, and returns its own reading.
+  package mutating func follow(_ reference: UInt64, at now: Instant) -> UInt64 {
+    let current = reading(at: now)
+    if reference > current || isAhead != (reference < current) {
+      self = SteadyClock(milliseconds: max(reference, current), at: now)
+      isAhead = reference < current
     }
-    return max(other, shown)
+    return max(reference, current)
   }
 }

@@ -8,16 +8,16 @@ extension NodeMachine {
   mutating func readClock(_ host: Moment, into effects: inout NodeEffects) -> Moment {
     guard time.isReviewDue(at: host.instant) else {
       let now = time.read(host)
-      if time.doubtEnds != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
+      if time.untrustedUntil != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
       return now
     }
-    let wasOff = time.isHostOff
+    let wasOff = time.isHostSkewed
     time.review(
-      cluster.voterSets, living: control.membership.present, node: configuration.node, at: host)
-    if time.isHostOff != wasOff { effects.isClockOff = !wasOff }
+      cluster.voterSets, alive: control.membership.present, node: configuration.node, at: host)
+    if time.isHostSkewed != wasOff { effects.isClockOff = !wasOff }
     let now = time.read(host)
-    if time.doubtEnds != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
-    if time.hearsMajority {
+    if time.untrustedUntil != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
+    if time.hasMajority {
       for place in swarms.indices {
         swarms[place].judgeLane(at: now, into: &effects.swarms[place])
       }
@@ -35,7 +35,7 @@ extension NodeMachine {
     if case .received(.membership(let message), let peer, _) = event,
       let milliseconds = message.clockMilliseconds, Int(peer.value) < control.peers.count
     {
-      time.hear(milliseconds, from: control.peers[Int(peer.value)].node, at: host)
+      time.record(milliseconds, from: control.peers[Int(peer.value)].node, at: host)
     }
   }
 }

@@ -74,7 +74,7 @@ extension NodeMachine {
     cluster.rules = control.usableRules
     cluster.commonRules = control.commonRules
     cluster.writesPerMinute = control.state.settings.writesPerMinute
-    cluster.doubtEnds = time.doubtEnds
+    cluster.doubtEnds = time.untrustedUntil
     cluster.roundTrip = control.roundTrip
     swarmsTold = (control.state.swarmsChanged, control.hasBeenCurrent)
     effects.makeRoom(forSwarms: swarms.count)

@@ -67,7 +67,7 @@ extension NodeHost {
     if !missing.isEmpty {
       found.append((.dataLost, "this node has lost " + NodeHost.list(missing)))
     }
-    if core.time.isHostOff { found.append((.clockWrong, clockOffset)) }
+    if core.time.isHostSkewed { found.append((.clockWrong, clockOffset)) }
     if !links.faults.isEmpty {
       found.append((.networkDisturbed, "the operator has injected \(links.faults.count) faults"))
     }
