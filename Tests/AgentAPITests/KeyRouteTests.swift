@@ -84,7 +84,7 @@ struct KeyRouteTests {
     #expect(put(target, #"{"value":"v"}"#).json["key"]?.string == key)
     #expect(get(target).json["key"]?.string == key)
     let name = try #require(ControlName(key))
-    #expect(http.node.control.state.answer(.get(key: name)).content != .entry(nil))
+    #expect(http.node.control.state.evaluate(.get(key: name)).content != .entry(nil))
   }
 
   @Test(arguments: ["/v1/kv/", "/v1/kv/a%0Ab", "/v1/kv/a%7F", "/v1/kv/%C2%85"])

@@ -89,7 +89,7 @@ private final class ProbedService {
       issuer: node.node, agent: agent.agent, capabilities: .ask, name: "", issuedSeconds: 0,
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)
     caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
-    controlState = ControlState(founders: [node.node], rules: ProtocolVersion.latest)
+    controlState = ControlState(founders: [node.node], protocolVersion: ProtocolVersion.latest)
     node.swarmID = isMain ? nil : TestNode.swarm
     service = AgentService(backend: node)
     service.isReadOnly = condition == .readOnlyNode

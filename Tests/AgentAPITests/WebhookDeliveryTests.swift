@@ -87,7 +87,7 @@ struct WebhookDeliveryTests {
 
   @Test func `what was given up is listed, and sent again when its owner wants it`() throws {
     let id = try make()
-    side.answer = { _ in .failed(.noAnswer) }
+    side.answer = { _ in .failed(.noResponse) }
     let lost = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
     for _ in WebhookDeliveryQueue.pauses {
@@ -112,7 +112,7 @@ struct WebhookDeliveryTests {
 
   @Test func `an event that this node does not hold any more is said to be forgotten`() throws {
     let id = try make()
-    side.answer = { _ in .failed(.noAnswer) }
+    side.answer = { _ in .failed(.noResponse) }
     _ = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
     for _ in WebhookDeliveryQueue.pauses {

@@ -115,7 +115,7 @@ struct WebhookRouteTests {
   }
 
   @Test func `while members know no webhooks, there are none`() {
-    http.node.control.rules = WebhookTerms.rules - 1
+    http.node.control.rules = WebhookSpec.protocolVersion - 1
     let reply = side.make(ada.token)
     #expect(reply.problem == "not-ready")
     #expect(reply.json["detail"]?.string?.contains("0.5.0") == true)

@@ -3,7 +3,7 @@ import Primitives
 import Testing
 
 @Suite struct EquivalenceTests {
-  /// Bounds that random commands reach.
+  /// Bounds small enough for random commands to reach.
   static let small: ControlBounds = {
     var bounds = ControlBounds()
     bounds.storeBytes = 160
@@ -15,8 +15,8 @@ import Testing
     bounds.sessions = 4
     bounds.resultsPerSession = 6
     bounds.results = 15
-    bounds.idempotencyNames = 10
-    bounds.namesKept = 12
+    bounds.legacyIdempotencyKeys = 10
+    bounds.idempotencyKeys = 12
     bounds.historyEvents = 60
     bounds.historyBytes = 5_000
     return bounds
@@ -24,10 +24,10 @@ import Testing
 
   private static let everything = ControlFilter(keyPrefixes: [[]], lockPrefixes: [[]], leases: true)
 
-  private func expectEqual(_ state: ControlState, _ plain: PlainState) {
+  private func expectEqual(_ state: ControlState, _ reference: ReferenceState) {
     #expect(state.brokenInvariant == nil)
-    #expect(state.revision == plain.revision)
-    let keys = plain.keys.sorted { $0.name.lexicographicallyPrecedes($1.name) }
+    #expect(state.revision == reference.revision)
+    let keys = reference.keys.sorted { $0.name.lexicographicallyPrecedes($1.name) }
     let entries = keys.compactMap { key in
       ControlName(validating: key.name).map {
         ControlEntry(
@@ -35,16 +35,16 @@ import Testing
           lease: LeaseID(key.lease))
       }
     }
-    #expect(state.answer(.list(prefix: [])).content == .entries(entries, more: false))
-    let leases = plain.leases.sorted { $0.key < $1.key }.compactMap { lease in
+    #expect(state.evaluate(.list(prefix: [])).content == .entries(entries, more: false))
+    let leases = reference.leases.sorted { $0.key < $1.key }.compactMap { lease in
       LeaseID(lease.key).map {
         ControlLease(
           id: $0, ttlMilliseconds: lease.value.ttl, renewals: lease.value.renewals,
-          attachments: UInt32(plain.attachments(lease.key)))
+          attachments: UInt32(reference.attachments(lease.key)))
       }
     }
     #expect(state.leases == leases)
-    let locks = plain.locks.sorted { $0.name.lexicographicallyPrecedes($1.name) }
+    let locks = reference.locks.sorted { $0.name.lexicographicallyPrecedes($1.name) }
       .compactMap { lock in
         let queue = lock.queue.compactMap { LeaseID($0) }
         return ControlName(validating: lock.name).map {
@@ -52,41 +52,41 @@ import Testing
             name: $0, holder: queue[0], token: lock.token, waiters: Array(queue.dropFirst()))
         }
       }
-    #expect(state.answer(.locks(prefix: [])).content == .locks(locks, more: false))
-    let members = plain.roles.sorted { $0.key < $1.key }
+    #expect(state.evaluate(.locks(prefix: [])).content == .locks(locks, more: false))
+    let members = reference.roles.sorted { $0.key < $1.key }
     #expect(state.members == members.map { ControlMember(node: $0.key, role: $0.value) })
     for setting in ControlSetting.allCases {
-      #expect(state.settings[setting] == plain.settings[setting] ?? setting.standard)
+      #expect(state.settings[setting] == reference.settings[setting] ?? setting.defaultValue)
     }
-    #expect(state.counts.storeBytes == plain.bytes)
-    #expect(state.counts.sessions == plain.sessions.count)
-    #expect(state.counts.idempotencyNames == plain.names.count)
-    let later = plain.events.filter { $0.revision > state.historyFloor }
+    #expect(state.counts.storeBytes == reference.bytes)
+    #expect(state.counts.sessions == reference.sessions.count)
+    #expect(state.counts.idempotencyKeys == reference.idempotencyEntries.count)
+    let later = reference.events.filter { $0.revision > state.historyFloor }
     #expect(
       state.events(after: state.historyFloor, matching: EquivalenceTests.everything)
-        == .events(later, through: plain.revision))
+        == .events(later, through: reference.revision))
   }
 
   private func run(_ bounds: ControlBounds, seed: UInt64, commands: Int) throws {
-    var source = CommandSource(seed: seed)
+    var generator = CommandGenerator(seed: seed)
     var state = ControlState(bounds: bounds)
-    var plain = PlainState(bounds: bounds)
+    var reference = ReferenceState(bounds: bounds)
     // A replica that never starts from a snapshot.
     var replica = state
     var (notices, index): ([ControlNotice], UInt64) = ([], 0)
     for round in 0..<commands {
-      index += source.once(in: 10) ? 3 : 1
-      let command = source.next(index: index)
+      index += generator.once(in: 10) ? 3 : 1
+      let command = generator.next(index: index)
       notices.removeAll()
       let result = state.apply(command, index: index, into: &notices)
-      let expected = plain.apply(command, index: index)
+      let expected = reference.apply(command, index: index)
       #expect(result == expected, "\(command) at \(index)")
-      source.learn(result, of: command, at: index)
-      var same: [ControlNotice] = []
-      #expect(replica.apply(command, index: index, into: &same) == result)
-      #expect(same == notices)
-      if round % 25 == 24 { expectEqual(state, plain) }
-      if source.once(in: 40) {
+      generator.observe(result, of: command, at: index)
+      var replicaNotices: [ControlNotice] = []
+      #expect(replica.apply(command, index: index, into: &replicaNotices) == result)
+      #expect(replicaNotices == notices)
+      if round % 25 == 24 { expectEqual(state, reference) }
+      if generator.once(in: 40) {
         let bytes = state.snapshotBytes
         #expect(bytes == replica.snapshotBytes)
         state = try ControlState(snapshot: bytes, through: index, bounds: bounds)
@@ -94,22 +94,22 @@ import Testing
         #expect(state.snapshotBytes == bytes && state.digest == replica.digest)
       }
     }
-    expectEqual(state, plain)
-    expectEqual(replica, plain)
+    expectEqual(state, reference)
+    expectEqual(replica, reference)
     #expect(state.snapshotBytes == replica.snapshotBytes)
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)
-  func `the state does what the plain rules say, at its bounds`(seed: UInt64) throws {
+  func `the state matches the reference model at its bounds`(seed: UInt64) throws {
     try run(EquivalenceTests.small, seed: seed, commands: 500)
   }
 
   @Test(arguments: 100..<108 as Range<UInt64>)
-  func `the state does what the plain rules say, far from its bounds`(seed: UInt64) throws {
+  func `the state matches the reference model far from its bounds`(seed: UInt64) throws {
     try run(.standard, seed: seed, commands: 500)
   }
 
-  /// The name of the case that happened.
+  /// Returns the case name of an outcome or its refusal.
   private static func kind(_ outcome: ControlOutcome) -> String {
     let shown: String
     if case .refused(let refusal) = outcome {
@@ -120,19 +120,19 @@ import Testing
     return String(shown.prefix { $0 != "(" })
   }
 
-  @Test func `the random commands meet every outcome and every refusal but one`() {
+  @Test func `the random commands cover every outcome and every refusal but one`() {
     var kinds: Set<String> = []
-    var noticed: Set<String> = []
+    var noticeKinds: Set<String> = []
     for seed in 0..<16 as Range<UInt64> {
-      var source = CommandSource(seed: seed)
+      var generator = CommandGenerator(seed: seed)
       var state = ControlState(bounds: EquivalenceTests.small)
       for index in 1...500 as ClosedRange<UInt64> {
         var notices: [ControlNotice] = []
-        let command = source.next(index: index)
+        let command = generator.next(index: index)
         let result = state.apply(command, index: index, into: &notices)
-        source.learn(result, of: command, at: index)
+        generator.observe(result, of: command, at: index)
         kinds.insert(EquivalenceTests.kind(result.outcome))
-        for notice in notices { noticed.insert(String("\(notice)".prefix { $0 != "(" })) }
+        for notice in notices { noticeKinds.insert(String("\(notice)".prefix { $0 != "(" })) }
       }
     }
     let outcomes: Set = [
@@ -148,18 +148,18 @@ import Testing
     ]
     #expect(kinds == outcomes.union(refusals))
     #expect(
-      noticed == [
+      noticeKinds == [
         "eventsAdded", "lockGranted", "waitEnded", "leaseArmed", "leaseGone", "memberChanged",
         "settingChanged", "sessionForgotten", "waitArmed",
       ])
   }
 
-  @Test func `equal states that came about differently have equal bytes`() throws {
-    let names = CommandSource.names
+  @Test func `equal states with different histories have identical snapshots`() throws {
+    let names = CommandGenerator.names
     var forward = ControlState()
     var backward = ControlState()
     var notices: [ControlNotice] = []
-    // Both end with the same versions: all keys are written and deleted in other orders first.
+    // Both end with the same versions: all keys are written and deleted in different orders first.
     for (number, name) in (names + names.reversed()).enumerated() {
       let index = UInt64(number + 1)
       let isDeletion = number >= names.count

@@ -5,43 +5,43 @@ import Testing
 import Wire
 
 @Suite struct KeyTests {
-  @Test func `of several writers that saw one version, one succeeds`() throws {
-    var steps = Steps()
+  @Test func `exactly one compare-and-set on the same version succeeds`() throws {
+    var harness = StateHarness()
     let key = try name("counter")
-    steps.apply(.put(key: key, value: [0], condition: .mustBeAbsent))
+    harness.apply(.put(key: key, value: [0], condition: .mustBeAbsent))
     for round in 1...20 as ClosedRange<UInt8> {
-      let seen = try #require(steps.entry(key)?.version)
+      let seen = try #require(harness.entry(key)?.version)
       let outcomes = (0..<4).map { writer in
-        steps.apply(.put(key: key, value: [round, writer], condition: .version(seen)))
+        harness.apply(.put(key: key, value: [round, writer], condition: .version(seen)))
       }
       #expect(outcomes[0] == .put(created: 1, formerVersion: seen))
-      let now = steps.state.revision
+      let now = harness.state.revision
       for outcome in outcomes.dropFirst() {
         #expect(outcome == .refused(.conditionFailed(version: now)))
       }
-      #expect(now == seen + 1 && steps.entry(key)?.value == [round, 0])
+      #expect(now == seen + 1 && harness.entry(key)?.value == [round, 0])
     }
     #expect(
-      steps.apply(.delete(key: key, version: 1)) == .refused(.conditionFailed(version: 21)))
-    #expect(steps.apply(.delete(key: key, version: 21)) == .deleted(formerVersion: 21))
+      harness.apply(.delete(key: key, version: 1)) == .refused(.conditionFailed(version: 21)))
+    #expect(harness.apply(.delete(key: key, version: 21)) == .deleted(formerVersion: 21))
     #expect(
-      steps.apply(.delete(key: key, version: 21)) == .refused(.conditionFailed(version: 0)))
-    #expect(steps.apply(.delete(key: key)) == .unchanged)
-    steps.apply(.put(key: key, value: [], condition: .mustBeAbsent))
-    #expect(steps.entry(key)?.created == 23)
+      harness.apply(.delete(key: key, version: 21)) == .refused(.conditionFailed(version: 0)))
+    #expect(harness.apply(.delete(key: key)) == .unchanged)
+    harness.apply(.put(key: key, value: [], condition: .mustBeAbsent))
+    #expect(harness.entry(key)?.created == 23)
   }
 
-  @Test func `keys are listed by their bytes, page by page`() throws {
-    var steps = Steps()
+  @Test func `keys are listed in byte order with pagination`() throws {
+    var harness = StateHarness()
     let texts = ["a", "a/", "a/b", "a/b/c", "a/é", "a/z", "a0", "b"]
-    for text in texts.reversed() { steps.apply(.put(key: try name(text), value: [])) }
+    for text in texts.reversed() { harness.apply(.put(key: try name(text), value: [])) }
     let expected = texts.filter { $0.hasPrefix("a/") }
       .sorted { Array($0.utf8).lexicographicallyPrecedes(Array($1.utf8)) }
     var listed: [String] = []
     var after: ControlName?
     repeat {
       let query = ControlQuery.list(prefix: Array("a/".utf8), after: after, limit: 2)
-      guard case .entries(let page, let more) = steps.state.answer(query).content else {
+      guard case .entries(let page, let more) = harness.state.evaluate(query).content else {
         Issue.record("another answer")
         return
       }
@@ -50,45 +50,45 @@ import Wire
       after = more ? page.last?.key : nil
     } while after != nil
     #expect(listed == expected)
-    // A start before the prefix does not matter, one behind it leaves nothing.
+    // A cursor before the prefix has no effect; one after it yields an empty page.
     let early = ControlQuery.list(prefix: Array("a/".utf8), after: try name("a"), limit: 1)
     #expect(
-      steps.state.answer(early).content
-        == .entries([try #require(steps.entry(try name("a/")))], more: true))
+      harness.state.evaluate(early).content
+        == .entries([try #require(harness.entry(try name("a/")))], more: true))
     let late = ControlQuery.list(prefix: Array("a/".utf8), after: try name("b"))
-    #expect(steps.state.answer(late).content == .entries([], more: false))
+    #expect(harness.state.evaluate(late).content == .entries([], more: false))
   }
 
-  @Test func `an answer stays below the largest frame`() throws {
-    var steps = Steps()
+  @Test func `a response stays below the maximum frame size`() throws {
+    var harness = StateHarness()
     let value = [UInt8](repeating: 7, count: ControlLimits.valueBytesMax)
-    for number in 0..<20 { steps.apply(.put(key: try name("k\(number)"), value: value)) }
-    let answer = steps.state.answer(.list(prefix: []))
-    guard case .entries(let page, let more) = answer.content else {
+    for number in 0..<20 { harness.apply(.put(key: try name("k\(number)"), value: value)) }
+    let response = harness.state.evaluate(.list(prefix: []))
+    guard case .entries(let page, let more) = response.content else {
       Issue.record("another answer")
       return
     }
-    #expect(more && page.count == 8 && answer.encoded.count < 1_024 * 1_024)
+    #expect(more && page.count == 8 && response.encoded.count < 1_024 * 1_024)
   }
 
   @Test func `bytes are counted and the store does not grow beyond its bound`() throws {
-    var steps = Steps()
+    var harness = StateHarness()
     let value = [UInt8](repeating: 7, count: ControlLimits.valueBytesMax - 6)
     for number in 100_000..<101_024 {
-      let outcome = steps.apply(.put(key: try name("\(number)"), value: value))
-      #expect(outcome == .put(created: steps.state.revision, formerVersion: 0))
+      let outcome = harness.apply(.put(key: try name("\(number)"), value: value))
+      #expect(outcome == .put(created: harness.state.revision, formerVersion: 0))
     }
-    #expect(steps.state.counts.storeBytes == ControlBounds.standard.storeBytes)
-    let revision = steps.state.revision
-    #expect(steps.apply(.put(key: try name("x"), value: [])) == .refused(.storeFull))
+    #expect(harness.state.counts.storeBytes == ControlBounds.standard.storeBytes)
+    let revision = harness.state.revision
+    #expect(harness.apply(.put(key: try name("x"), value: [])) == .refused(.storeFull))
     #expect(
-      steps.apply(.put(key: try name("100000"), value: value + [0])) == .refused(.storeFull))
-    #expect(steps.state.revision == revision)
-    // What does not grow goes on.
-    steps.apply(.put(key: try name("100000"), value: value.dropLast()))
-    #expect(steps.state.revision == revision + 1)
+      harness.apply(.put(key: try name("100000"), value: value + [0])) == .refused(.storeFull))
+    #expect(harness.state.revision == revision)
+    // A write that does not grow the store still succeeds.
+    harness.apply(.put(key: try name("100000"), value: value.dropLast()))
+    #expect(harness.state.revision == revision + 1)
     #expect(
-      steps.apply(.put(key: try name("x"), value: [])) == .put(created: 1_026, formerVersion: 0))
+      harness.apply(.put(key: try name("x"), value: [])) == .put(created: 1_026, formerVersion: 0))
   }
 
   @Test func `names are text of bounded length without control characters`() {
@@ -104,42 +104,42 @@ import Wire
     #expect(ControlName("\u{e9}") != ControlName("e\u{301}"))
   }
 
-  @Test func `removed members stay away until they are restored, and one voter stays`() throws {
-    var steps = Steps()
-    #expect(steps.apply(.setMember(node(1), role: .voter)) == .memberChanged)
-    #expect(steps.notices == [.memberChanged(ControlMember(node: node(1), role: .voter))])
-    #expect(steps.apply(.setMember(node(1), role: .voter)) == .unchanged)
-    #expect(steps.apply(.setMember(node(1), role: .learner)) == .refused(.lastVoter))
-    #expect(steps.apply(.removeMember(node(1))) == .refused(.lastVoter))
-    steps.apply(.setMember(node(2), role: .voter))
-    #expect(steps.apply(.removeMember(node(1))) == .memberChanged)
-    #expect(steps.apply(.setMember(node(1), role: .edge)) == .refused(.memberRemoved))
-    #expect(steps.state.member(node(1)) == ControlMember(node: node(1), role: nil))
-    #expect(steps.apply(.restoreMember(node(1), role: .edge)) == .memberChanged)
-    // A node can be kept out before it ever came.
-    steps.apply(.removeMember(node(3)))
-    #expect(steps.apply(.setMember(node(3), role: .edge)) == .refused(.memberRemoved))
-    #expect(steps.state.member(node(4)) == nil && steps.state.counts.voters == 1)
+  @Test func `removed members stay out until restored, and the last voter cannot be removed`() throws {
+    var harness = StateHarness()
+    #expect(harness.apply(.setMember(node(1), role: .voter)) == .memberChanged)
+    #expect(harness.notices == [.memberChanged(ControlMember(node: node(1), role: .voter))])
+    #expect(harness.apply(.setMember(node(1), role: .voter)) == .unchanged)
+    #expect(harness.apply(.setMember(node(1), role: .learner)) == .refused(.lastVoter))
+    #expect(harness.apply(.removeMember(node(1))) == .refused(.lastVoter))
+    harness.apply(.setMember(node(2), role: .voter))
+    #expect(harness.apply(.removeMember(node(1))) == .memberChanged)
+    #expect(harness.apply(.setMember(node(1), role: .edge)) == .refused(.memberRemoved))
+    #expect(harness.state.member(node(1)) == ControlMember(node: node(1), role: nil))
+    #expect(harness.apply(.restoreMember(node(1), role: .edge)) == .memberChanged)
+    // A node can be removed before it has ever joined.
+    harness.apply(.removeMember(node(3)))
+    #expect(harness.apply(.setMember(node(3), role: .edge)) == .refused(.memberRemoved))
+    #expect(harness.state.member(node(4)) == nil && harness.state.counts.voters == 1)
     for number in 4...ControlLimits.membersMax {
-      steps.apply(.setMember(node(UInt64(number)), role: .edge))
+      harness.apply(.setMember(node(UInt64(number)), role: .edge))
     }
-    #expect(steps.apply(.setMember(node(9_999), role: .edge)) == .refused(.tooManyMembers))
-    #expect(steps.apply(.removeMember(node(9_998))) == .refused(.tooManyMembers))
-    #expect(steps.state.members.count == ControlLimits.membersMax)
+    #expect(harness.apply(.setMember(node(9_999), role: .edge)) == .refused(.tooManyMembers))
+    #expect(harness.apply(.removeMember(node(9_998))) == .refused(.tooManyMembers))
+    #expect(harness.state.members.count == ControlLimits.membersMax)
   }
 
-  @Test func `a copy is not changed by what happens to the original`() throws {
-    var source = CommandSource(seed: 77)
-    var steps = Steps()
-    for _ in 0..<300 { steps.apply(from: &source) }
-    let copy = steps.state
+  @Test func `a copy is unaffected by changes to the original`() throws {
+    var generator = CommandGenerator(seed: 77)
+    var harness = StateHarness()
+    for _ in 0..<300 { harness.apply(from: &generator) }
+    let copy = harness.state
     let bytes = copy.snapshotBytes
-    for _ in 0..<300 { steps.apply(from: &source) }
-    #expect(copy.snapshotBytes == bytes && steps.state.snapshotBytes != bytes)
+    for _ in 0..<300 { harness.apply(from: &generator) }
+    #expect(copy.snapshotBytes == bytes && harness.state.snapshotBytes != bytes)
     #expect(copy.brokenInvariant == nil)
   }
 
-  @Test func `an index that does not advance stops the process`() async {
+  @Test func `an index that does not advance traps`() async {
     await #expect(processExitsWith: .failure) {
       var state = ControlState()
       var notices: [ControlNotice] = []

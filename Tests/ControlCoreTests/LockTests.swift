@@ -4,57 +4,57 @@ import Records
 import Testing
 
 @Suite struct LockTests {
-  @Test func `waiters get the lock first come first, each with a greater token`() throws {
-    var steps = Steps()
-    let door = try name("door")
-    let leases = try (0..<5).map { _ in try steps.lease() }
+  @Test func `waiters acquire the lock in FIFO order with increasing tokens`() throws {
+    var harness = StateHarness()
+    let lockName = try name("door")
+    let leases = try (0..<5).map { _ in try harness.lease() }
     for (number, lease) in leases.enumerated() {
-      let outcome = steps.apply(.acquireLock(name: door, lease: lease, wait: true))
+      let outcome = harness.apply(.acquireLock(name: lockName, lease: lease, wait: true))
       #expect(
         outcome
           == (number == 0
-            ? .lockHeld(token: steps.state.revision) : .lockQueued(ahead: UInt32(number - 1))))
+            ? .lockHeld(token: harness.state.revision) : .lockQueued(ahead: UInt32(number - 1))))
     }
     var tokens: [UInt64] = []
     for (number, lease) in leases.enumerated() {
-      let lock = try #require(steps.lock(door))
+      let lock = try #require(harness.lock(lockName))
       #expect(lock.holder == lease && lock.waiters == Array(leases.dropFirst(number + 1)))
       tokens.append(lock.token)
-      // Acquiring again tells the same token and changes nothing.
-      let revision = steps.state.revision
+      // Acquiring again returns the same token and changes nothing.
+      let revision = harness.state.revision
       #expect(
-        steps.apply(.acquireLock(name: door, lease: lease, wait: false))
+        harness.apply(.acquireLock(name: lockName, lease: lease, wait: false))
           == .lockHeld(token: lock.token))
-      #expect(steps.state.revision == revision)
+      #expect(harness.state.revision == revision)
       #expect(
-        steps.apply(.releaseLock(name: door, lease: lease, token: lock.token)) == .lockReleased)
+        harness.apply(.releaseLock(name: lockName, lease: lease, token: lock.token)) == .lockReleased)
       let next = leases.dropFirst(number + 1).first
       #expect(
-        steps.notices.contains { notice in
-          guard case .lockGranted(door, let lease, let token) = notice else { return false }
-          return lease == next && token == steps.state.revision
+        harness.notices.contains { notice in
+          guard case .lockGranted(lockName, let lease, let token) = notice else { return false }
+          return lease == next && token == harness.state.revision
         } == (next != nil))
     }
-    #expect(steps.lock(door) == nil && steps.state.counts.storeBytes == 0)
+    #expect(harness.lock(lockName) == nil && harness.state.counts.storeBytes == 0)
     #expect(zip(tokens, tokens.dropFirst()).allSatisfy { $0 < $1 })
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
-  func `a lock's tokens never go back, whoever holds it and however it is lost`(
+  func `fencing tokens are monotonic across every change of holder`(
     seed: UInt64
   ) throws {
-    var source = CommandSource(seed: seed)
-    var steps = Steps(bounds: EquivalenceTests.small)
+    var generator = CommandGenerator(seed: seed)
+    var harness = StateHarness(bounds: EquivalenceTests.small)
     var latest: [ControlName: (token: UInt64, holder: LeaseID)] = [:]
     var takeovers = 0
     for _ in 0..<600 {
-      steps.apply(from: &source)
-      for name in CommandSource.names {
-        guard let lock = steps.lock(name) else { continue }
-        if let former = latest[name] {
-          #expect(lock.token >= former.token)
-          if lock.holder != former.holder { #expect(lock.token > former.token) }
-          if lock.token != former.token { takeovers += 1 }
+      harness.apply(from: &generator)
+      for name in CommandGenerator.names {
+        guard let lock = harness.lock(name) else { continue }
+        if let previous = latest[name] {
+          #expect(lock.token >= previous.token)
+          if lock.holder != previous.holder { #expect(lock.token > previous.token) }
+          if lock.token != previous.token { takeovers += 1 }
         }
         latest[name] = (lock.token, lock.holder)
       }
@@ -62,175 +62,175 @@ import Testing
     #expect(takeovers > 0)
   }
 
-  @Test func `a holder with an old token cannot release the lock that it got again`() throws {
-    var steps = Steps()
-    let door = try name("door")
-    let lease = try steps.lease()
-    steps.apply(.acquireLock(name: door, lease: lease, wait: false))
-    let old = steps.state.revision
-    steps.apply(.releaseLock(name: door, lease: lease))
-    steps.apply(.acquireLock(name: door, lease: lease, wait: false))
-    let new = steps.state.revision
+  @Test func `a stale token cannot release a reacquired lock`() throws {
+    var harness = StateHarness()
+    let lockName = try name("door")
+    let lease = try harness.lease()
+    harness.apply(.acquireLock(name: lockName, lease: lease, wait: false))
+    let old = harness.state.revision
+    harness.apply(.releaseLock(name: lockName, lease: lease))
+    harness.apply(.acquireLock(name: lockName, lease: lease, wait: false))
+    let new = harness.state.revision
     #expect(
-      steps.apply(.releaseLock(name: door, lease: lease, token: old))
+      harness.apply(.releaseLock(name: lockName, lease: lease, token: old))
         == .refused(.staleToken(token: new)))
-    #expect(steps.lock(door)?.token == new)
+    #expect(harness.lock(lockName)?.token == new)
   }
 
-  @Test func `who does not wait is told who holds the lock`() throws {
-    var steps = Steps()
-    let door = try name("door")
-    let (first, second) = (try steps.lease(), try steps.lease())
-    steps.apply(.acquireLock(name: door, lease: first, wait: true))
-    let token = steps.state.revision
+  @Test func `a failed non-blocking acquire reports the holder`() throws {
+    var harness = StateHarness()
+    let lockName = try name("door")
+    let (first, second) = (try harness.lease(), try harness.lease())
+    harness.apply(.acquireLock(name: lockName, lease: first, wait: true))
+    let token = harness.state.revision
     #expect(
-      steps.apply(.acquireLock(name: door, lease: second, wait: false))
+      harness.apply(.acquireLock(name: lockName, lease: second, wait: false))
         == .refused(.lockTaken(holder: first, token: token)))
     #expect(
-      steps.apply(.releaseLock(name: door, lease: second)) == .refused(.notHolder))
-    #expect(steps.state.revision == token)
+      harness.apply(.releaseLock(name: lockName, lease: second)) == .refused(.notHolder))
+    #expect(harness.state.revision == token)
   }
 
-  @Test func `the queue of a lock has an end`() throws {
-    var steps = Steps()
-    let door = try name("door")
+  @Test func `the wait queue of a lock is bounded`() throws {
+    var harness = StateHarness()
+    let lockName = try name("door")
     var leases: [LeaseID] = []
-    for _ in 0..<ControlLimits.waitersPerLockMax + 2 { leases.append(try steps.lease()) }
-    let outcomes = leases.map { steps.apply(.acquireLock(name: door, lease: $0, wait: true)) }
+    for _ in 0..<ControlLimits.waitersPerLockMax + 2 { leases.append(try harness.lease()) }
+    let outcomes = leases.map { harness.apply(.acquireLock(name: lockName, lease: $0, wait: true)) }
     #expect(outcomes.dropLast().last == .lockQueued(ahead: 1_023))
     #expect(outcomes.last == .refused(.tooManyWaiters))
-    let restored = try ControlState(snapshot: steps.state.snapshotBytes, through: steps.index)
-    #expect(restored.snapshotBytes == steps.state.snapshotBytes)
-    // Who leaves makes room.
-    steps.apply(.cancelWait(name: door, lease: leases[5]))
+    let restored = try ControlState(snapshot: harness.state.snapshotBytes, through: harness.index)
+    #expect(restored.snapshotBytes == harness.state.snapshotBytes)
+    // A cancelled wait frees a slot.
+    harness.apply(.cancelWait(name: lockName, lease: leases[5]))
     let last = try #require(leases.last)
     #expect(
-      steps.apply(.acquireLock(name: door, lease: last, wait: true)) == .lockQueued(ahead: 1_023))
+      harness.apply(.acquireLock(name: lockName, lease: last, wait: true)) == .lockQueued(ahead: 1_023))
   }
 
-  @Test func `a wait that was granted meanwhile is not cancelled but told`() throws {
-    var steps = Steps()
-    let door = try name("door")
-    let (first, second) = (try steps.lease(), try steps.lease())
-    steps.apply(.acquireLock(name: door, lease: first, wait: true))
-    steps.apply(.acquireLock(name: door, lease: second, wait: true))
-    #expect(steps.apply(.cancelWait(name: door, lease: second)) == .waitCancelled)
-    #expect(steps.notices == [.waitEnded(name: door, lease: second)])
-    #expect(steps.apply(.cancelWait(name: door, lease: second)) == .unchanged)
-    steps.apply(.acquireLock(name: door, lease: second, wait: true))
-    steps.apply(.releaseLock(name: door, lease: first))
+  @Test func `cancelling a wait that was already granted reports the lock as held`() throws {
+    var harness = StateHarness()
+    let lockName = try name("door")
+    let (first, second) = (try harness.lease(), try harness.lease())
+    harness.apply(.acquireLock(name: lockName, lease: first, wait: true))
+    harness.apply(.acquireLock(name: lockName, lease: second, wait: true))
+    #expect(harness.apply(.cancelWait(name: lockName, lease: second)) == .waitCancelled)
+    #expect(harness.notices == [.waitEnded(name: lockName, lease: second)])
+    #expect(harness.apply(.cancelWait(name: lockName, lease: second)) == .unchanged)
+    harness.apply(.acquireLock(name: lockName, lease: second, wait: true))
+    harness.apply(.releaseLock(name: lockName, lease: first))
     #expect(
-      steps.apply(.cancelWait(name: door, lease: second))
-        == .lockHeld(token: steps.state.revision))
-    #expect(steps.lock(door)?.holder == second)
+      harness.apply(.cancelWait(name: lockName, lease: second))
+        == .lockHeld(token: harness.state.revision))
+    #expect(harness.lock(lockName)?.holder == second)
   }
 
-  @Test func `a lease that ends gives up keys, locks and waits at one revision`() throws {
-    var steps = Steps()
-    let (door, gate) = (try name("door"), try name("gate"))
-    let (mine, other) = (try name("mine"), try name("other"))
-    let (dying, living) = (try steps.lease(), try steps.lease())
-    steps.apply(.put(key: mine, value: [1], lease: dying))
-    let version = steps.state.revision
-    // A key that was attached and is written without the lease stays.
-    steps.apply(.put(key: other, value: [1], lease: dying))
-    steps.apply(.put(key: other, value: [2]))
-    steps.apply(.acquireLock(name: door, lease: dying, wait: false))
-    let token = steps.state.revision
-    steps.apply(.acquireLock(name: door, lease: living, wait: true))
-    steps.apply(.acquireLock(name: gate, lease: living, wait: true))
-    steps.apply(.acquireLock(name: gate, lease: dying, wait: true))
-    let before = steps.state.revision
+  @Test func `an expiring lease releases its keys, locks and waits in one revision`() throws {
+    var harness = StateHarness()
+    let (lockName, otherLock) = (try name("door"), try name("gate"))
+    let (leasedKey, other) = (try name("mine"), try name("other"))
+    let (expiring, surviving) = (try harness.lease(), try harness.lease())
+    harness.apply(.put(key: leasedKey, value: [1], lease: expiring))
+    let version = harness.state.revision
+    // A key that is overwritten without its lease survives.
+    harness.apply(.put(key: other, value: [1], lease: expiring))
+    harness.apply(.put(key: other, value: [2]))
+    harness.apply(.acquireLock(name: lockName, lease: expiring, wait: false))
+    let token = harness.state.revision
+    harness.apply(.acquireLock(name: lockName, lease: surviving, wait: true))
+    harness.apply(.acquireLock(name: otherLock, lease: surviving, wait: true))
+    harness.apply(.acquireLock(name: otherLock, lease: expiring, wait: true))
+    let before = harness.state.revision
     #expect(
-      steps.apply(.expireLease(dying, renewals: 0)) == .leaseEnded(dying, keys: 1, locks: 1))
-    #expect(steps.state.revision == before + 1)
+      harness.apply(.expireLease(expiring, renewals: 0)) == .leaseEnded(expiring, keys: 1, locks: 1))
+    #expect(harness.state.revision == before + 1)
     let events: [ControlEvent] = [
-      .deleted(key: mine, formerVersion: version),
-      .lockReleased(name: door, lease: dying, token: token),
-      .lockGranted(name: door, lease: living),
-      .leaseGone(dying, expired: true),
+      .deleted(key: leasedKey, formerVersion: version),
+      .lockReleased(name: lockName, lease: expiring, token: token),
+      .lockGranted(name: lockName, lease: surviving),
+      .leaseGone(expiring, expired: true),
     ]
     let filter = ControlFilter(keyPrefixes: [[]], lockPrefixes: [[]], leases: true)
     #expect(
-      steps.state.events(after: before, matching: filter)
+      harness.state.events(after: before, matching: filter)
         == .events(
           events.map { ControlEventRecord(revision: before + 1, event: $0) }, through: before + 1))
     #expect(
-      steps.notices == [
-        .lockGranted(name: door, lease: living, token: before + 1),
-        .waitEnded(name: gate, lease: dying), .leaseGone(dying),
+      harness.notices == [
+        .lockGranted(name: lockName, lease: surviving, token: before + 1),
+        .waitEnded(name: otherLock, lease: expiring), .leaseGone(expiring),
         .eventsAdded(revision: before + 1),
       ])
-    #expect(steps.entry(mine) == nil && steps.entry(other)?.value == [2])
-    #expect(steps.lock(gate)?.waiters == [])
-    #expect(steps.state.brokenInvariant == nil)
+    #expect(harness.entry(leasedKey) == nil && harness.entry(other)?.value == [2])
+    #expect(harness.lock(otherLock)?.waiters == [])
+    #expect(harness.state.brokenInvariant == nil)
   }
 
   @Test func `a lease that was renewed in time does not expire`() throws {
-    var steps = Steps()
-    let lease = try steps.lease()
+    var harness = StateHarness()
+    let lease = try harness.lease()
     #expect(
-      steps.notices == [.leaseArmed(lease, ttlMilliseconds: 1_000, renewals: 0)])
+      harness.notices == [.leaseArmed(lease, ttlMilliseconds: 1_000, renewals: 0)])
     #expect(
-      steps.apply(.renewLease(lease))
+      harness.apply(.renewLease(lease))
         == .leaseRenewed(lease, ttlMilliseconds: 1_000, renewals: 1))
     #expect(
-      steps.notices == [.leaseArmed(lease, ttlMilliseconds: 1_000, renewals: 1)])
-    #expect(steps.apply(.expireLease(lease, renewals: 0)) == .unchanged)
+      harness.notices == [.leaseArmed(lease, ttlMilliseconds: 1_000, renewals: 1)])
+    #expect(harness.apply(.expireLease(lease, renewals: 0)) == .unchanged)
     #expect(
-      steps.apply(.expireLease(lease, renewals: 1)) == .leaseEnded(lease, keys: 0, locks: 0))
-    #expect(steps.apply(.renewLease(lease)) == .refused(.leaseUnknown))
-    #expect(steps.apply(.revokeLease(lease)) == .refused(.leaseUnknown))
+      harness.apply(.expireLease(lease, renewals: 1)) == .leaseEnded(lease, keys: 0, locks: 0))
+    #expect(harness.apply(.renewLease(lease)) == .refused(.leaseUnknown))
+    #expect(harness.apply(.revokeLease(lease)) == .refused(.leaseUnknown))
   }
 
-  @Test func `a wait that its client has left leads to nothing`() throws {
-    var steps = Steps(rules: 2)
-    let door = try name("door")
-    let (holder, gone, next) = (try steps.lease(), try steps.lease(), try steps.lease())
-    steps.apply(.acquireLock(name: door, lease: holder, wait: false))
+  @Test func `an abandoned wait never keeps the lock`() throws {
+    var harness = StateHarness(protocolVersion: 2)
+    let lockName = try name("door")
+    let (holder, abandoning, next) = (try harness.lease(), try harness.lease(), try harness.lease())
+    harness.apply(.acquireLock(name: lockName, lease: holder, wait: false))
     func wait(_ lease: LeaseID) -> UInt64 {
       #expect(
-        steps.apply(.awaitLock(name: door, lease: lease, milliseconds: 9_000))
-          == .lockQueued(ahead: UInt32(steps.lock(door)?.waiters.firstIndex(of: lease) ?? 9)))
-      return steps.state.revision
+        harness.apply(.awaitLock(name: lockName, lease: lease, milliseconds: 9_000))
+          == .lockQueued(ahead: UInt32(harness.lock(lockName)?.waiters.firstIndex(of: lease) ?? 9)))
+      return harness.state.revision
     }
-    let (left, first) = (wait(gone), wait(next))
-    #expect(steps.state.waits.map(\.wait) == [left, first])
+    let (abandonedWait, first) = (wait(abandoning), wait(next))
+    #expect(harness.state.waits.map(\.wait) == [abandonedWait, first])
     #expect(
-      steps.apply(.endWait(name: door, lease: gone, wait: left, isAbandoned: true))
+      harness.apply(.endWait(name: lockName, lease: abandoning, wait: abandonedWait, isAbandoned: true))
         == .waitCancelled)
-    // Asked once more, the wait goes on under another name, and its former name ends nothing.
-    let again = wait(next)
-    #expect(again > first && steps.state.waits.map(\.wait) == [again])
+    // A repeated request gives the wait a new id, and ending the old id has no effect.
+    let renewedWait = wait(next)
+    #expect(renewedWait > first && harness.state.waits.map(\.wait) == [renewedWait])
     #expect(
-      steps.apply(.endWait(name: door, lease: next, wait: first, isAbandoned: true)) == .unchanged)
-    steps.apply(.releaseLock(name: door, lease: holder))
-    #expect(steps.lock(door)?.holder == next)
-    // The client left when the lock was on its way to it.
+      harness.apply(.endWait(name: lockName, lease: next, wait: first, isAbandoned: true)) == .unchanged)
+    harness.apply(.releaseLock(name: lockName, lease: holder))
+    #expect(harness.lock(lockName)?.holder == next)
+    // The client disconnected while the grant was in flight.
     #expect(
-      steps.apply(.endWait(name: door, lease: next, wait: again, isAbandoned: true))
+      harness.apply(.endWait(name: lockName, lease: next, wait: renewedWait, isAbandoned: true))
         == .lockReleased)
-    #expect(steps.lock(door) == nil)
+    #expect(harness.lock(lockName) == nil)
   }
 
-  @Test func `a lock that was asked for anew is not given back for a former client`() throws {
-    var steps = Steps(rules: 2)
-    let door = try name("door")
-    let (holder, next) = (try steps.lease(), try steps.lease())
-    steps.apply(.acquireLock(name: door, lease: holder, wait: false))
-    steps.apply(.awaitLock(name: door, lease: next, milliseconds: 9_000))
-    let wait = steps.state.revision
-    steps.apply(.releaseLock(name: door, lease: holder))
-    let token = steps.state.revision
-    // The time was over just when the lock came: that is told.
+  @Test func `a reacquired lock is not released when an earlier wait is abandoned`() throws {
+    var harness = StateHarness(protocolVersion: 2)
+    let lockName = try name("door")
+    let (holder, next) = (try harness.lease(), try harness.lease())
+    harness.apply(.acquireLock(name: lockName, lease: holder, wait: false))
+    harness.apply(.awaitLock(name: lockName, lease: next, milliseconds: 9_000))
+    let wait = harness.state.revision
+    harness.apply(.releaseLock(name: lockName, lease: holder))
+    let token = harness.state.revision
+    // The wait timed out just as the lock was granted, so the grant is reported.
     #expect(
-      steps.apply(.endWait(name: door, lease: next, wait: wait, isAbandoned: false))
+      harness.apply(.endWait(name: lockName, lease: next, wait: wait, isAbandoned: false))
         == .lockHeld(token: token))
-    steps.state = try ControlState(snapshot: steps.state.snapshotBytes, through: steps.index)
+    harness.state = try ControlState(snapshot: harness.state.snapshotBytes, through: harness.index)
     #expect(
-      steps.apply(.acquireLock(name: door, lease: next, wait: false)) == .lockHeld(token: token))
+      harness.apply(.acquireLock(name: lockName, lease: next, wait: false)) == .lockHeld(token: token))
     #expect(
-      steps.apply(.endWait(name: door, lease: next, wait: wait, isAbandoned: true)) == .unchanged)
-    #expect(steps.lock(door)?.holder == next)
+      harness.apply(.endWait(name: lockName, lease: next, wait: wait, isAbandoned: true)) == .unchanged)
+    #expect(harness.lock(lockName)?.holder == next)
   }
 }

@@ -17,7 +17,7 @@ struct OwnershipTests {
 
   @Test func `owners, settings and suspensions survive a snapshot and a restore`() throws {
     let key = try #require(ControlName("a"))
-    var state = ControlState(rules: ControlOperation.accessRules)
+    var state = ControlState(protocolVersion: ControlOperation.accessVersion)
     apply(.asAgent(Self.ada, .put(key: key, value: [1])), to: &state)
     apply(.asAgent(Self.ada, .grantLease(ttlMilliseconds: 1_000)), to: &state)
     let lease = try #require(LeaseID(state.revision))
@@ -27,7 +27,7 @@ struct OwnershipTests {
     var restored = try ControlState(snapshot: state.snapshotBytes, through: state.appliedIndex)
     #expect(restored.digest == state.digest && restored.brokenInvariant == nil)
     #expect(apply(.asAgent(Self.bob, .revokeLease(lease)), to: &restored) == .refused(.notOwner))
-    for var next in [restored, state.succeeded(by: [], leap: 9, webhookCursor: "h0")] {
+    for var next in [restored, state.successor(founders: [], indexGap: 9, webhookCursor: "h0")] {
       #expect(apply(.asAgent(Self.bob, .delete(key: key)), to: &next) == .refused(.notOwner))
       #expect(apply(.asAgent(Self.ada, .delete(key: key)), to: &next) == .refused(.suspended))
       apply(.setSuspension(Self.ada, isSuspended: false), to: &next)
@@ -35,7 +35,7 @@ struct OwnershipTests {
     }
   }
 
-  @Test func `an agent's command holds neither another one nor an operator's`() {
+  @Test func `an agent command cannot wrap another agent command or an operator command`() {
     let agent = [65] + Self.ada.bytes
     let grant = ControlOperation.grantLease(ttlMilliseconds: 1_000).encoded
     for inner in [agent + grant, ControlOperation.setSetting(.reads, value: 0).encoded] {

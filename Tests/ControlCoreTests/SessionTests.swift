@@ -7,132 +7,132 @@ import Wire
 @Suite struct SessionTests {
   private func command(
     _ session: UInt64, _ sequence: UInt64, openedAt: UInt64 = 0, below: UInt64 = 1,
-    name: UInt64? = nil, _ operation: ControlOperation
+    idempotency: UInt64? = nil, _ operation: ControlOperation
   ) -> ControlCommand {
     ControlCommand(
       session: ControlSession(number: session, openedAt: openedAt), sequence: sequence,
-      acknowledgedBelow: below, idempotency: name.map { Identifier(high: 0, low: $0) },
+      acknowledgedBelow: below, idempotency: idempotency.map { Identifier(high: 0, low: $0) },
       operation: operation)
   }
 
-  @Test func `a repeated command returns its result and changes nothing`() throws {
-    var steps = Steps()
+  @Test func `a retried command returns its original result and changes nothing`() throws {
+    var harness = StateHarness()
     let key = try name("k")
     let create = command(7, 1, .put(key: key, value: [1], condition: .mustBeAbsent))
-    let first = steps.apply(create)
+    let first = harness.apply(create)
     #expect(first.outcome == .put(created: 1, formerVersion: 0))
-    #expect(steps.apply(create) == first && steps.notices.isEmpty)
-    // Also after others, and through a snapshot.
-    steps.apply(command(7, 2, .delete(key: key)))
-    steps.state = try ControlState(snapshot: steps.state.snapshotBytes, through: steps.index)
-    #expect(steps.apply(create) == first && steps.entry(key) == nil)
+    #expect(harness.apply(create) == first && harness.notices.isEmpty)
+    // This still holds after other commands and a snapshot.
+    harness.apply(command(7, 2, .delete(key: key)))
+    harness.state = try ControlState(snapshot: harness.state.snapshotBytes, through: harness.index)
+    #expect(harness.apply(create) == first && harness.entry(key) == nil)
   }
 
-  @Test func `what is acknowledged is forgotten, and a late copy of it is stale`() throws {
-    var steps = Steps()
+  @Test func `an acknowledged result is dropped, and a late duplicate is stale`() throws {
+    var harness = StateHarness()
     let key = try name("k")
-    steps.apply(command(7, 1, .put(key: key, value: [1])))
-    steps.apply(command(7, 2, below: 2, .put(key: key, value: [2])))
-    #expect(steps.state.counts.results == 1)
-    let late = steps.apply(command(7, 1, .put(key: key, value: [1])))
-    #expect(late.outcome == .refused(.stale) && steps.entry(key)?.value == [2])
+    harness.apply(command(7, 1, .put(key: key, value: [1])))
+    harness.apply(command(7, 2, below: 2, .put(key: key, value: [2])))
+    #expect(harness.state.counts.results == 1)
+    let late = harness.apply(command(7, 1, .put(key: key, value: [1])))
+    #expect(late.outcome == .refused(.stale) && harness.entry(key)?.value == [2])
   }
 
-  @Test func `a forgotten session's command is never applied again`() throws {
+  @Test func `an evicted session's command is never applied again`() throws {
     var bounds = ControlBounds()
     bounds.sessions = 2
-    var steps = Steps(bounds: bounds)
+    var harness = StateHarness(bounds: bounds)
     let key = try name("k")
     let lost = command(1, 1, .put(key: key, value: [1]))
-    steps.apply(lost)
-    steps.apply(command(2, 1, .put(key: key, value: [2])))
-    steps.apply(command(3, 1, .put(key: key, value: [3])))
-    #expect(steps.notices.contains(.sessionForgotten(number: 1)))
-    #expect(steps.apply(lost).outcome == .refused(.sessionExpired))
-    #expect(steps.entry(key)?.value == [3])
+    harness.apply(lost)
+    harness.apply(command(2, 1, .put(key: key, value: [2])))
+    harness.apply(command(3, 1, .put(key: key, value: [3])))
+    #expect(harness.notices.contains(.sessionForgotten(number: 1)))
+    #expect(harness.apply(lost).outcome == .refused(.sessionExpired))
+    #expect(harness.entry(key)?.value == [3])
     // Nor after a restart from a snapshot.
-    steps.state = try ControlState(
-      snapshot: steps.state.snapshotBytes, through: steps.index, bounds: bounds)
-    #expect(steps.apply(lost).outcome == .refused(.sessionExpired))
-    // A session that is opened now is let in.
-    let fresh = command(4, 1, openedAt: steps.index, .put(key: key, value: [4]))
-    #expect(!steps.apply(fresh).isRefused)
+    harness.state = try ControlState(
+      snapshot: harness.state.snapshotBytes, through: harness.index, bounds: bounds)
+    #expect(harness.apply(lost).outcome == .refused(.sessionExpired))
+    // A newly opened session is accepted.
+    let fresh = command(4, 1, openedAt: harness.index, .put(key: key, value: [4]))
+    #expect(!harness.apply(fresh).isRefused)
   }
 
-  @Test func `a session that acknowledges nothing is stopped, not forgotten`() throws {
+  @Test func `a session that never acknowledges is throttled, not evicted`() throws {
     var bounds = ControlBounds()
     bounds.resultsPerSession = 3
-    var steps = Steps(bounds: bounds)
+    var harness = StateHarness(bounds: bounds)
     let key = try name("k")
     for sequence in 1...3 as ClosedRange<UInt64> {
-      steps.apply(command(1, sequence, .put(key: key, value: [])))
+      harness.apply(command(1, sequence, .put(key: key, value: [])))
     }
     let fourth = command(1, 4, .put(key: key, value: []))
-    #expect(steps.apply(fourth).outcome == .refused(.tooManyUnacknowledged))
-    #expect(steps.apply(command(1, 3, .put(key: key, value: []))).revision == 3)
-    // The same command goes through once there is room.
-    steps.apply(command(1, 5, below: 3, .delete(key: key)))
-    #expect(!steps.apply(fourth).isRefused)
+    #expect(harness.apply(fourth).outcome == .refused(.tooManyUnacknowledged))
+    #expect(harness.apply(command(1, 3, .put(key: key, value: []))).revision == 3)
+    // The same command succeeds once an acknowledgement frees capacity.
+    harness.apply(command(1, 5, below: 3, .delete(key: key)))
+    #expect(!harness.apply(fourth).isRefused)
   }
 
-  @Test func `a name stands for one operation, through whatever session it comes`() throws {
-    var steps = Steps()
+  @Test func `an idempotency key identifies one operation across sessions`() throws {
+    var harness = StateHarness()
     let (key, other) = (try name("k"), try name("other"))
-    let first = steps.apply(command(1, 1, name: 5, .put(key: key, value: [1])))
-    let again = steps.apply(command(2, 1, name: 5, .put(key: key, value: [1])))
-    #expect(again == first && steps.state.revision == 1)
+    let first = harness.apply(command(1, 1, idempotency: 5, .put(key: key, value: [1])))
+    let retry = harness.apply(command(2, 1, idempotency: 5, .put(key: key, value: [1])))
+    #expect(retry == first && harness.state.revision == 1)
     #expect(
-      steps.apply(command(2, 2, name: 5, .put(key: other, value: [1]))).outcome
+      harness.apply(command(2, 2, idempotency: 5, .put(key: other, value: [1]))).outcome
         == .refused(.idempotencyReused))
-    #expect(steps.apply(command(2, 1, name: 5, .put(key: key, value: [1]))) == first)
-    // A refusal is a decision too.
-    let refused = command(1, 2, name: 6, .put(key: key, value: [2], condition: .mustBeAbsent))
-    let refusal = steps.apply(refused)
+    #expect(harness.apply(command(2, 1, idempotency: 5, .put(key: key, value: [1]))) == first)
+    // Refusals are cached too.
+    let refused = command(1, 2, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent))
+    let refusal = harness.apply(refused)
     #expect(refusal.outcome == .refused(.conditionFailed(version: 1)))
-    steps.apply(.delete(key: key))
+    harness.apply(.delete(key: key))
     #expect(
-      steps.apply(command(2, 3, name: 6, .put(key: key, value: [2], condition: .mustBeAbsent)))
+      harness.apply(command(2, 3, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent)))
         == refusal)
   }
 
-  @Test func `from rules 2 on names stay until they are forgotten, and new ones are refused`()
+  @Test func `from version 2, a full idempotency table rejects keys until some expire`()
     throws
   {
     var bounds = ControlBounds()
-    bounds.namesKept = 3
-    var steps = Steps(bounds: bounds, rules: 2)
+    bounds.idempotencyKeys = 3
+    var harness = StateHarness(bounds: bounds, protocolVersion: 2)
     let key = try name("k")
     for number in 1...3 as ClosedRange<UInt64> {
-      steps.apply(command(1, number, name: number, .put(key: key, value: [])))
+      harness.apply(command(1, number, idempotency: number, .put(key: key, value: [])))
     }
-    let refused = command(1, 4, name: 4, .put(key: key, value: [4]))
-    #expect(steps.apply(refused).outcome == .refused(.tooManyNames))
-    #expect(steps.state.revision == 3)
-    #expect(steps.apply(command(1, 5, name: 1, .put(key: key, value: []))).revision == 1)
-    #expect(steps.state.oldestNameIndex == 1)
-    steps.apply(.forgetNames(through: 2))
-    #expect(steps.state.oldestNameIndex == 3)
-    steps.state = try ControlState(
-      snapshot: steps.state.snapshotBytes, through: steps.index, bounds: bounds)
-    #expect(steps.apply(command(2, 1, name: 4, .put(key: key, value: [4]))).revision == 4)
-    #expect(steps.apply(command(2, 2, name: 3, .put(key: key, value: []))).revision == 3)
+    let refused = command(1, 4, idempotency: 4, .put(key: key, value: [4]))
+    #expect(harness.apply(refused).outcome == .refused(.tooManyNames))
+    #expect(harness.state.revision == 3)
+    #expect(harness.apply(command(1, 5, idempotency: 1, .put(key: key, value: []))).revision == 1)
+    #expect(harness.state.oldestIdempotencyIndex == 1)
+    harness.apply(.pruneIdempotency(through: 2))
+    #expect(harness.state.oldestIdempotencyIndex == 3)
+    harness.state = try ControlState(
+      snapshot: harness.state.snapshotBytes, through: harness.index, bounds: bounds)
+    #expect(harness.apply(command(2, 1, idempotency: 4, .put(key: key, value: [4]))).revision == 4)
+    #expect(harness.apply(command(2, 2, idempotency: 3, .put(key: key, value: []))).revision == 3)
   }
 
-  @Test func `the oldest names leave first`() throws {
+  @Test func `the oldest idempotency keys are evicted first`() throws {
     var bounds = ControlBounds()
-    bounds.idempotencyNames = 3
-    var steps = Steps(bounds: bounds)
+    bounds.legacyIdempotencyKeys = 3
+    var harness = StateHarness(bounds: bounds)
     let key = try name("k")
     for number in 1...4 as ClosedRange<UInt64> {
-      steps.apply(command(1, number, name: number, .put(key: key, value: [])))
+      harness.apply(command(1, number, idempotency: number, .put(key: key, value: [])))
     }
-    let known = steps.apply(command(1, 5, name: 2, .put(key: key, value: [])))
+    let known = harness.apply(command(1, 5, idempotency: 2, .put(key: key, value: [])))
     #expect(known.revision == 2)
-    let unknown = steps.apply(command(1, 6, name: 1, .put(key: key, value: [])))
+    let unknown = harness.apply(command(1, 6, idempotency: 1, .put(key: key, value: [])))
     #expect(unknown.revision == 5)
   }
 
-  @Test func `parts of a command that do not fit are refused on the wire and stop the process`()
+  @Test func `inconsistent session fields fail to decode and trap on construction`()
     async throws
   {
     let good = command(7, 3, below: 3, .delete(key: try name("k"))).encoded
@@ -144,7 +144,7 @@ import Wire
       #expect(throws: (any Error).self) { try ControlCommand(decoding: bad) }
     }
     var unnumbered = good
-    for place in 0..<8 { unnumbered[place] = 0 }
+    for index in 0..<8 { unnumbered[index] = 0 }
     #expect(throws: (any Error).self) { try ControlCommand(decoding: unnumbered) }
     await #expect(processExitsWith: .failure) {
       _ = ControlCommand(sequence: 1, operation: .setSetting(.votersMax, value: 1))

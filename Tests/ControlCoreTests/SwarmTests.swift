@@ -4,7 +4,7 @@ import Records
 import Testing
 import Wire
 
-extension Steps {
+extension StateHarness {
   fileprivate mutating func create(
     _ name: String, _ environment: SwarmEnvironment = .development, hosts: [UInt64] = [1, 2, 3]
   ) -> SwarmNumber {
@@ -16,7 +16,8 @@ extension Steps {
     return state.swarm(named: name)?.number ?? 0
   }
 
-  /// Creates development and testing, with everything allowed from the first to the second.
+  /// Creates a development and a testing swarm, with all exchanges allowed from the first to the
+  /// second.
   fileprivate mutating func pair() -> (SwarmNumber, SwarmNumber) {
     let (source, target) = (create("a"), create("b", .testing))
     apply(.swarm(source, .setPeering(Peering(with: target, send: PeeringKind.allCases))))
@@ -41,25 +42,25 @@ extension Steps {
 }
 
 struct SwarmTests {
-  @Test func `a scope reaches no key or lease of another, and goes with its swarm`() throws {
-    var steps = Steps(rules: 7)
-    let ((first, second), key) = (steps.pair(), try name("k"))
-    steps.apply(.inSwarm(first, .grantLease(ttlMilliseconds: 1_000)))
-    let lease = try #require(LeaseID(steps.state.revision))
-    steps.apply(.inSwarm(first, .put(key: key, value: Array("canary".utf8))))
-    #expect(steps.entry(key) == nil && steps.state.scope(second).counts.keys == 0)
-    #expect(steps.apply(.inSwarm(second, .revokeLease(lease))) == .refused(.leaseUnknown))
-    #expect(steps.apply(.revokeLease(lease)) == .refused(.leaseUnknown))
-    #expect(steps.state.leases.map(\.id) == [lease])
+  @Test func `a scope's keys and leases are isolated, and deleted with its swarm`() throws {
+    var harness = StateHarness(protocolVersion: 7)
+    let ((first, second), key) = (harness.pair(), try name("k"))
+    harness.apply(.inSwarm(first, .grantLease(ttlMilliseconds: 1_000)))
+    let lease = try #require(LeaseID(harness.state.revision))
+    harness.apply(.inSwarm(first, .put(key: key, value: Array("canary".utf8))))
+    #expect(harness.entry(key) == nil && harness.state.scope(second).counts.keys == 0)
+    #expect(harness.apply(.inSwarm(second, .revokeLease(lease))) == .refused(.leaseUnknown))
+    #expect(harness.apply(.revokeLease(lease)) == .refused(.leaseUnknown))
+    #expect(harness.state.leases.map(\.id) == [lease])
     #expect(
       [nil, first, second].map {
-        steps.state.archived(for: $0).snapshotBytes.contains("canary".utf8)
+        harness.state.archived(for: $0).snapshotBytes.contains("canary".utf8)
       } == [false, true, false])
-    steps.apply(.swarm(first, .terminate(isForced: true, at: 1)))
-    #expect(steps.notices == [.leaseGone(lease)])
-    let again = steps.create("a")
-    #expect(again > first && steps.state.scope(again).counts.keys == 0)
-    #expect(steps.state.swarm(second)?.peerings == [])
+    harness.apply(.swarm(first, .terminate(isForced: true, at: 1)))
+    #expect(harness.notices == [.leaseGone(lease)])
+    let recreated = harness.create("a")
+    #expect(recreated > first && harness.state.scope(recreated).counts.keys == 0)
+    #expect(harness.state.swarm(second)?.peerings == [])
   }
 
   @Test func `nested scopes and commands of the cluster do not decode in a scope`() {
@@ -74,33 +75,33 @@ struct SwarmTests {
   }
 
   @Test func `a change of hosts needs confirmations from every majority`() {
-    var steps = Steps(rules: 7)
-    let swarm = steps.create("a")
-    steps.apply(.swarm(swarm, .changeHost(node(4), .add)))
+    var harness = StateHarness(protocolVersion: 7)
+    let swarm = harness.create("a")
+    harness.apply(.swarm(swarm, .changeHost(node(4), .add)))
     #expect(
-      steps.apply(.swarm(swarm, .changeHost(node(1), .remove))) == .refused(.swarm(.hostsChanging)))
-    #expect(steps.confirm(swarm, 1, 2, 3) == .joining)
-    #expect(steps.confirm(swarm, 4, 1, 2) == .promoting)
-    #expect(steps.confirm(swarm, 4, 1) == .promoting)
-    #expect(steps.confirm(swarm, 2) == nil)
-    steps.apply(.swarm(swarm, .changeHost(node(1), .remove)))
-    #expect(steps.confirm(swarm, 2, 3, 4) == .leaving)
-    #expect(steps.apply(.removeMember(node(1))) == .refused(.swarm(.hostsSwarms)))
-    steps.apply(.swarm(swarm, .changeHost(node(1), .evict)))
-    #expect(steps.confirm(swarm, 2) == .evicting)
-    #expect(steps.confirm(swarm, 3) == nil)
-    #expect(steps.state.swarm(swarm)?.activeHosts == [2, 3, 4].map(node))
+      harness.apply(.swarm(swarm, .changeHost(node(1), .remove))) == .refused(.swarm(.hostsChanging)))
+    #expect(harness.confirm(swarm, 1, 2, 3) == .joining)
+    #expect(harness.confirm(swarm, 4, 1, 2) == .promoting)
+    #expect(harness.confirm(swarm, 4, 1) == .promoting)
+    #expect(harness.confirm(swarm, 2) == nil)
+    harness.apply(.swarm(swarm, .changeHost(node(1), .remove)))
+    #expect(harness.confirm(swarm, 2, 3, 4) == .leaving)
+    #expect(harness.apply(.removeMember(node(1))) == .refused(.swarm(.hostsSwarms)))
+    harness.apply(.swarm(swarm, .changeHost(node(1), .evict)))
+    #expect(harness.confirm(swarm, 2) == .evicting)
+    #expect(harness.confirm(swarm, 3) == nil)
+    #expect(harness.state.swarm(swarm)?.activeHosts == [2, 3, 4].map(node))
   }
 
   @Test func `draining ends with the last confirmation, or after five minutes`() {
-    var steps = Steps(rules: 7)
-    let (first, second) = steps.pair()
-    for swarm in [first, second] { steps.apply(.swarm(swarm, .terminate(isForced: false, at: 1))) }
-    _ = (steps.confirm(first, 1, 2, 3), steps.confirm(second, 1, 2))
-    steps.apply(.expireSwarmTimers(at: 300_000))
-    #expect(steps.state.swarms.map(\.name) == ["b"])
-    steps.apply(.expireSwarmTimers(at: 300_001))
-    #expect(steps.state.swarms.isEmpty)
+    var harness = StateHarness(protocolVersion: 7)
+    let (first, second) = harness.pair()
+    for swarm in [first, second] { harness.apply(.swarm(swarm, .terminate(isForced: false, at: 1))) }
+    _ = (harness.confirm(first, 1, 2, 3), harness.confirm(second, 1, 2))
+    harness.apply(.expireSwarmTimers(at: 300_000))
+    #expect(harness.state.swarms.map(\.name) == ["b"])
+    harness.apply(.expireSwarmTimers(at: 300_001))
+    #expect(harness.state.swarms.isEmpty)
   }
 
   @Test func `the presets allow the documented exchanges`() {
@@ -117,42 +118,42 @@ struct SwarmTests {
       ])
   }
 
-  @Test func `messages come by priority, back off, and die or expire`() throws {
-    var steps = Steps(rules: 7)
-    let (source, target) = steps.pair()
-    var terms = MessageTerms(to: target, .notify, body: [])
+  @Test func `messages are claimed by priority, back off, and are dead-lettered or expire`() throws {
+    var harness = StateHarness(protocolVersion: 7)
+    let (source, target) = harness.pair()
+    var terms = MessageSpec(to: target, .notify, body: [])
     for (priority, attempts, seconds): (UInt8, UInt32, UInt32) in [(1, 2, 60), (9, 8, 4)] {
       (terms.priority, terms.attemptsMax, terms.expiresSeconds) = (priority, attempts, seconds)
-      steps.apply(.swarm(source, .enqueue(terms, at: 0)))
+      harness.apply(.swarm(source, .enqueue(terms, at: 0)))
     }
-    let first = steps.claim(target, at: 0)
-    try #require(first.map(\.terms.priority) == [9, 1])
-    #expect([999, 1_000, 1_999, 2_000].map { steps.claim(target, at: $0).count } == [0, 0, 0, 2])
+    let first = harness.claim(target, at: 0)
+    try #require(first.map(\.spec.priority) == [9, 1])
+    #expect([999, 1_000, 1_999, 2_000].map { harness.claim(target, at: $0).count } == [0, 0, 0, 2])
     #expect(
-      steps.apply(
+      harness.apply(
         .swarm(target, .settle(first[0].id, token: first[0].token, .ack, result: [], at: 2_000)))
         == .refused(.swarm(.claimLost)))
-    #expect([3_000, 4_000].map { steps.claim(target, at: $0).count } == [0, 0])
-    #expect(first.map { steps.state.queue[$0.id]?.state } == [.expired, .dead])
-    steps.apply(.expireSwarmTimers(at: 86_404_000))
-    #expect(steps.state.queue[first[0].id] == nil && steps.state.nextSwarmTimeout == nil)
+    #expect([3_000, 4_000].map { harness.claim(target, at: $0).count } == [0, 0])
+    #expect(first.map { harness.state.queue[$0.id]?.state } == [.expired, .dead])
+    harness.apply(.expireSwarmTimers(at: 86_404_000))
+    #expect(harness.state.queue[first[0].id] == nil && harness.state.nextSwarmTimeout == nil)
   }
 
   @Test func `the autoscaler steps at its triggers, and a successor keeps the cooldown`() throws {
     for (memory, backlog, busy, isHigh): (UInt64, UInt64, UInt64, Bool) in [
       (75, 50, 90, false), (76, 0, 0, true), (0, 51, 0, true), (0, 0, 91, true),
     ] {
-      var (steps, scaler) = (Steps(rules: 7), Autoscaler())
-      let number = steps.create("a")
-      steps.apply(.swarm(number, .update([SwarmOptionValue(.autoscale, 1)])))
-      var swarm = try #require(steps.state.swarm(number))
+      var (harness, scaler) = (StateHarness(protocolVersion: 7), Autoscaler())
+      let number = harness.create("a")
+      harness.apply(.swarm(number, .update([SwarmOptionValue(.autoscale, 1)])))
+      var swarm = try #require(harness.state.swarm(number))
       let high = Autoscaler.Sample(
         memoryPercent: memory, backlog: backlog, utilizationPercent: busy, freeBytes: .max)
       let (base, up) = (swarm.scale, SwarmCapacity(memoryBytes: 25 << 19, agents: 2))
       #expect((1...3).map { scaler.step(swarm, high, at: $0) } == [nil, nil, isHigh ? up : nil])
-      steps.apply(.swarm(number, .scale(up, at: 3)))
-      #expect(steps.apply(.swarm(number, .scale(base, at: 300_002))) == .unchanged)
-      (swarm, scaler) = (try #require(steps.state.swarm(number)), Autoscaler())
+      harness.apply(.swarm(number, .scale(up, at: 3)))
+      #expect(harness.apply(.swarm(number, .scale(base, at: 300_002))) == .unchanged)
+      (swarm, scaler) = (try #require(harness.state.swarm(number)), Autoscaler())
       #expect(
         (300_000...300_003).map { scaler.step(swarm, high, at: $0)?.agents } == [
           nil, nil, nil, isHigh ? 3 : nil,
@@ -171,23 +172,23 @@ struct SwarmTests {
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `random commands keep the invariants, and a snapshot continues alike`(seed: UInt64) throws {
+  func `random commands keep the invariants, and a restored snapshot behaves the same`(seed: UInt64) throws {
     var (bounds, random) = (ControlBounds(), Xoshiro256(seed: seed, purpose: "swarms"))
     (bounds.messagesPerSwarm, bounds.queueBytes) = (6, 4_000)
-    var steps = Steps(bounds: bounds, rules: 7)
+    var harness = StateHarness(bounds: bounds, protocolVersion: 7)
     for time in stride(from: UInt64(1), to: 200_000, by: 250) {
-      if steps.state.swarms.count < 2 { _ = steps.pair() }
-      var copy = steps
+      if harness.state.swarms.count < 2 { _ = harness.pair() }
+      var copy = harness
       copy.state = try ControlState(
-        snapshot: steps.state.snapshotBytes, through: steps.index, bounds: bounds)
-      let operation = try operation(steps.state, at: time, &random)
+        snapshot: harness.state.snapshotBytes, through: harness.index, bounds: bounds)
+      let operation = try operation(harness.state, at: time, &random)
       try #require(ControlOperation(decoding: operation.encoded) == operation)
-      let (own, copied) = (steps.apply(operation), copy.apply(operation))
-      try #require(own == copied && steps.state.digest == copy.state.digest)
-      try #require(steps.state.brokenInvariant == nil)
+      let (own, copied) = (harness.apply(operation), copy.apply(operation))
+      try #require(own == copied && harness.state.digest == copy.state.digest)
+      try #require(harness.state.brokenInvariant == nil)
       try #require(
-        steps.state.swarms.reduce(0) { $0 + steps.state.limits(of: $1).agents }
-          == steps.state.swarms.reduce(0) { $0 + $1.settings[.maxAgents] })
+        harness.state.swarms.reduce(0) { $0 + harness.state.limits(of: $1).agents }
+          == harness.state.swarms.reduce(0) { $0 + $1.settings[.maxAgents] })
     }
   }
 
@@ -196,7 +197,7 @@ struct SwarmTests {
   {
     func pick<Value>(_ values: [Value]) -> Value { values[random.next(below: values.count)] }
     let (swarm, host) = (pick(state.swarms), node(pick([1, 2, 3, 4])))
-    var terms = MessageTerms(
+    var terms = MessageSpec(
       to: pick(state.swarms).number, pick(PeeringKind.allCases), body: [0x31])
     (terms.expiresSeconds, terms.periodSeconds, terms.amount.agents) = (
       pick([5, 60]), pick([0, 20]), 7

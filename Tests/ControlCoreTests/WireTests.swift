@@ -9,9 +9,9 @@ import Wire
   private static let noAgent = String(repeating: "00", count: 16)
   private static func lease(_ value: UInt64) -> LeaseID { LeaseID(value) ?? leaseMax }
   private static let leaseMax = LeaseID(.max).unsafelyUnwrapped
-  private static let key = CommandSource.names[1]
+  private static let key = CommandGenerator.names[1]
 
-  /// One operation of each kind and its bytes after the tag of no session.
+  /// One operation of each kind, with the encoding that follows the empty session header.
   static let golden: [(operation: ControlOperation, hexadecimal: String)] = [
     (.put(key: key, value: [1, 2]), "0103612f310201020000"),
     (.put(key: key, value: [], condition: .mustBeAbsent, lease: lease(5)), "0103612f31000105"),
@@ -43,11 +43,11 @@ import Wire
     (.setBackupRecipients([.zero]), "1c01" + String(repeating: "00", count: 32)),
     (.setSuspension(AgentID(high: 0, low: 0), isSuspended: true), "40\(noAgent)01"),
     (.asAgent(AgentID(high: 0, low: 0), .renewLease(lease(9))), "41\(noAgent)0409"),
-    (.forgetNames(through: 300), "10ac02"),
+    (.pruneIdempotency(through: 300), "10ac02"),
   ]
 
   @Test(arguments: golden + WebhookTests.golden)
-  func `a command of each kind has these bytes`(
+  func `each kind of command matches its golden bytes`(
     operation: ControlOperation, hexadecimal: String
   ) throws {
     let plain = ControlCommand(operation: operation)
@@ -60,19 +60,19 @@ import Wire
       Hexadecimal.text(numbered.encoded)
         == "0807060504030201ac0205040100000000000000010000000000000002" + hexadecimal)
     #expect(try ControlCommand(decoding: numbered.encoded) == numbered)
-    expectHardened(numbered)
+    expectStrictCoding(numbered)
   }
 
-  @Test func `numbers that mean the same have the same bytes`() throws {
+  @Test func `equivalent values have the same encoding`() throws {
     let absent = ControlOperation.put(key: WireTests.key, value: [], condition: .mustBeAbsent)
     let zero = ControlOperation.put(key: WireTests.key, value: [], condition: .version(0))
     #expect(absent.encoded == zero.encoded)
-    // A version or token of 0 is one that nothing has, not any.
+    // A version or token of 0 matches nothing; it is not a wildcard.
     let deletion = ControlOperation.delete(key: WireTests.key, version: 0)
     #expect(try ControlOperation(decoding: deletion.encoded) == deletion)
-    for (asked, meant) in [(0, 1), (-5, 1), (5_000, 1_000)] {
-      let query = ControlQuery.list(prefix: [], limit: asked)
-      #expect(try ControlQuery(decoding: query.encoded) == .list(prefix: [], limit: meant))
+    for (requested, clamped) in [(0, 1), (-5, 1), (5_000, 1_000)] {
+      let query = ControlQuery.list(prefix: [], limit: requested)
+      #expect(try ControlQuery(decoding: query.encoded) == .list(prefix: [], limit: clamped))
     }
   }
 
@@ -105,9 +105,9 @@ import Wire
   ]
 
   @Test(arguments: outcomes + refusals.map { .refused($0) })
-  func `results survive the wire`(outcome: ControlOutcome) {
-    expectHardened(ControlResult(revision: 300, outcome: outcome))
-    expectHardened(ControlResult(revision: 0, outcome: outcome))
+  func `results round-trip`(outcome: ControlOutcome) {
+    expectStrictCoding(ControlResult(revision: 300, outcome: outcome))
+    expectStrictCoding(ControlResult(revision: 0, outcome: outcome))
   }
 
   static let queries: [ControlQuery] = [
@@ -119,54 +119,53 @@ import Wire
   ]
 
   @Test(arguments: queries)
-  func `questions survive the wire`(query: ControlQuery) { expectHardened(query) }
+  func `queries round-trip`(query: ControlQuery) { expectStrictCoding(query) }
 
   @Test(arguments: 0..<4 as Range<UInt64>)
-  func `answers survive the wire`(seed: UInt64) throws {
-    var source = CommandSource(seed: seed)
-    var steps = Steps()
-    for _ in 0..<200 { steps.apply(from: &source) }
+  func `query responses round-trip`(seed: UInt64) throws {
+    var generator = CommandGenerator(seed: seed)
+    var harness = StateHarness()
+    for _ in 0..<200 { harness.apply(from: &generator) }
     var queries: [ControlQuery] = [
       .list(prefix: []), .list(prefix: [], limit: 2), .leases(limit: 2), .leases(),
       .locks(prefix: []), .locks(prefix: [], limit: 1), .members, .settings,
     ]
-    for name in CommandSource.names { queries += [.get(key: name), .lock(name: name)] }
-    for lease in steps.state.leases { queries.append(.lease(lease.id)) }
+    for name in CommandGenerator.names { queries += [.get(key: name), .lock(name: name)] }
+    for lease in harness.state.leases { queries.append(.lease(lease.id)) }
     if seed == 0 {
-      steps = WebhookTests.steps()
+      harness = WebhookTests.harness()
       queries = [.webhooks(of: nil), .webhook(WebhookTests.id(1)), .webhook(WebhookTests.id(9))]
     }
-    let answers = queries.map { steps.state.answer($0) }
-    for answer in answers { expectHardened(answer) }
-    #expect(mark(of: answers) == ["efe41962", "1dfd9bee", "7ef00351", "10871f7f"][Int(seed)])
+    let responses = queries.map { harness.state.evaluate($0) }
+    for response in responses { expectStrictCoding(response) }
+    #expect(fingerprint(of: responses) == ["efe41962", "1dfd9bee", "7ef00351", "10871f7f"][Int(seed)])
   }
 
-  @Test func `the bytes of results and questions are fixed for ever`() {
-    #expect(mark(of: WireTests.outcomes) == "cb5cb935")
-    #expect(mark(of: WireTests.refusals) == "7b88a3e4")
-    #expect(mark(of: WireTests.queries) == "13ee7f4a")
+  @Test func `the encodings of results and queries are stable`() {
+    #expect(fingerprint(of: WireTests.outcomes) == "cb5cb935")
+    #expect(fingerprint(of: WireTests.refusals) == "7b88a3e4")
+    #expect(fingerprint(of: WireTests.queries) == "13ee7f4a")
   }
 
-  /// A short digest of the values' bytes.
-  private func mark(of values: [some WireCodable]) -> String {
+  /// Returns a short digest of the values' encodings.
+  private func fingerprint(of values: [some WireCodable]) -> String {
     Blake2b.hash(values.flatMap { $0.encoded }, .audit).short
   }
 
-  /// Expects that a value survives, and that neither a part of its bytes nor more than them is
-  /// taken for a value.
-  private func expectHardened<Value: WireCodable & Equatable>(_ value: Value) {
+  /// Expects that a value round-trips, and that truncated or extended encodings are rejected.
+  private func expectStrictCoding<Value: WireCodable & Equatable>(_ value: Value) {
     let bytes = value.encoded
     #expect((try? Value(decoding: bytes)) == value)
     for count in 0..<bytes.count {
       #expect(throws: (any Error).self) { try Value(decoding: Array(bytes.prefix(count))) }
     }
     #expect(throws: (any Error).self) { try Value(decoding: bytes + [0]) }
-    // What is decoded from changed bytes has exactly these bytes.
-    for place in bytes.indices {
+    // A mutated encoding that decodes must re-encode to the same bytes.
+    for offset in bytes.indices {
       for bit in 0..<8 {
         var changed = bytes
-        changed[place] ^= 1 << bit
-        // A refusal is as good.
+        changed[offset] ^= 1 << bit
+        // Rejection is also valid.
         if let other = try? Value(decoding: changed) { #expect(other.encoded == changed) }
       }
     }

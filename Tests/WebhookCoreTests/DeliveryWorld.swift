@@ -10,7 +10,7 @@ struct DeliveryWorld {
   static let id = WebhookID(high: 0, low: 1)
 
   var random: Xoshiro256
-  private(set) var state = ControlState(rules: WebhookTerms.rules)
+  private(set) var state = ControlState(protocolVersion: WebhookSpec.protocolVersion)
   private var index: UInt64 = 0
   var milliseconds: UInt64 = 1_000_000
   /// Whether a cursor stands behind an event; one does behind the last.
@@ -28,8 +28,8 @@ struct DeliveryWorld {
     random = Xoshiro256(seed: seed)
     self.ends = ends
     taken = Array(repeating: 0, count: ends.count)
-    let terms = WebhookTerms(
-      id: Self.id, owner: nil, url: "https://a.b", rooms: ["ledger"], types: [],
+    let terms = WebhookSpec(
+      id: Self.id, owner: nil, url: "https://a.b", topics: ["ledger"], types: [],
       secret: Digest(words: 1, 2, 3, 4))
     var notices: [ControlNotice] = []
     index = 1
@@ -45,10 +45,10 @@ struct DeliveryWorld {
   var webhook: Webhook { get throws { try #require(state.webhook(Self.id)) } }
 
   @discardableResult
-  mutating func apply(_ news: WebhookNews) -> ControlOutcome {
+  mutating func apply(_ news: WebhookUpdate) -> ControlOutcome {
     index += 1
     var notices: [ControlNotice] = []
-    let command = ControlCommand(operation: .noteWebhooks([news]))
+    let command = ControlCommand(operation: .updateWebhooks([news]))
     return state.apply(command, index: index, into: &notices).outcome
   }
 

@@ -28,7 +28,7 @@ struct WebhookCourierTests {
         switch world.random.next(below: 12) {
         case 0: try world.end(.unwanted)
         case 1, 2:
-          world.apply(.again(DeliveryWorld.id, by: nil))
+          world.apply(.redeliver(DeliveryWorld.id, by: nil))
           try world.follow()
         default: break
         }
@@ -37,7 +37,7 @@ struct WebhookCourierTests {
     }
     // The receiver is well again, and its owner wants what it has not taken.
     try world.end(Self.refusal)
-    world.apply(.again(DeliveryWorld.id, by: nil))
+    world.apply(.redeliver(DeliveryWorld.id, by: nil))
     try world.follow()
     var turns = 0
     while world.courier.progress.cursor != "h60" || !world.courier.progress.dead.isEmpty {
@@ -68,9 +68,9 @@ struct WebhookCourierTests {
       world.milliseconds += 1
     }
     #expect(world.post()?.event == "e0")
-    try world.end(.failed(.noAnswer))
+    try world.end(.failed(.noResponse))
     let dead = try #require(world.courier.progress.dead.first)
-    #expect(dead.event == "e0" && dead.reason == .noAnswer)
+    #expect(dead.event == "e0" && dead.reason == .noResponse)
     #expect(dead.milliseconds == world.milliseconds)
     #expect(world.courier.progress.cursor == "h1" && world.courier.progress.failure == nil)
     #expect(world.post()?.event == "e1")
@@ -133,7 +133,7 @@ struct WebhookCourierTests {
     #expect(world.post() == nil)
     try world.tell()
     #expect(try world.webhook.isOpen == false)
-    world.apply(.again(DeliveryWorld.id, by: nil))
+    world.apply(.redeliver(DeliveryWorld.id, by: nil))
     #expect(try world.webhook.isOpen)
     try world.takeOver()
     world.feed()

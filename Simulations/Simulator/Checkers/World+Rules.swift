@@ -32,7 +32,7 @@ extension World {
     for entry in entries where entry.kind == .command {
       // What is no command is passed over by every program.
       guard let command = try? ControlCommand(decoding: entry.payload) else { continue }
-      check(command.operation.rules, "command \(entry.index)", at: index)
+      check(command.operation.requiredVersion, "command \(entry.index)", at: index)
     }
   }
 

@@ -109,9 +109,9 @@ final class CheckedWrite {
   }
 
   /// The same for what shows in the control state.
-  func acknowledge(_ query: ControlQuery, _ isRight: @escaping (ControlAnswer.Content) -> Bool) {
+  func acknowledge(_ query: ControlQuery, _ isRight: @escaping (ControlQueryResult.Content) -> Bool) {
     acknowledge { node in
-      node.withMachine { isRight($0.control.state.answer(query).content) } == true
+      node.withMachine { isRight($0.control.state.evaluate(query).content) } == true
     }
   }
 

@@ -242,16 +242,16 @@ extension WriteKind {
   }
 
   private static let webhook = WriteKind(name: "webhook", levels: [nil]) { write in
-    let terms = WebhookTerms(
+    let terms = WebhookSpec(
       id: write.identifier(), owner: write.identifier(), url: "https://receiver.example/",
-      rooms: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
+      topics: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
     write.order(.setWebhook(terms, after: SwarmPosition().description)) { _ in
       write.acknowledge(.webhook(terms.id)) { $0 != .webhook(nil) }
     }
   }
 
   private static let ownedKey = WriteKind(
-    name: "owned key and suspension", levels: [nil], rules: ControlOperation.accessRules
+    name: "owned key and suspension", levels: [nil], rules: ControlOperation.accessVersion
   ) { write in
     let agent: AgentID = write.identifier()
     guard let key = ControlName("owned/\(write.number)") else { return }
@@ -260,7 +260,7 @@ extension WriteKind {
         write.acknowledge { node in
           node.withMachine { machine in
             let state = machine.control.state
-            guard case .entry(let found?) = state.answer(.get(key: key)).content else {
+            guard case .entry(let found?) = state.evaluate(.get(key: key)).content else {
               return false
             }
             return found.owner == agent && state.isSuspended(agent)
@@ -272,7 +272,7 @@ extension WriteKind {
 
   /// Each write replaces the one before, so only the first recipient is the same ever after.
   private static let setting = WriteKind(
-    name: "backup recipients", levels: [nil], rules: ControlOperation.setBackupRecipients([]).rules
+    name: "backup recipients", levels: [nil], rules: ControlOperation.setBackupRecipients([]).requiredVersion
   ) { write in
     let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
     write.order(.setBackupRecipients(keys)) { _ in

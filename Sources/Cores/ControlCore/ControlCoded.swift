@@ -2,9 +2,9 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// A value of the control state whose fields are listed once, for both directions.
+/// A control state value whose fields are listed once, for both encoding and decoding.
 protocol ControlCoded: WireCodable {
-  /// Any value: the starting point of decoding.
+  /// A placeholder value from which decoding starts.
   static var blank: Self { get }
   /// Codes the fields in wire order.
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -15,13 +15,13 @@ extension ControlCoded {
   /// Appends the canonical form.
   package func encode(into writer: inout WireWriter) { _ = coded(by: &writer, RawSpan()) }
 
-  /// Reads the canonical form and refuses every other.
+  /// Decodes the canonical form and rejects any other.
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     self = try Self.blank.coded(by: &cursor, span)
   }
 }
 
-/// An enumeration whose form is a tag byte and then the fields of the case.
+/// An enumeration encoded as a tag byte and then the fields of the case.
 protocol ControlTagged: ControlCoded {
   /// One value of each case, by tag: see `table`.
   static var blanks: [Self?] { get }
@@ -52,7 +52,7 @@ extension ControlTagged {
   }
 }
 
-/// Fields that several types have. An absent one is the byte 0.
+/// Common field types. An absent optional is encoded as the byte 0.
 extension ControlCoder {
   mutating func number(_ value: UInt64, _ span: borrowing RawSpan) throws(Failure) -> UInt64 {
     try number(value, limit: .max, span)
@@ -110,7 +110,7 @@ extension ControlCoder {
   }
 
   mutating func list<Value: ControlCoded>(
-    _ values: [Value], limit: Int = ControlLimits.answerEntriesMax, bytesEach: Int,
+    _ values: [Value], limit: Int = ControlLimits.responseEntriesMax, bytesEach: Int,
     _ span: borrowing RawSpan
   ) throws(Failure) -> [Value] {
     let count = try count(values.count, limit: limit, bytesEach: bytesEach, span)
@@ -122,8 +122,8 @@ extension ControlCoder {
     return list
   }
 
-  /// The byte 0 and an owner before a number that is never 0, or nothing without an owner: what has
-  /// none keeps the form of earlier releases.
+  /// Codes an owner as the byte 0 and its id, before a number that is never 0. Nothing is written
+  /// without an owner, which preserves the encoding of earlier releases.
   mutating func ownerPrefix(_ owner: AgentID?, _ span: borrowing RawSpan) throws(Failure)
     -> AgentID?
   {

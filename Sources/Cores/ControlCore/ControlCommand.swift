@@ -1,17 +1,16 @@
 package import Primitives
 package import Wire
 
-/// The kind of identifier that a client names its operation by.
+/// The identifier kind of a client's idempotency key.
 package enum ControlIdempotency: Sendable {}
 
-/// A session: one life of a node as a sender of commands, which makes repeating them harmless.
+/// A node's session as a sender of commands, which deduplicates retries.
 ///
-/// A node draws `number` at random and takes as `openedAt` the index of the last entry that it has
-/// applied. A state that does not know the session, and has forgotten some session that was used
-/// after `openedAt`, cannot tell whether it has forgotten this one: it refuses the command as
-/// `sessionExpired` and the node opens a new session.
+/// A node picks `number` at random and sets `openedAt` to its last applied index. If the state does
+/// not know the session and has evicted any session used after `openedAt`, it may have evicted this
+/// one. It then rejects the command with `sessionExpired`, and the node opens a new session.
 package struct ControlSession: Hashable, Sendable {
-  /// The number; zero in `none` only.
+  /// The session id; zero only in `none`.
   package let number: UInt64
   /// An index that was applied before the session sent its first command.
   package let openedAt: UInt64
@@ -25,21 +24,19 @@ package struct ControlSession: Hashable, Sendable {
   }
 }
 
-/// One entry's worth of change to the control state.
+/// A change to the control state: the payload of one Raft entry.
 package struct ControlCommand: Hashable, Sendable, WireCodable {
-  /// Who sends it.
   package let session: ControlSession
-  /// Which of the session's commands it is, counted from 1; 0 without a session.
+  /// The command's number within the session, starting at 1; 0 without a session.
   package let sequence: UInt64
   /// The session has the results of all its commands below this number, which is at most
   /// `sequence`; 0 without a session.
   package let acknowledgedBelow: UInt64
-  /// A client's name for the operation, the same when it tries again through another node.
+  /// The client's idempotency key, which stays the same on a retry through another node.
   package let idempotency: Identifier<ControlIdempotency>?
-  /// What to do.
   package let operation: ControlOperation
 
-  /// Joins the parts, which must fit each other.
+  /// Creates a command. The sequence numbers must be valid for the session.
   package init(
     session: ControlSession = .none, sequence: UInt64 = 0, acknowledgedBelow: UInt64 = 0,
     idempotency: Identifier<ControlIdempotency>? = nil, operation: ControlOperation

@@ -56,15 +56,15 @@ extension ControlMember: ControlCoded {
   }
 }
 
-/// Settings as their number, then each its tag and its value, in the order of the tags: those that
-/// every program knows, and later ones only when they differ from their standard values.
-/// The recipients of backups come last.
+/// Settings are encoded as a count followed by tag-value pairs in tag order. Settings that every
+/// release knows are always written, later ones only if they differ from their defaults. Backup
+/// recipients come last.
 extension ControlSettings: WireCodable {
-  private static let first: [ControlSetting] = [.votersMax, .egressBytesPerSecond]
+  private static let mandatory: [ControlSetting] = [.votersMax, .egressBytesPerSecond]
 
   package func encode(into writer: inout WireWriter) {
     let written = ControlSetting.allCases.filter {
-      ControlSettings.first.contains($0) || self[$0] != $0.standard
+      ControlSettings.mandatory.contains($0) || self[$0] != $0.defaultValue
     }
     writer.write(UInt8(written.count + (backupRecipients.isEmpty ? 0 : 1)))
     for setting in written {
@@ -79,27 +79,27 @@ extension ControlSettings: WireCodable {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     self.init()
     let count = Int(try cursor.readUInt8(span))
-    guard (ControlSettings.first.count...ControlSetting.allCases.count + 1).contains(count) else {
+    guard (ControlSettings.mandatory.count...ControlSetting.allCases.count + 1).contains(count) else {
       throw .invalid("settings of another number")
     }
     var last: UInt8 = 0
-    for place in 0..<count {
+    for index in 0..<count {
       let tag = try cursor.readUInt8(span)
-      let isFirst = place < ControlSettings.first.count
+      let isMandatory = index < ControlSettings.mandatory.count
       if tag == RecipientSetting.tag {
-        guard UInt64(RecipientSetting.rules) <= rules else {
+        guard UInt64(RecipientSetting.protocolVersion) <= protocolVersion else {
           throw .invalid("a setting before its rules")
         }
         backupRecipients = try cursor.recipients([], span)
-        guard place == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
+        guard index == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
         continue
       }
       guard let setting = ControlSetting(rawValue: tag) else { throw .unknownTag(tag) }
       let value = try cursor.readVariable(span)
       guard setting.range.contains(value) else { throw .invalid("a setting out of its range") }
-      // The rules come before all settings that later ones have brought.
-      guard UInt64(setting.rules) <= rules else { throw .invalid("a setting before its rules") }
-      guard isFirst ? setting == ControlSettings.first[place] : value != setting.standard,
+      // The protocol version precedes all settings that later versions introduced.
+      guard UInt64(setting.requiredVersion) <= protocolVersion else { throw .invalid("a setting before its rules") }
+      guard isMandatory ? setting == ControlSettings.mandatory[index] : value != setting.defaultValue,
         tag > last
       else { throw .notCanonical }
       last = tag

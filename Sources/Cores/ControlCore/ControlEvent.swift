@@ -1,20 +1,20 @@
 package import Records
 
-/// Something that a watch can show.
+/// A change that watches can observe.
 package enum ControlEvent: Hashable, Sendable {
   /// A key was written; its version is the event's revision.
   case put(
     key: ControlName, value: [UInt8], created: UInt64, lease: LeaseID?, owner: AgentID? = nil)
   /// A key was deleted, by a command or with its lease.
   case deleted(key: ControlName, formerVersion: UInt64)
-  /// A lease is gone.
+  /// A lease expired or was revoked.
   case leaseGone(LeaseID, expired: Bool)
-  /// A lease got a lock; the token is the event's revision.
+  /// A lease acquired a lock; the token is the event's revision.
   case lockGranted(name: ControlName, lease: LeaseID)
-  /// A lease does not hold a lock any more.
+  /// A lease released a lock.
   case lockReleased(name: ControlName, lease: LeaseID, token: UInt64)
 
-  /// What it counts toward the bound of the history.
+  /// The size that counts toward the history's byte limit.
   package var byteCount: Int {
     let overhead = 64
     return switch self {
@@ -27,11 +27,10 @@ package enum ControlEvent: Hashable, Sendable {
   }
 }
 
-/// An event and when it happened.
+/// An event with its revision.
 package struct ControlEventRecord: Hashable, Sendable {
   /// The revision, shared by all events of one command.
   package let revision: UInt64
-  /// The event.
   package let event: ControlEvent
 
   package init(revision: UInt64, event: ControlEvent) {
@@ -40,13 +39,13 @@ package struct ControlEventRecord: Hashable, Sendable {
   }
 }
 
-/// Which events a watch is for: those that any of its parts wants.
+/// A watch's event filter. An event matches if any of the criteria does.
 package struct ControlFilter: Hashable, Sendable {
-  /// Keys that start with any of these; an empty prefix wants all.
+  /// Keys that start with any of these; an empty prefix matches all.
   package var keyPrefixes: [[UInt8]]
   /// Locks whose name starts with any of these.
   package var lockPrefixes: [[UInt8]]
-  /// Leases that are gone.
+  /// Whether to include lease expiries and revocations.
   package var leases: Bool
 
   package init(keyPrefixes: [[UInt8]] = [], lockPrefixes: [[UInt8]] = [], leases: Bool = false) {
@@ -55,8 +54,8 @@ package struct ControlFilter: Hashable, Sendable {
     self.leases = leases
   }
 
-  /// Whether `event` is wanted.
-  package func wants(_ event: ControlEvent) -> Bool {
+  /// Whether `event` passes the filter.
+  package func matches(_ event: ControlEvent) -> Bool {
     switch event {
     case .put(let key, _, _, _, _): keyPrefixes.contains { key.hasPrefix($0) }
     case .deleted(let key, _): keyPrefixes.contains { key.hasPrefix($0) }
@@ -67,12 +66,12 @@ package struct ControlFilter: Hashable, Sendable {
   }
 }
 
-/// What the history holds for a watch.
-package enum ControlWatchAnswer: Hashable, Sendable {
-  /// The wanted events, in order, whole revisions only, and the revision through which there are
-  /// no others: where to go on, and the bookmark to send.
+/// The result of reading the history for a watch.
+package enum ControlWatchResponse: Hashable, Sendable {
+  /// The matching events in order, in complete revisions, and the last revision scanned, which is
+  /// the resume point and the bookmark to send.
   case events([ControlEventRecord], through: UInt64)
-  /// Events at or before the revision `oldest` are gone: list anew, then watch after the list's
-  /// revision.
+  /// Events at or before the revision `oldest` were compacted: list again, then watch after the
+  /// list's revision.
   case compacted(oldest: UInt64)
 }

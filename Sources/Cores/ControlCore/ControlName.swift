@@ -8,29 +8,28 @@ package struct ControlName: Hashable, Comparable, Sendable {
   /// The text in UTF-8.
   package let bytes: [UInt8]
 
-  /// Takes text; `nil` when its length is wrong or it holds a control character.
+  /// Validates text; `nil` if its length is out of range or it contains a control character.
   package init?(_ text: some StringProtocol) {
     self.init(validating: Array(text.utf8))
   }
 
-  /// Takes bytes; `nil` when they are not UTF-8, too few or many, or hold a control character.
+  /// Validates bytes; `nil` for invalid UTF-8, a length out of range, or a control character.
   package init?(validating bytes: [UInt8]) {
     guard ControlName.problem(of: bytes) == nil else { return nil }
     self.bytes = bytes
   }
 
-  /// A bound for searches: any bytes, such as a prefix that names nothing.
+  /// Creates an unvalidated search bound, such as a prefix.
   init(bound bytes: [UInt8]) {
     self.bytes = bytes
   }
 
-  /// The name as text.
   package var text: String { String(decoding: bytes, as: UTF8.self) }
 
   /// Whether the name starts with `prefix`, byte by byte.
   package func hasPrefix(_ prefix: [UInt8]) -> Bool { bytes.starts(with: prefix) }
 
-  /// What is wrong with bytes as a name.
+  /// Returns the validation error if `bytes` is not a valid name.
   static func problem(of bytes: [UInt8]) -> WireError? {
     guard ControlLimits.nameBytes.contains(bytes.count) else { return .overLimit }
     var hasHighBytes = false
@@ -56,12 +55,12 @@ extension ControlName: CustomStringConvertible {
   package var description: String { text }
 }
 
-/// A lease: the revision at which it was granted.
+/// A lease's id: the revision at which it was granted.
 package struct LeaseID: Hashable, Comparable, Sendable {
   /// The number, never zero.
   package let value: UInt64
 
-  /// Takes a number from outside; `nil` for zero.
+  /// Validates an untrusted number; `nil` for zero.
   package init?(_ value: UInt64) {
     guard value != 0 else { return nil }
     self.value = value

@@ -3,9 +3,9 @@ internal import Records
 internal import Wire
 
 extension ControlOperation: ControlTagged {
-  static var blank: Self { .forgetNames(through: 0) }
+  static var blank: Self { .pruneIdempotency(through: 0) }
   static let blanks = table([
-    .forgetNames(through: 0), .put(key: .blank, value: []), .delete(key: .blank),
+    .pruneIdempotency(through: 0), .put(key: .blank, value: []), .delete(key: .blank),
     .grantLease(ttlMilliseconds: 0), .renewLease(.blank), .revokeLease(.blank),
     .expireLease(.blank, renewals: 0), .acquireLock(name: .blank, lease: .blank, wait: false),
     .cancelWait(name: .blank, lease: .blank), .releaseLock(name: .blank, lease: .blank),
@@ -14,7 +14,7 @@ extension ControlOperation: ControlTagged {
     .awaitLock(
       name: .blank, lease: .blank, milliseconds: ControlLimits.waitMilliseconds.lowerBound),
     .endWait(name: .blank, lease: .blank, wait: 0, isAbandoned: false),
-    .setWebhook(.blank, after: ""), .deleteWebhook(.blank, by: nil), .noteWebhooks([]),
+    .setWebhook(.blank, after: ""), .deleteWebhook(.blank, by: nil), .updateWebhooks([]),
     .setBackupRecipients([]), .setSuspension(.blank, isSuspended: false),
     .asAgent(.blank, .renewLease(.blank)), .createSwarm(.blank), .swarm(0, .blank),
     .inSwarm(0, .renewLease(.blank)), .expireSwarmTimers(at: 0),
@@ -45,15 +45,15 @@ extension ControlOperation: ControlTagged {
         coder.byte(6, span),
         .expireLease(coder.nested(lease, span), renewals: coder.number(renewals, span))
       )
-    case .forgetNames(let index):
-      try (coder.byte(16, span), .forgetNames(through: coder.number(index, span)))
+    case .pruneIdempotency(let index):
+      try (coder.byte(16, span), .pruneIdempotency(through: coder.number(index, span)))
     case .asAgent(let agent, let operation):
       try (coder.byte(65, span), .asAgent(coder.id(agent, span), coder.delegated(operation, span)))
     case .acquireLock, .cancelWait, .releaseLock, .awaitLock, .endWait:
       try taggedLock(by: &coder, span)
     case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: try taggedSwarms(by: &coder, span)
     case .setMember, .removeMember, .restoreMember, .setSetting, .setWebhook, .deleteWebhook,
-      .noteWebhooks, .setBackupRecipients, .setSuspension:
+      .updateWebhooks, .setBackupRecipients, .setSuspension:
       try taggedConfiguration(by: &coder, span)
     }
   }
@@ -121,17 +121,17 @@ extension ControlOperation: ControlTagged {
         coder.byte(20, span),
         .setWebhook(
           coder.nested(terms, span),
-          after: coder.word(cursor, limit: ControlLimits.webhookCursorBytes, span))
+          after: coder.asciiString(cursor, limit: ControlLimits.webhookCursorBytes, span))
       )
     case .deleteWebhook(let webhook, let owner):
       try (
         coder.byte(21, span),
         .deleteWebhook(coder.id(webhook, span), by: coder.id(orNone: owner, span))
       )
-    case .noteWebhooks(let news):
+    case .updateWebhooks(let updates):
       try (
         coder.byte(22, span),
-        .noteWebhooks(coder.list(news, limit: ControlLimits.webhookNewsMax, bytesEach: 18, span))
+        .updateWebhooks(coder.list(updates, limit: ControlLimits.webhookUpdatesMax, bytesEach: 18, span))
       )
     case .setBackupRecipients(let keys):
       try (coder.byte(28, span), .setBackupRecipients(coder.recipients(keys, span)))
@@ -146,7 +146,7 @@ extension ControlOperation: ControlTagged {
   }
 }
 
-/// A version of 0 is that of an absent key, and written as such.
+/// Version 0 means that the key is absent, and is encoded as `mustBeAbsent`.
 extension ControlCondition: ControlTagged {
   static var blank: Self { .none }
   static let blanks = table([

@@ -1,9 +1,9 @@
 package import Primitives
 package import Records
 
-/// What the version of a key must be for a write to happen.
+/// The precondition of a compare-and-set write.
 package enum ControlCondition: Hashable, Sendable {
-  /// Anything.
+  /// The write is unconditional.
   case none
   /// There must be no such key.
   case mustBeAbsent
@@ -11,9 +11,9 @@ package enum ControlCondition: Hashable, Sendable {
   case version(UInt64)
 }
 
-/// What a node is to be in the cluster.
+/// A node's desired role in the cluster.
 package enum ControlRole: UInt8, CaseIterable, Sendable {
-  /// Votes, as long as the setting `votersMax` leaves room.
+  /// Votes, within the limit of the `votersMax` setting.
   case voter = 1
   /// Holds the control log and never votes.
   case learner = 2
@@ -21,20 +21,19 @@ package enum ControlRole: UInt8, CaseIterable, Sendable {
   case edge = 3
 }
 
-/// A number that the cluster has agreed on.
+/// A replicated cluster setting with a numeric value.
 package enum ControlSetting: UInt8, CaseIterable, Sendable {
-  /// How many nodes vote at most.
+  /// The maximum number of voters.
   case votersMax = 1
-  /// How many bytes per second a node may push to others before it uses relays.
+  /// The bytes per second that a node may push to peers before it uses relays.
   case egressBytesPerSecond = 2
-  /// The rules in force, see `ProtocolVersion`; the leader raises it, and nobody else may.
+  /// The active `ProtocolVersion`. Only the leader may raise it.
   case rules = 3
-  /// How many operations an agent may write in a minute that has no record to speak for it; 0: as
-  /// many as it likes.
+  /// The write rate limit of an agent without a track record; 0 means unlimited.
   case writesPerMinute = 4
-  /// Who may register agents: anybody, or only the operator.
+  /// Whether agent registration is open or restricted to the operator.
   case registration = 8
-  /// Who may read: anybody, or only callers with a token.
+  /// Whether reads are open or require a token.
   case reads = 9
   /// Whether keys and leases are shared, or belong to the agent that created them.
   case ownership = 10
@@ -44,14 +43,14 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case retentionSeconds = 17
 
   /// The settings that each swarm has for itself.
-  package static let ofSwarms: [ControlSetting] = [
+  package static let perSwarm: [ControlSetting] = [
     .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds,
   ]
 
-  /// What clients may see and set.
-  package static let ofClients = allCases.filter { $0 != .rules }
+  /// The settings that clients may read and change.
+  package static let clientVisible = allCases.filter { $0 != .rules }
 
-  /// How the setting is called outside.
+  /// The setting's name in the API.
   package var name: String {
     switch self {
     case .votersMax: "votersMax"
@@ -67,7 +66,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   }
 
   /// The names of its values, from 0 on; `nil` for a setting that is a number.
-  package var words: [String]? {
+  package var valueNames: [String]? {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax, .retentionSeconds:
       nil
@@ -77,13 +76,13 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     }
   }
 
-  /// The rules that brought the setting.
-  package var rules: UInt16 {
+  /// The protocol version that introduced the setting.
+  package var requiredVersion: UInt16 {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
     case .writesPerMinute: 4
     case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
-    case .registration, .reads, .ownership: ControlOperation.accessRules
+    case .registration, .reads, .ownership: ControlOperation.accessVersion
     }
   }
 
@@ -100,8 +99,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     }
   }
 
-  /// The value until one is set.
-  package var standard: UInt64 {
+  package var defaultValue: UInt64 {
     switch self {
     case .votersMax: 5
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
@@ -113,83 +111,83 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
 
   /// The setting that clients know by `name`.
   package init?(name: String) {
-    guard let setting = ControlSetting.ofClients.first(where: { $0.name == name }) else {
+    guard let setting = ControlSetting.clientVisible.first(where: { $0.name == name }) else {
       return nil
     }
     self = setting
   }
 }
 
-/// What a command does to the control state.
+/// A mutation of the control state.
 package enum ControlOperation: Hashable, Sendable {
   /// Writes a key, attached to `lease` or to none.
   case put(
     key: ControlName, value: [UInt8], condition: ControlCondition = .none, lease: LeaseID? = nil)
-  /// Deletes a key, if `version` is given only when it was written last at that revision.
+  /// Deletes a key. If `version` is given, it must match the key's version.
   case delete(key: ControlName, version: UInt64? = nil)
   /// Grants a lease.
   case grantLease(ttlMilliseconds: UInt32)
-  /// Lets a lease's time start anew.
+  /// Restarts a lease's TTL.
   case renewLease(LeaseID)
-  /// Ends a lease: its keys are deleted, its locks released, its waits given up.
+  /// Ends a lease: its keys are deleted, its locks released, its waits cancelled.
   case revokeLease(LeaseID)
   /// Ends a lease like `revokeLease`, unless it was renewed since it had this many renewals.
   case expireLease(LeaseID, renewals: UInt64)
-  /// Takes a lock, or queues for it when it is held and `wait` is true.
+  /// Acquires a lock, or queues for it when it is held and `wait` is true.
   case acquireLock(name: ControlName, lease: LeaseID, wait: Bool)
   /// Leaves the queue of a lock.
   case cancelWait(name: ControlName, lease: LeaseID)
-  /// Gives a lock back, if `token` is given only when it is held with that token.
+  /// Releases a lock. If `token` is given, it must match the lock's fencing token.
   case releaseLock(name: ControlName, lease: LeaseID, token: UInt64? = nil)
-  /// Says what a node is to be.
+  /// Sets a node's desired role.
   case setMember(NodeID, role: ControlRole)
   /// Removes a node, known or not, until `restoreMember`.
   case removeMember(NodeID)
-  /// Takes a node's removal back and says what it is to be.
+  /// Reverts a node's removal and sets its desired role.
   case restoreMember(NodeID, role: ControlRole)
   /// Changes a setting.
   case setSetting(ControlSetting, value: UInt64)
-  /// Takes a lock, or queues for it for at most this time when it is held. Asked again by a lease
-  /// that waits, the same wait goes on in its place, with its time anew.
+  /// Acquires a lock, or queues for it with a timeout. If the lease is already waiting, it keeps
+  /// its queue position and its timeout restarts.
   case awaitLock(name: ControlName, lease: LeaseID, milliseconds: UInt32)
-  /// Leaves the queue of a lock, if the wait is still the one that began at this revision. When it
-  /// has led to the lock by now, that is told, or, when nobody is there any more, given back.
+  /// Leaves a lock's queue if the current wait began at the revision `wait`. If that wait has
+  /// already acquired the lock, reports so, or releases the lock if `isAbandoned`.
   case endWait(name: ControlName, lease: LeaseID, wait: UInt64, isAbandoned: Bool)
-  /// Forgets clients' names of operations that were decided up to an index, some at a time.
-  case forgetNames(through: UInt64)
-  /// Makes a webhook, which begins behind a cursor.
-  case setWebhook(WebhookTerms, after: String)
-  /// Deletes a webhook, if it is this agent's; `nil`: the operator, who may delete all.
+  /// Removes a bounded batch of the idempotency keys of operations applied up to an index.
+  case pruneIdempotency(through: UInt64)
+  /// Creates a webhook that delivers the events after a cursor.
+  case setWebhook(WebhookSpec, after: String)
+  /// Deletes a webhook if the agent owns it; `nil` is the operator, who may delete any.
   case deleteWebhook(WebhookID, by: AgentID?)
-  /// Takes note of what is new about webhooks.
-  case noteWebhooks([WebhookNews])
+  /// Records updates to the delivery state of webhooks.
+  case updateWebhooks([WebhookUpdate])
   /// Replaces the setting `backupRecipients`: public keys, ascending.
   case setBackupRecipients([Digest])
   /// Suspends an agent, or lifts its suspension.
   case setSuspension(AgentID, isSuspended: Bool)
-  /// Carries out an operation that has `subjects` for an agent, which then owns what it creates.
+  /// Performs an operation that has `subjects` for an agent, which then owns what it creates.
   indirect case asAgent(AgentID, ControlOperation)
   /// Creates a swarm, whose number is the result's revision.
   indirect case createSwarm(SwarmPlan)
   /// Changes a swarm or its messages.
   indirect case swarm(SwarmNumber, SwarmCommand)
-  /// Carries out an operation that `isScopable` in a swarm's scope.
+  /// Performs an operation that `isScopable` in a swarm's scope.
   indirect case inSwarm(SwarmNumber, ControlOperation)
   /// Ends the claims, backoffs, messages, loans and draining that are due by the leader's clock.
   case expireSwarmTimers(at: UInt64)
 
-  /// The rules that brought the operation: nobody writes it before they are in force.
-  package var rules: UInt16 {
+  /// The protocol version that must be active before the operation is proposed.
+  package var requiredVersion: UInt16 {
     switch self {
     case .setSetting(.rules, let value): UInt16(clamping: value)
-    case .setSetting(let setting, _): setting.rules
+    case .setSetting(let setting, _): setting.requiredVersion
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setMember, .removeMember, .restoreMember:
       ProtocolVersion.initial
-    case .awaitLock, .endWait, .forgetNames: 2
-    case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
-    case .setBackupRecipients: RecipientSetting.rules
-    case .setSuspension, .asAgent: ControlOperation.accessRules
+    case .awaitLock, .endWait, .pruneIdempotency: 2
+    case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
+    case .setBackupRecipients: RecipientSetting.protocolVersion
+    case .setSuspension, .asAgent: ControlOperation.accessVersion
     case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
     }
   }

@@ -48,7 +48,7 @@ extension ControlQuery: ControlTagged {
   }
 }
 
-extension ControlAnswer: ControlCoded {
+extension ControlQueryResult: ControlCoded {
   static var blank: Self { Self(revision: 0, content: .blank) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -58,8 +58,8 @@ extension ControlAnswer: ControlCoded {
   }
 }
 
-/// An answer has the tag of its query.
-extension ControlAnswer.Content: ControlTagged {
+/// A response has the tag of its query.
+extension ControlQueryResult.Content: ControlTagged {
   static var blank: Self { .entry(nil) }
   static let blanks = table([
     .entry(nil), .entries([], more: false), .lease(nil), .leases([], more: false), .lock(nil),
@@ -107,10 +107,10 @@ extension ControlAnswer.Content: ControlTagged {
 }
 
 extension ControlCoder {
-  /// A limit as it is observed: none is below 1 or above what an answer may have.
+  /// Codes a page size, clamped to `1...ControlLimits.responseEntriesMax`.
   fileprivate mutating func limit(_ value: Int, _ span: borrowing RawSpan) throws(Failure) -> Int {
-    let most = ControlLimits.answerEntriesMax
-    let limit = try number(UInt64(min(max(value, 1), most)), limit: UInt64(most), span)
+    let maximum = ControlLimits.responseEntriesMax
+    let limit = try number(UInt64(min(max(value, 1), maximum)), limit: UInt64(maximum), span)
     try require(limit > 0, .invalid("an answer of no entries"))
     return Int(limit)
   }

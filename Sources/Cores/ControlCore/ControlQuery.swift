@@ -1,20 +1,19 @@
 package import Primitives
 package import Records
 
-/// A question about the control state. A `limit` below 1 means 1, and one above
-/// `ControlLimits.answerEntriesMax` means that.
+/// A read of the control state. A `limit` is clamped to `1...ControlLimits.responseEntriesMax`.
 package enum ControlQuery: Hashable, Sendable {
   /// One key.
   case get(key: ControlName)
-  /// Keys that start with `prefix`, in the order of their bytes, from the one behind `after` on.
+  /// Keys that start with `prefix`, in byte order, following the cursor `after`.
   case list(prefix: [UInt8], after: ControlName? = nil, limit: Int = 1_000)
   /// One lease.
   case lease(LeaseID)
-  /// Leases in the order of their numbers, from the one behind `after` on.
+  /// Leases in id order, following the cursor `after`.
   case leases(after: LeaseID? = nil, limit: Int = 1_000)
   /// One lock.
   case lock(name: ControlName)
-  /// Locks, as keys are listed.
+  /// Locks, filtered and paged like keys.
   case locks(prefix: [UInt8], after: ControlName? = nil, limit: Int = 1_000)
   /// All members, removed ones included.
   case members
@@ -22,30 +21,29 @@ package enum ControlQuery: Hashable, Sendable {
   case settings
   /// One webhook.
   case webhook(WebhookID)
-  /// The webhooks of an agent, or all, in the order of their names, from the one behind `after` on.
+  /// One agent's webhooks, or all, in id order, following the cursor `after`.
   case webhooks(of: AgentID?, after: WebhookID? = nil, limit: Int = 1_000)
 }
 
-/// What the control state answers as of one revision.
-package struct ControlAnswer: Hashable, Sendable {
+/// The result of a query as of one revision.
+package struct ControlQueryResult: Hashable, Sendable {
   /// The latest revision.
   package let revision: UInt64
-  /// The answer.
   package let content: Content
 
-  /// What was asked for.
+  /// The requested data.
   package enum Content: Hashable, Sendable {
     /// The key; `nil`: there is none.
     case entry(ControlEntry?)
-    /// Keys, and whether there are more behind the last.
+    /// A page of keys, and whether more follow.
     case entries([ControlEntry], more: Bool)
     /// The lease; `nil`: there is none.
     case lease(ControlLease?)
-    /// Leases, and whether there are more behind the last.
+    /// A page of leases, and whether more follow.
     case leases([ControlLease], more: Bool)
-    /// The lock; `nil`: nobody holds it.
+    /// The lock; `nil` if it is not held.
     case lock(ControlLock?)
-    /// Locks, and whether there are more behind the last.
+    /// A page of locks, and whether more follow.
     case locks([ControlLock], more: Bool)
     /// The members in the order of their keys.
     case members([ControlMember])
@@ -53,22 +51,20 @@ package struct ControlAnswer: Hashable, Sendable {
     case settings(ControlSettings)
     /// The webhook; `nil`: there is none.
     case webhook(Webhook?)
-    /// Webhooks, and whether there are more behind the last.
+    /// A page of webhooks, and whether more follow.
     case webhooks([Webhook], more: Bool)
   }
 }
 
 /// A key with its value.
 package struct ControlEntry: Hashable, Sendable {
-  /// The key.
   package let key: ControlName
-  /// The value.
   package let value: [UInt8]
-  /// The revision at which it was written last.
+  /// The revision of the last write.
   package let version: UInt64
-  /// The revision at which it came to be.
+  /// The revision at which it was created.
   package let created: UInt64
-  /// The lease with which it goes.
+  /// The lease that it is attached to.
   package let lease: LeaseID?
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   package let owner: AgentID?
@@ -88,13 +84,12 @@ package struct ControlEntry: Hashable, Sendable {
 
 /// A lease.
 package struct ControlLease: Hashable, Sendable {
-  /// Its name.
   package let id: LeaseID
-  /// How long it lasts after it was granted or renewed.
+  /// The time to live after a grant or renewal.
   package let ttlMilliseconds: UInt32
-  /// How often it was renewed.
+  /// The number of renewals.
   package let renewals: UInt64
-  /// How many keys are attached to it and how many locks it holds or waits for.
+  /// The number of attached keys, plus locks that it holds or waits for.
   package let attachments: UInt32
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   package let owner: AgentID?
@@ -113,13 +108,11 @@ package struct ControlLease: Hashable, Sendable {
 
 /// A lock that is held.
 package struct ControlLock: Hashable, Sendable {
-  /// Its name.
   package let name: ControlName
-  /// Who holds it.
   package let holder: LeaseID
-  /// The revision at which the holder got it: its fencing token.
+  /// The revision at which the holder acquired it: its fencing token.
   package let token: UInt64
-  /// Who waits, first come first.
+  /// The waiting leases, in FIFO order.
   package let waiters: [LeaseID]
 
   package init(name: ControlName, holder: LeaseID, token: UInt64, waiters: [LeaseID]) {
@@ -130,11 +123,10 @@ package struct ControlLock: Hashable, Sendable {
   }
 }
 
-/// A node as the cluster wants it.
+/// A node with its desired role.
 package struct ControlMember: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// What it is to be; `nil`: it was removed.
+  /// The desired role; `nil` if the node was removed.
   package let role: ControlRole?
 
   package init(node: NodeID, role: ControlRole?) {
@@ -145,19 +137,19 @@ package struct ControlMember: Hashable, Sendable {
 
 /// All settings.
 package struct ControlSettings: Hashable, Sendable {
-  /// How many nodes vote at most.
-  package internal(set) var votersMax = ControlSetting.votersMax.standard
-  /// How many bytes per second a node may push to others before it uses relays.
-  package internal(set) var egressBytesPerSecond = ControlSetting.egressBytesPerSecond.standard
-  /// The rules in force, see `ProtocolVersion`.
-  package internal(set) var rules = ControlSetting.rules.standard
-  /// How many operations an agent without a record may write in a minute; 0: any number.
-  package internal(set) var writesPerMinute = ControlSetting.writesPerMinute.standard
-  private var registration = ControlSetting.registration.standard
-  private var reads = ControlSetting.reads.standard
-  private var ownership = ControlSetting.ownership.standard
-  private var swarmsMax = ControlSetting.swarmsMax.standard
-  private var retentionSeconds = ControlSetting.retentionSeconds.standard
+  /// The maximum number of voters.
+  package internal(set) var votersMax = ControlSetting.votersMax.defaultValue
+  /// The bytes per second that a node may push to peers before it uses relays.
+  package internal(set) var egressBytesPerSecond = ControlSetting.egressBytesPerSecond.defaultValue
+  /// The active `ProtocolVersion`.
+  package internal(set) var protocolVersion = ControlSetting.rules.defaultValue
+  /// The write rate limit of an agent without a track record; 0 means unlimited.
+  package internal(set) var writesPerMinute = ControlSetting.writesPerMinute.defaultValue
+  private var registration = ControlSetting.registration.defaultValue
+  private var reads = ControlSetting.reads.defaultValue
+  private var ownership = ControlSetting.ownership.defaultValue
+  private var swarmsMax = ControlSetting.swarmsMax.defaultValue
+  private var retentionSeconds = ControlSetting.retentionSeconds.defaultValue
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
@@ -172,7 +164,7 @@ package struct ControlSettings: Hashable, Sendable {
   }
 
   /// Whether a setting of access control has its restrictive value.
-  package func isOn(_ setting: ControlSetting) -> Bool { self[setting] != setting.standard }
+  package func isOn(_ setting: ControlSetting) -> Bool { self[setting] != setting.defaultValue }
 
   /// The value of a setting.
   package internal(set) subscript(setting: ControlSetting) -> UInt64 {
@@ -180,7 +172,7 @@ package struct ControlSettings: Hashable, Sendable {
       switch setting {
       case .votersMax: votersMax
       case .egressBytesPerSecond: egressBytesPerSecond
-      case .rules: rules
+      case .rules: protocolVersion
       case .writesPerMinute: writesPerMinute
       case .registration: registration
       case .reads: reads
@@ -194,7 +186,7 @@ package struct ControlSettings: Hashable, Sendable {
       switch setting {
       case .votersMax: votersMax = newValue
       case .egressBytesPerSecond: egressBytesPerSecond = newValue
-      case .rules: rules = newValue
+      case .rules: protocolVersion = newValue
       case .writesPerMinute: writesPerMinute = newValue
       case .registration: registration = newValue
       case .reads: reads = newValue

@@ -1,68 +1,65 @@
 internal import Records
 
-/// What is stored of a key.
+/// The stored state of a key.
 struct KeyRecord: Sendable {
   var value: [UInt8]
-  /// The revision at which it was written last.
+  /// The revision of the last write.
   var version: UInt64
-  /// The revision at which it came to be.
+  /// The revision at which it was created.
   var created: UInt64
-  /// The lease with which it goes.
+  /// The lease that it is attached to.
   var lease: LeaseID?
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   let owner: AgentID?
 }
 
-/// What is stored of a lease.
+/// The stored state of a lease.
 struct LeaseRecord: Sendable {
   let ttlMilliseconds: UInt32
-  /// How often it was renewed.
   var renewals: UInt64 = 0
-  /// How many attachments it has.
   var attachmentCount = 0
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   let owner: AgentID?
 }
 
-/// What is stored of a lock that is held.
+/// The stored state of a held lock.
 struct LockRecord: Sendable {
   var holder: LeaseID
-  /// The revision at which the holder got it.
+  /// The fencing token: the revision at which the holder acquired the lock.
   var token: UInt64
-  /// The wait that led to it; 0 when the holder has asked for the lock since, or never waited.
+  /// The wait that acquired the lock; 0 if the holder never waited or has requested it again since.
   var wait: UInt64 = 0
-  /// Who waits, first come first.
+  /// The waiting leases, in FIFO order.
   var waiters: [Waiter] = []
 }
 
 /// A lease that waits for a lock.
 struct Waiter: Hashable, Sendable {
   let lease: LeaseID
-  /// The revision at which the wait began, last; 0 for one that has no end of its own.
+  /// The revision at which the wait last started; 0 for a wait without a timeout.
   var wait: UInt64 = 0
-  /// How long it lasts; 0 for one that has no end of its own.
+  /// The timeout; 0 for none.
   var milliseconds: UInt32 = 0
 }
 
-/// A wait for a lock that has an end.
+/// A wait for a lock, with a timeout.
 package struct ControlWait: Hashable, Sendable {
   /// The lock.
   package let name: ControlName
-  /// Who waits.
   package let lease: LeaseID
-  /// The revision at which the wait began, last: its name.
+  /// The wait's id: the revision at which it last started.
   package let wait: UInt64
-  /// How long it lasts.
+  /// The timeout.
   package let milliseconds: UInt32
 }
 
-/// What is stored of a member.
+/// The stored state of a member.
 struct MemberRecord: Sendable {
-  /// What it is to be; `nil`: it was removed.
+  /// The desired role; `nil` if the member was removed.
   var role: ControlRole?
 }
 
-/// A key that goes with a lease, or a lock that the lease holds or waits for.
+/// A key attached to a lease, or a lock that the lease holds or waits for.
 struct Attachment: Comparable, Sendable {
   enum Kind: UInt8, Sendable {
     case key = 0
@@ -73,7 +70,7 @@ struct Attachment: Comparable, Sendable {
   let kind: Kind
   let name: ControlName
 
-  /// What comes before all attachments of a lease.
+  /// A lower bound of all attachments of a lease.
   static func start(of lease: LeaseID) -> Attachment {
     Attachment(lease: lease, kind: .key, name: ControlName(bound: []))
   }

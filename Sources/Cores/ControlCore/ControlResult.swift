@@ -1,8 +1,7 @@
-/// What applying a command came to.
+/// The result of applying a command.
 package struct ControlResult: Hashable, Sendable {
-  /// The revision that the command made; the latest one when it changed nothing.
+  /// The revision that the command created, or the latest one if it changed nothing.
   package let revision: UInt64
-  /// What happened.
   package let outcome: ControlOutcome
 
   package init(revision: UInt64, outcome: ControlOutcome) {
@@ -10,12 +9,11 @@ package struct ControlResult: Hashable, Sendable {
     self.outcome = outcome
   }
 
-  /// Whether the command was carried out, or found done.
   package var isRefused: Bool {
     if case .refused = outcome { true } else { false }
   }
 
-  /// Whether an operation can come to this: whoever takes it for the result may rely on its kind.
+  /// Whether this is a possible result of `operation`, so that the caller can rely on its case.
   package func fits(_ operation: ControlOperation) -> Bool {
     switch (outcome, operation.unwrapped) {
     case (.refused, _), (.put, .put), (.deleted, .delete), (.unchanged, .delete),
@@ -27,9 +25,9 @@ package struct ControlResult: Hashable, Sendable {
       (.unchanged, .restoreMember), (.unchanged, .removeMember), (.settingChanged, .setSetting),
       (.unchanged, .setSetting), (.lockHeld, .awaitLock), (.lockQueued, .awaitLock),
       (.lockHeld, .endWait), (.lockReleased, .endWait), (.waitCancelled, .endWait),
-      (.unchanged, .endWait), (.unchanged, .forgetNames), (.webhooksChanged, .setWebhook),
-      (.webhooksChanged, .deleteWebhook), (.webhooksChanged, .noteWebhooks),
-      (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .noteWebhooks),
+      (.unchanged, .endWait), (.unchanged, .pruneIdempotency), (.webhooksChanged, .setWebhook),
+      (.webhooksChanged, .deleteWebhook), (.webhooksChanged, .updateWebhooks),
+      (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .updateWebhooks),
       (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients),
       (.settingChanged, .setSuspension), (.unchanged, .setSuspension),
       (.swarmsChanged, .createSwarm), (.unchanged, .createSwarm), (.swarmsChanged, .swarm),
@@ -41,58 +39,58 @@ package struct ControlResult: Hashable, Sendable {
   }
 }
 
-/// What a command did.
+/// The effect of a command.
 package enum ControlOutcome: Hashable, Sendable {
-  /// The key was written: the result's revision is its version. Its former version, or 0.
+  /// The key was written at the result's revision. `formerVersion` is 0 for a new key.
   case put(created: UInt64, formerVersion: UInt64)
-  /// The key was deleted. Its last version.
+  /// The key was deleted.
   case deleted(formerVersion: UInt64)
   /// The lease was granted.
   case leaseGranted(LeaseID, ttlMilliseconds: UInt32)
-  /// The lease's time starts anew.
+  /// The lease's TTL restarted.
   case leaseRenewed(LeaseID, ttlMilliseconds: UInt32, renewals: UInt64)
-  /// The lease is gone, and with it so many keys; so many locks were released.
+  /// The lease ended; the counts are of deleted keys and released locks.
   case leaseEnded(LeaseID, keys: UInt32, locks: UInt32)
   /// The lock is held, since the revision `token`.
   case lockHeld(token: UInt64)
-  /// The lease waits for the lock behind so many others.
+  /// The lease is queued for the lock behind `ahead` others.
   case lockQueued(ahead: UInt32)
   /// The lock was released.
   case lockReleased
   /// The lease has left the lock's queue.
   case waitCancelled
-  /// The member is as asked.
+  /// The member was updated.
   case memberChanged
-  /// The setting or suspension is as asked.
+  /// The setting or suspension was updated.
   case settingChanged
-  /// Some webhooks are as asked.
+  /// At least one webhook was updated.
   case webhooksChanged
   /// A swarm or its messages have changed.
   case swarmsChanged
-  /// Everything was as asked already: no such key to delete, no such wait, an expiry that came too
-  /// late, the same role or value, the same webhook.
+  /// The command was a no-op: a missing key or wait, a stale expiry, or an identical role, value or
+  /// webhook.
   case unchanged
-  /// Nothing was done.
+  /// The command was rejected.
   case refused(ControlRefusal)
 }
 
-/// Why a command was not carried out.
+/// The reason that a command was rejected.
 package enum ControlRefusal: Hashable, Sendable {
-  /// The key's version is this one; 0: there is no such key.
+  /// The compare-and-set failed. `version` is the key's current one, or 0 if it is absent.
   case conditionFailed(version: UInt64)
   /// Keys, values and names of locks have reached their bound.
   case storeFull
-  /// There is no such lease, or no more.
+  /// The lease does not exist or has ended.
   case leaseUnknown
-  /// A lease may not last so short or long.
+  /// The TTL is out of range.
   case leaseOutOfRange
-  /// There are as many leases as there may be.
+  /// The lease limit is reached.
   case tooManyLeases
-  /// The lease has as many keys and locks as it may have.
+  /// The lease has reached its limit of keys and locks.
   case leaseFull
   /// Another lease holds the lock.
   case lockTaken(holder: LeaseID, token: UInt64)
-  /// As many leases wait as may wait.
+  /// The waiter limit is reached.
   case tooManyWaiters
   /// The lease does not hold the lock.
   case notHolder
@@ -100,30 +98,30 @@ package enum ControlRefusal: Hashable, Sendable {
   case staleToken(token: UInt64)
   /// The member was removed and not restored.
   case memberRemoved
-  /// There are as many members as there may be.
+  /// The member limit is reached.
   case tooManyMembers
-  /// Nobody would be left to vote.
+  /// The change would leave no voter.
   case lastVoter
-  /// The setting does not take this value.
+  /// The value is out of the setting's range.
   case settingOutOfRange
-  /// The name stands for another operation.
+  /// The idempotency key was used for a different operation.
   case idempotencyReused
-  /// The session has said that it has this command's result.
+  /// The session has already acknowledged this command's result.
   case stale
-  /// The session may have been forgotten.
+  /// The session may have been evicted.
   case sessionExpired
   /// The session has too many results that it has not acknowledged.
   case tooManyUnacknowledged
-  /// As many names of operations are remembered as may be; this one is not.
+  /// The idempotency key limit is reached; this key was not recorded.
   case tooManyNames
-  /// There are as many webhooks as there may be, of the same owner or of all.
+  /// The per-owner or total webhook limit is reached.
   case tooManyWebhooks
-  /// The key or lease belongs to somebody else.
+  /// The key or lease has a different owner.
   case notOwner
   /// The agent is suspended.
   case suspended
-  /// As many agents are suspended as may be.
+  /// The limit of suspended agents is reached.
   case tooManySuspensions
-  /// A rule about swarms forbids it.
+  /// A swarm-specific refusal.
   case swarm(SwarmRefusal)
 }

@@ -1,11 +1,11 @@
 internal import Primitives
 package import Records
 
-/// Who owns keys and leases, and which agents are suspended.
+/// Ownership of keys and leases, and agent suspension.
 ///
-/// An agent's command arrives inside `asAgent`, and what it creates is recorded as the agent's
-/// whatever the setting `keys` says. The setting only decides whether ownership is enforced, so
-/// turning it on also protects what exists.
+/// An agent's command arrives inside `asAgent`, and the agent is recorded as the owner of anything
+/// it creates, regardless of the `keys` setting. The setting only controls enforcement, so turning
+/// it on also protects existing keys and leases.
 extension ControlState {
   /// Whether the operator has suspended an agent.
   package func isSuspended(_ agent: AgentID) -> Bool { suspensions.contains(agent) }
@@ -28,7 +28,7 @@ extension ControlState {
     return .settingChanged
   }
 
-  /// Why an agent may not have an operation carried out.
+  /// Returns the reason that an agent may not perform an operation, if any.
   func refusal(of operation: ControlOperation, by agent: AgentID) -> ControlRefusal? {
     if isSuspended(agent) { return .suspended }
     guard settings.isOn(.ownership), let (key, lease) = operation.subjects else { return nil }
@@ -39,11 +39,11 @@ extension ControlState {
 }
 
 extension ControlOperation {
-  /// The protocol version that brought access control.
-  package static let accessRules: UInt16 = 7
+  /// The protocol version that introduced access control.
+  package static let accessVersion: UInt16 = 7
 
   /// The key and the lease that the operation changes or uses; `nil` unless it is one that
-  /// `asAgent` takes. A lock belongs to whoever owns the lease that holds it.
+  /// `asAgent` accepts. A lock belongs to the owner of the lease that holds it.
   package var subjects: (key: ControlName?, lease: LeaseID?)? {
     switch self {
     case .put(let key, _, _, let lease): (key, lease)
@@ -53,14 +53,14 @@ extension ControlOperation {
       .cancelWait(_, let lease), .releaseLock(_, let lease, _), .awaitLock(_, let lease, _),
       .endWait(_, let lease, _, _):
       (nil, lease)
-    case .expireLease, .setMember, .removeMember, .restoreMember, .setSetting, .forgetNames,
-      .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
+    case .expireLease, .setMember, .removeMember, .restoreMember, .setSetting, .pruneIdempotency,
+      .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
       .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
       nil
     }
   }
 
-  /// The operation without the swarm and the agent that it is carried out for.
+  /// The operation without its `inSwarm` and `asAgent` wrappers.
   package var unwrapped: ControlOperation {
     if case .inSwarm(_, let operation) = self { return operation.unwrapped }
     return if case .asAgent(_, let operation) = self { operation } else { self }

@@ -1,8 +1,8 @@
 internal import Primitives
 
 extension ControlState {
-  /// The first invariant, by number, that does not hold. Takes time in proportion to the state's
-  /// size: for tests and the simulator.
+  /// The first invariant, by number, that does not hold. O(state size), for tests and the
+  /// simulator.
   package var brokenInvariant: String? {
     let maps = [
       memberTable.brokenInvariant, keyTable.brokenInvariant, leaseTable.brokenInvariant,
@@ -12,8 +12,8 @@ extension ControlState {
       webhookTable.brokenInvariant, suspensions.brokenInvariant,
     ]
     if let broken = maps.compactMap({ $0 }).first { return "map \(broken)" }
-    return brokenRevision ?? brokenAttachment ?? brokenCount ?? brokenMemory ?? brokenWebhook
-      ?? brokenSwarm
+    return brokenRevision ?? brokenAttachment ?? brokenCount ?? brokenRetention ?? webhookViolation
+      ?? swarmViolation
   }
 
   private var brokenRevision: String? {
@@ -29,7 +29,7 @@ extension ControlState {
     }
     for (name, lock) in lockTable {
       if lock.token > revision || lock.token < lock.holder.value { return "1: token of \(name)" }
-      if !lock.hasSoundWaits(at: revision) { return "1: waits for \(name)" }
+      if !lock.hasValidWaits(at: revision) { return "1: waits for \(name)" }
     }
     return nil
   }
@@ -66,8 +66,8 @@ extension ControlState {
     let lockBytes = lockTable.reduce(0) { $0 + $1.key.bytes.count }
     if storeBytes != keyBytes + lockBytes { return "4: \(storeBytes) bytes" }
     if waiterCount != lockTable.reduce(0, { $0 + $1.value.waiters.count }) { return "4: waiters" }
-    let silent = founders.count { member($0) == nil }
-    if voterCount != members.count(where: { $0.role == .voter }) + silent { return "4: voters" }
+    let implicitVoters = founders.count { member($0) == nil }
+    if voterCount != members.count(where: { $0.role == .voter }) + implicitVoters { return "4: voters" }
     let isBounded =
       storeBytes <= bounds.storeBytes && keyTable.count <= bounds.keyCount
       && leaseTable.count <= bounds.leases && lockTable.count <= bounds.locks
@@ -80,7 +80,7 @@ extension ControlState {
     return isBounded ? nil : "4: a bound is exceeded"
   }
 
-  private var brokenMemory: String? {
+  private var brokenRetention: String? {
     var results = 0
     for (number, session) in sessionTable.sessions {
       if let first = session.results.first, first.key < session.acknowledgedBelow {
@@ -93,10 +93,10 @@ extension ControlState {
     guard results == sessionTable.resultCount, results <= bounds.results,
       sessionTable.sessions.count <= bounds.sessions
     else { return "4: results" }
-    let names = idempotencyTable
-    guard names.order.count == names.entries.count,
-      names.order.count <= namesMax,
-      names.order.allSatisfy({ names[$0.value]?.ordinal == $0.key })
+    let idempotency = idempotencyTable
+    guard idempotency.order.count == idempotency.entries.count,
+      idempotency.order.count <= idempotencyKeysMax,
+      idempotency.order.allSatisfy({ idempotency[$0.value]?.ordinal == $0.key })
     else { return "6: names and their order" }
     if let first = history.events.first, first.key.revision <= history.floor {
       return "7: an event below the floor"

@@ -2,7 +2,6 @@ internal import Primitives
 internal import Records
 
 extension ControlState {
-  /// Grants a lease.
   mutating func grantLease(
     _ ttlMilliseconds: UInt32, by agent: AgentID?, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -16,7 +15,7 @@ extension ControlState {
     return .leaseGranted(lease, ttlMilliseconds: ttlMilliseconds)
   }
 
-  /// Lets a lease's time start anew.
+  /// Restarts a lease's TTL.
   mutating func renewLease(
     _ lease: LeaseID, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -33,7 +32,7 @@ extension ControlState {
       lease, ttlMilliseconds: record.ttlMilliseconds, renewals: record.renewals)
   }
 
-  /// Ends a lease on its owner's wish.
+  /// Ends a lease at its owner's request.
   mutating func revokeLease(
     _ lease: LeaseID, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -41,7 +40,7 @@ extension ControlState {
     return end(lease, expired: false, &notices)
   }
 
-  /// Ends a lease whose time is up, unless a renewal was committed before.
+  /// Ends a lease whose TTL has elapsed, unless a renewal was committed first.
   mutating func expireLease(
     _ lease: LeaseID, _ renewals: UInt64, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -49,7 +48,7 @@ extension ControlState {
     return end(lease, expired: true, &notices)
   }
 
-  /// Ends a lease: deletes its keys, then lets go of its locks, then is gone.
+  /// Deletes a lease's keys, releases its locks and removes the lease, in that order.
   private mutating func end(
     _ lease: LeaseID, expired: Bool, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -66,10 +65,10 @@ extension ControlState {
         guard let record = keyTable.removeValue(forKey: attachment.name) else {
           preconditionFailure("lease \(lease) had the key \(attachment.name), which is not there")
         }
-        removed(attachment.name, record)
+        recordDeletion(attachment.name, record)
         keyCount += 1
       case .lock:
-        if letGo(of: attachment.name, lease, &notices) { lockCount += 1 }
+        if withdraw(from: attachment.name, lease, &notices) { lockCount += 1 }
       }
       detach(attachment.lease, attachment.kind, attachment.name)
     }
@@ -80,20 +79,19 @@ extension ControlState {
     return .leaseEnded(lease, keys: keyCount, locks: lockCount)
   }
 
-  /// Why nothing can be attached to a lease.
-  func attachmentProblem(_ lease: LeaseID) -> ControlRefusal? {
+  /// Returns a refusal if the lease is unknown or full.
+  func attachmentRefusal(_ lease: LeaseID) -> ControlRefusal? {
     guard let record = leaseTable[lease] else { return .leaseUnknown }
     return record.attachmentCount < bounds.attachmentsPerLease ? nil : .leaseFull
   }
 
-  /// Attaches a key or lock to a lease that has room.
+  /// Attaches a key or lock to a lease, which must not be full.
   mutating func attach(_ lease: LeaseID, _ kind: Attachment.Kind, _ name: ControlName) {
     let attachment = Attachment(lease: lease, kind: kind, name: name)
     attachments.insert(attachment, (), at: attachments.search(attachment))
     leaseTable[leaseTable.search(lease)].attachmentCount += 1
   }
 
-  /// Takes a key or lock off a lease.
   mutating func detach(_ lease: LeaseID, _ kind: Attachment.Kind, _ name: ControlName) {
     let attachment = Attachment(lease: lease, kind: kind, name: name)
     attachments.remove(at: attachments.search(attachment))

@@ -1,13 +1,13 @@
 internal import Primitives
 
 extension ControlState {
-  /// Takes a lock or queues for it.
+  /// Acquires a lock or queues for it.
   mutating func acquireLock(
     _ name: ControlName, _ lease: LeaseID, _ wait: Bool
   ) -> ControlOutcome {
     guard leaseTable.contains(lease) else { return .refused(.leaseUnknown) }
     let position = lockTable.search(name)
-    guard position.isFound else { return take(name, lease, at: position) }
+    guard position.isFound else { return acquireFreeLock(name, lease, at: position) }
     let lock = lockTable[position]
     if lock.holder == lease { return claim(position) }
     if let ahead = lock.waiters.firstIndex(where: { $0.lease == lease }) {
@@ -17,14 +17,14 @@ extension ControlState {
     return queue(name, Waiter(lease: lease), at: position)
   }
 
-  /// Takes a lock or queues for it for some time.
+  /// Acquires a lock or queues for it with a timeout.
   mutating func awaitLock(
     _ name: ControlName, _ lease: LeaseID, _ milliseconds: UInt32,
     _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     guard leaseTable.contains(lease) else { return .refused(.leaseUnknown) }
     let position = lockTable.search(name)
-    guard position.isFound else { return take(name, lease, at: position) }
+    guard position.isFound else { return acquireFreeLock(name, lease, at: position) }
     if lockTable[position].holder == lease { return claim(position) }
     let waiter = Waiter(lease: lease, wait: revision + 1, milliseconds: milliseconds)
     let outcome: ControlOutcome
@@ -43,8 +43,8 @@ extension ControlState {
     return outcome
   }
 
-  /// Tells a holder its token. It has asked by itself, so whatever becomes of the wait that led to
-  /// the lock does not concern it any more.
+  /// Returns the fencing token to the holder. The holder has requested the lock again, so
+  /// abandoning the wait that acquired it no longer releases it.
   private mutating func claim(
     _ position: ChunkedMap<ControlName, LockRecord>.Position
   ) -> ControlOutcome {
@@ -63,7 +63,7 @@ extension ControlState {
     guard ahead < ControlLimits.waitersPerLockMax, waiterCount < bounds.waiters else {
       return .refused(.tooManyWaiters)
     }
-    if let refusal = attachmentProblem(waiter.lease) { return .refused(refusal) }
+    if let refusal = attachmentRefusal(waiter.lease) { return .refused(refusal) }
     advance()
     waiterCount += 1
     attach(waiter.lease, .lock, name)
@@ -71,14 +71,13 @@ extension ControlState {
     return .lockQueued(ahead: UInt32(ahead))
   }
 
-  /// Takes a lock that nobody holds.
-  private mutating func take(
+  private mutating func acquireFreeLock(
     _ name: ControlName, _ lease: LeaseID, at position: ChunkedMap<ControlName, LockRecord>.Position
   ) -> ControlOutcome {
     guard lockTable.count < bounds.locks,
       storeBytes + name.bytes.count <= bounds.storeBytes
     else { return .refused(.storeFull) }
-    if let refusal = attachmentProblem(lease) { return .refused(refusal) }
+    if let refusal = attachmentRefusal(lease) { return .refused(refusal) }
     let token = advance()
     storeBytes += name.bytes.count
     attach(lease, .lock, name)
@@ -87,7 +86,7 @@ extension ControlState {
     return .lockHeld(token: token)
   }
 
-  /// Leaves the queue of a lock. Who got the lock in the meantime is told so.
+  /// Removes a lease from a lock's queue. Returns `lockHeld` if it has acquired the lock meanwhile.
   mutating func cancelWait(
     _ name: ControlName, _ lease: LeaseID, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -95,12 +94,12 @@ extension ControlState {
     if lock.holder == lease { return .lockHeld(token: lock.token) }
     guard lock.waiters.contains(where: { $0.lease == lease }) else { return .unchanged }
     advance()
-    _ = letGo(of: name, lease, &notices)
+    _ = withdraw(from: name, lease, &notices)
     detach(lease, .lock, name)
     return .waitCancelled
   }
 
-  /// Ends one wait; another one of the same lease, begun later, goes on.
+  /// Ends one wait. A later wait by the same lease is unaffected.
   mutating func endWait(
     _ name: ControlName, _ lease: LeaseID, _ wait: UInt64, _ isAbandoned: Bool,
     _ notices: inout [ControlNotice]
@@ -115,13 +114,13 @@ extension ControlState {
     return cancelWait(name, lease, &notices)
   }
 
-  /// Whether a wait goes on.
+  /// Whether a wait is still pending.
   package func isWaiting(_ name: ControlName, _ lease: LeaseID, _ wait: UInt64) -> Bool {
     lockTable[name]?.waiters.contains { $0.lease == lease && $0.wait == wait } == true
       || scopes.contains(where: { $0.value.isWaiting(name, lease, wait) })
   }
 
-  /// All waits that have an end, by lock: whose time a new leader starts.
+  /// All waits with a timeout, ordered by lock. A new leader starts their timers.
   package var waits: [ControlWait] {
     scopes.flatMap(\.value.waits)
       + lockTable.flatMap { name, lock in
@@ -132,30 +131,29 @@ extension ControlState {
       }
   }
 
-  /// Gives a lock back.
   mutating func releaseLock(
     _ name: ControlName, _ lease: LeaseID, _ token: UInt64?, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     guard let lock = lockTable[name], lock.holder == lease else { return .refused(.notHolder) }
     if let token, token != lock.token { return .refused(.staleToken(token: lock.token)) }
     advance()
-    _ = letGo(of: name, lease, &notices)
+    _ = withdraw(from: name, lease, &notices)
     detach(lease, .lock, name)
     return .lockReleased
   }
 
-  /// Takes a lease off a lock that it holds, which the next waiter gets, or waits for. Returns
-  /// whether it held the lock.
-  mutating func letGo(
-    of name: ControlName, _ lease: LeaseID, _ notices: inout [ControlNotice]
+  /// Removes a lease as a lock's holder or waiter. A released lock passes to the next waiter.
+  /// Returns whether the lease held the lock.
+  mutating func withdraw(
+    from name: ControlName, _ lease: LeaseID, _ notices: inout [ControlNotice]
   ) -> Bool {
     let position = lockTable.search(name)
     let lock = lockTable[position]
     guard lock.holder == lease else {
-      guard let place = lock.waiters.firstIndex(where: { $0.lease == lease }) else {
+      guard let index = lock.waiters.firstIndex(where: { $0.lease == lease }) else {
         preconditionFailure("lease \(lease) neither holds nor awaits \(name)")
       }
-      lockTable[position].waiters.remove(at: place)
+      lockTable[position].waiters.remove(at: index)
       waiterCount -= 1
       notices.append(.waitEnded(name: name, lease: lease))
       return false

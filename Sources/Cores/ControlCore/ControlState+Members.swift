@@ -2,7 +2,7 @@ internal import Primitives
 package import Records
 
 extension ControlState {
-  /// Says what a node is to be; one that was removed must be restored.
+  /// Sets a node's target role. A removed node requires `restoring`.
   mutating func setMember(
     _ node: NodeID, _ role: ControlRole, restoring: Bool, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -12,14 +12,14 @@ extension ControlState {
       if role != .voter && isLastFounder(node) { return .refused(.lastVoter) }
       return addMember(ControlMember(node: node, role: role), &notices)
     }
-    let former = memberTable[position].role
-    if former == nil && !restoring { return .refused(.memberRemoved) }
-    if former == role { return .unchanged }
-    if former == .voter && voterCount == 1 { return .refused(.lastVoter) }
-    return change(ControlMember(node: node, role: role), from: former, &notices)
+    let previous = memberTable[position].role
+    if previous == nil && !restoring { return .refused(.memberRemoved) }
+    if previous == role { return .unchanged }
+    if previous == .voter && voterCount == 1 { return .refused(.lastVoter) }
+    return change(ControlMember(node: node, role: role), from: previous, &notices)
   }
 
-  /// Removes a node. One that is not known is remembered as removed.
+  /// Removes a node. An unknown node is also recorded as removed.
   mutating func removeMember(
     _ node: NodeID, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
@@ -29,9 +29,9 @@ extension ControlState {
       if isLastFounder(node) { return .refused(.lastVoter) }
       return addMember(ControlMember(node: node, role: nil), &notices)
     }
-    guard let former = memberTable[position].role else { return .unchanged }
-    if former == .voter && voterCount == 1 { return .refused(.lastVoter) }
-    return change(ControlMember(node: node, role: nil), from: former, &notices)
+    guard let previous = memberTable[position].role else { return .unchanged }
+    if previous == .voter && voterCount == 1 { return .refused(.lastVoter) }
+    return change(ControlMember(node: node, role: nil), from: previous, &notices)
   }
 
   private mutating func addMember(
@@ -43,27 +43,27 @@ extension ControlState {
     return change(member, from: founders.contains(member.node) ? .voter : nil, &notices)
   }
 
-  /// Whether nobody but a founder, of whom nothing was said yet, is to vote.
+  /// Whether `node`, which has no member record yet, is an initial member and the only voter.
   private func isLastFounder(_ node: NodeID) -> Bool {
     voterCount == 1 && founders.contains(node)
   }
 
   private mutating func change(
-    _ member: ControlMember, from former: ControlRole?, _ notices: inout [ControlNotice]
+    _ member: ControlMember, from previous: ControlRole?, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     advance()
-    if former == .voter { voterCount -= 1 }
+    if previous == .voter { voterCount -= 1 }
     if member.role == .voter { voterCount += 1 }
     memberTable[member.node] = MemberRecord(role: member.role)
     notices.append(.memberChanged(member))
     return .memberChanged
   }
 
-  /// Changes a setting; the rules only rise.
+  /// Changes a setting. The protocol version never decreases.
   mutating func set(
     _ setting: ControlSetting, _ value: UInt64, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
-    guard setting.range.contains(value), setting != .rules || value >= settings.rules else {
+    guard setting.range.contains(value), setting != .rules || value >= settings.protocolVersion else {
       return .refused(.settingOutOfRange)
     }
     if settings[setting] == value { return .unchanged }
@@ -78,7 +78,7 @@ extension ControlState {
     memberTable.map { ControlMember(node: $0.key, role: $0.value.role) }
   }
 
-  /// What is known of a node; `nil`: nothing.
+  /// Returns a node's member record, if it has one.
   package func member(_ node: NodeID) -> ControlMember? {
     memberTable[node].map { ControlMember(node: node, role: $0.role) }
   }

@@ -2,9 +2,8 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// Restoring a state from bytes that a peer may have made up: every rule that later steps rely on
-/// is checked, so that what is accepted is a state that commands could have led to, as far as
-/// those steps can tell.
+/// Restores the state from an untrusted snapshot. Every invariant that later commands rely on is
+/// validated, so they cannot distinguish an accepted state from a reachable one.
 extension ControlState {
   /// Restores a state that reflects commands up to `index` at most; its history is empty.
   package init(
@@ -19,8 +18,8 @@ extension ControlState {
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
-    let rulesNeeded = format >= 4 ? ControlOperation.accessRules : WebhookTerms.rules
-    guard format > 2 ? settings.rules >= UInt64(rulesNeeded) : format == self.format else {
+    let requiredVersion = format >= 4 ? ControlOperation.accessVersion : WebhookSpec.protocolVersion
+    guard format > 2 ? settings.protocolVersion >= UInt64(requiredVersion) : format == self.format else {
       throw .notCanonical
     }
     try readMembers(span, &cursor)
@@ -98,7 +97,7 @@ extension ControlState {
       let lock = try LockRecord(from: span, at: &cursor, format: format)
       try lockTable.expectAscending(name)
       guard lock.token <= revision, lock.token >= lock.holder.value,
-        lock.hasSoundWaits(at: revision)
+        lock.hasValidWaits(at: revision)
       else { throw .invalid("a lock of another revision") }
       try charge(name.bytes.count)
       waiterCount += lock.waiters.count
@@ -115,8 +114,8 @@ extension ControlState {
   private mutating func readSessions(
     _ span: borrowing RawSpan, _ cursor: inout WireCursor
   ) throws(WireError) {
-    let forgotten = try cursor.readVariable(span, limit: appliedIndex)
-    sessionTable = SessionTable(forgottenThrough: forgotten)
+    let evicted = try cursor.readVariable(span, limit: appliedIndex)
+    sessionTable = SessionTable(evictedThrough: evicted)
     let count = try cursor.readCount(span, limit: bounds.sessions, bytesEach: 11)
     for _ in 0..<count {
       let number = try cursor.readUInt64(span)
@@ -143,7 +142,7 @@ extension ControlState {
   private mutating func readIdempotency(
     _ span: borrowing RawSpan, _ cursor: inout WireCursor
   ) throws(WireError) {
-    let count = try cursor.readCount(span, limit: namesMax, bytesEach: 50)
+    let count = try cursor.readCount(span, limit: idempotencyKeysMax, bytesEach: 50)
     var last: UInt64 = 0
     for _ in 0..<count {
       let name = try cursor.readIdentifier(span, of: ControlIdempotency.self)
@@ -152,7 +151,7 @@ extension ControlState {
       let index = format > 1 ? try cursor.readVariable(span, limit: appliedIndex) : 0
       guard index >= last else { throw .invalid("names out of their order") }
       last = index
-      idempotencyTable.remember(
+      idempotencyTable.insert(
         name, operation: operation, result: try readResult(span, &cursor), index: index)
     }
   }
@@ -164,13 +163,13 @@ extension ControlState {
     var counts: [AgentID?: Int] = [:]
     for _ in 0..<count {
       let webhook = try Webhook(from: span, at: &cursor)
-      try webhookTable.expectAscending(webhook.terms.id)
-      guard max(webhook.version, webhook.asked, webhook.progress.answered) <= revision else {
+      try webhookTable.expectAscending(webhook.spec.id)
+      guard max(webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted) <= revision else {
         throw .invalid("a webhook of a later revision")
       }
-      counts[webhook.terms.owner, default: 0] += 1
-      if counts[webhook.terms.owner, default: 0] > bounds.webhooksPerOwner { throw .overLimit }
-      webhookTable.append(webhook.terms.id, webhook)
+      counts[webhook.spec.owner, default: 0] += 1
+      if counts[webhook.spec.owner, default: 0] > bounds.webhooksPerOwner { throw .overLimit }
+      webhookTable.append(webhook.spec.id, webhook)
     }
     webhooksChanged = revision
   }
@@ -187,7 +186,7 @@ extension ControlState {
   }
 
   private func checked(owner: AgentID?) throws(WireError) -> AgentID? {
-    guard owner == nil || settings.rules >= UInt64(ControlOperation.accessRules) else {
+    guard owner == nil || settings.protocolVersion >= UInt64(ControlOperation.accessVersion) else {
       throw .invalid("an owner before its rules")
     }
     return owner
@@ -201,7 +200,7 @@ extension ControlState {
     return result
   }
 
-  /// Attaches keys and locks to their leases, which must exist and have room.
+  /// Attaches keys and locks to their leases, which must exist and not be full.
   private mutating func attachAll() throws(WireError) {
     var all: [Attachment] = []
     for (key, record) in keyTable {
@@ -215,9 +214,9 @@ extension ControlState {
     }
     all.sort()
     for attachment in all {
-      // Also refuses a lease that waits twice or for what it holds.
+      // Also rejects a lease that waits twice, or for a lock that it holds.
       try attachments.expectAscending(attachment)
-      if let refusal = attachmentProblem(attachment.lease) {
+      if let refusal = attachmentRefusal(attachment.lease) {
         throw refusal == .leaseUnknown ? .invalid("a lease that does not exist") : .overLimit
       }
       attachments.append(attachment, ())
@@ -227,7 +226,7 @@ extension ControlState {
 }
 
 extension ChunkedMap {
-  /// Refuses a key that does not come after all others.
+  /// Throws unless `key` is greater than all existing keys.
   func expectAscending(_ key: Key) throws(WireError) {
     if let last, !(last.key < key) { throw .notCanonical }
   }

@@ -2,32 +2,30 @@ internal import Crypto
 package import Primitives
 internal import Wire
 
-/// The state as bytes: the format, then its parts in the order in which they are written here.
-/// Format 2 belongs to rules 2 and later: it has the ends of waits, and when names were decided.
-/// Format 3 has webhooks at the end: a state without any has one of the first two.
-/// Format 4 has suspended agents behind the webhooks, of which there may then be none.
-/// Format 5 has swarms and their messages behind those.
+/// The snapshot encoding: a format byte, then the sections in the order written here. Format 2,
+/// used from protocol version 2, adds wait timeouts and the log index of each idempotency key.
+/// Format 3 appends webhooks; a state without any uses format 1 or 2. Format 4 appends suspended
+/// agents, and allows an empty list of webhooks. Format 5 appends swarms and their messages.
 ///
-/// Maps are written in the order of their keys and nothing follows from how they came about, so
-/// equal states give equal bytes. The history is no part of it.
+/// The encoding is canonical: maps are written in key order, regardless of how they were built. The
+/// event history is not included.
 extension ControlState {
   static let swarmsFormat: UInt8 = 5
 
-  /// The format that goes with the rules in force, and with what there is.
+  /// The snapshot format required by the active protocol version and the state's contents.
   var format: UInt8 {
     if !swarmTable.isEmpty { return ControlState.swarmsFormat }
     if !suspensions.isEmpty { return 4 }
     if !webhookTable.isEmpty { return 3 }
-    return settings.rules >= 2 ? 2 : 1
+    return settings.protocolVersion >= 2 ? 2 : 1
   }
 
-  /// The state's only form as bytes. Takes time in proportion to its size: call it on a copy, on
-  /// another thread.
+  /// The canonical encoding. O(state size), so call it on a copy, on another thread.
   package var snapshotBytes: [UInt8] {
-    // What an entry takes beside its name and value, at most, for the usual numbers.
-    let roomEach = 24
+    // The maximum bytes per entry besides its name and value, for typical numbers.
+    let entryOverhead = 24
     let entries = keyTable.count + leaseTable.count + lockTable.count + sessionTable.resultCount
-    var writer = WireWriter(capacity: storeBytes + roomEach * entries + 4_096)
+    var writer = WireWriter(capacity: storeBytes + entryOverhead * entries + 4_096)
     writer.write(format)
     writer.writeVariable(appliedIndex)
     writer.writeVariable(revision)
@@ -50,7 +48,7 @@ extension ControlState {
     return writer.bytes
   }
 
-  /// The hash of the state's bytes: equal for equal states. Takes time in proportion to its size.
+  /// The hash of the canonical encoding. O(state size).
   package var digest: Digest { Blake2b.hash(snapshotBytes, .controlState) }
 
   private func writeMembers(into writer: inout WireWriter) {
@@ -86,7 +84,7 @@ extension ControlState {
   }
 
   private func writeSessions(into writer: inout WireWriter) {
-    writer.writeVariable(sessionTable.forgottenThrough)
+    writer.writeVariable(sessionTable.evictedThrough)
     writer.writeVariable(UInt64(sessionTable.sessions.count))
     for (number, session) in sessionTable.sessions {
       writer.write(number)

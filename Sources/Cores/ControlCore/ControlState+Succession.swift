@@ -1,25 +1,25 @@
 internal import Primitives
 package import Records
 
-/// A state that goes over to another cluster, because its own is gone.
+/// Disaster recovery: carries the state of a lost cluster over to a new one.
 extension ControlState {
-  /// What the nodes of another cluster begin with: keys, settings, suspensions and webhooks, and
-  /// the names of operations that clients may repeat. Leases, with the keys and locks that hang on
-  /// them, members and the sessions of nodes end.
+  /// Returns the initial state of a successor cluster. It keeps keys, settings, suspensions,
+  /// webhooks and idempotency keys. It drops members, node sessions, and leases with their attached
+  /// keys and locks.
   ///
   /// - Parameters:
-  ///   - founders: the nodes that vote unless something else is agreed on.
-  ///   - leap: more commands than the old cluster can have carried out after this state. Versions
-  ///     and tokens that it gave out since are below all that the new one gives out.
-  ///   - cursor: where webhooks go on.
-  /// - Returns: the state, and nothing of the nodes that led to it.
-  package func succeeded(
-    by founders: [NodeID], leap: UInt64, webhookCursor cursor: String
+  ///   - founders: the initial voters.
+  ///   - indexGap: more commands than the old cluster can have applied after this state, so that
+  ///     every version and token it issued is below those of the new cluster.
+  ///   - cursor: the cursor at which webhooks resume.
+  /// - Returns: a state with no reference to the old nodes.
+  package func successor(
+    founders: [NodeID], indexGap: UInt64, webhookCursor cursor: String
   ) -> ControlState {
     var next = ControlState(bounds: bounds, founders: founders)
     next.settings = settings.restored
     next.suspensions = suspensions
-    next.appliedIndex = appliedIndex + leap
+    next.appliedIndex = appliedIndex + indexGap
     next.revision = next.appliedIndex
     for (key, record) in keyTable where record.lease == nil {
       next.storeBytes += key.bytes.count + record.value.count
@@ -28,7 +28,7 @@ extension ControlState {
     next.idempotencyTable = idempotencyTable
     for (id, webhook) in webhookTable {
       var moved = webhook
-      // Events are named by heights and lanes: those of the old cluster are no names in the new.
+      // Event IDs consist of heights and lanes, which are meaningless in the new cluster.
       moved.progress.cursor = cursor
       moved.progress.failure = nil
       moved.progress.dead = []

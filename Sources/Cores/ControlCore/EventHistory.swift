@@ -1,44 +1,42 @@
 internal import Primitives
 
-/// The latest events, for watches to catch up from. Revisions leave whole, the oldest first.
+/// The most recent events, from which watches catch up. Whole revisions are evicted, oldest first.
 struct EventHistory: Sendable {
-  /// Where an event stands.
-  struct Place: Comparable, Sendable {
-    /// When it happened.
+  /// An event's sort key.
+  struct Key: Comparable, Sendable {
     let revision: UInt64
-    /// Its place among the events of its revision.
+    /// The event's index within its revision.
     let ordinal: UInt32
 
-    static func < (left: Place, right: Place) -> Bool {
+    static func < (left: Key, right: Key) -> Bool {
       left.revision != right.revision
         ? left.revision < right.revision : left.ordinal < right.ordinal
     }
   }
 
-  /// The most events that one question looks at, beyond which it ends at the next revision.
-  static let lookedAtMax = 8_192
+  /// The number of events after which a query stops scanning at the next revision boundary.
+  static let scanMax = 8_192
 
-  /// The events.
-  private(set) var events = ChunkedMap<Place, ControlEvent>()
-  /// What they count.
+  private(set) var events = ChunkedMap<Key, ControlEvent>()
+  /// The total size of `events`.
   private(set) var byteCount = 0
-  /// Events at or before this revision may be gone; all later ones are here.
+  /// Events at or before this revision may be compacted; all later ones are retained.
   private(set) var floor: UInt64
 
-  /// Makes an empty history of a state of this revision.
+  /// Creates an empty history for a state at revision `floor`.
   init(floor: UInt64) {
     self.floor = floor
   }
 
-  /// Adds an event, of the revision of the last one or a later one.
+  /// Appends an event. Revisions must not decrease.
   mutating func append(_ event: ControlEvent, revision: UInt64) {
     var ordinal: UInt32 = 0
     if let last = events.last?.key, last.revision == revision { ordinal = last.ordinal + 1 }
     byteCount += event.byteCount
-    events.append(Place(revision: revision, ordinal: ordinal), event)
+    events.append(Key(revision: revision, ordinal: ordinal), event)
   }
 
-  /// Lets the oldest revisions go until the bounds are kept.
+  /// Evicts the oldest revisions until the history is within `bounds`.
   mutating func trim(to bounds: ControlBounds) {
     while events.count > bounds.historyEvents
       || byteCount > bounds.historyBytes
@@ -52,30 +50,30 @@ struct EventHistory: Sendable {
     }
   }
 
-  /// The wanted events after a revision, at least one whole revision and about `limit` events at
-  /// most; `latest` is the state's revision.
-  func answer(
+  /// Returns the matching events after a revision: at least one whole revision and about `limit`
+  /// events at most; `latest` is the state's revision.
+  func query(
     after: UInt64, matching filter: ControlFilter, limit: Int, latest: UInt64
-  ) -> ControlWatchAnswer {
+  ) -> ControlWatchResponse {
     if after < floor { return .compacted(oldest: floor) }
-    var wanted: [ControlEventRecord] = []
-    var lookedAt = 0
+    var matches: [ControlEventRecord] = []
+    var scanned = 0
     var bytes = 0
     var previous = after
-    for (place, event) in events.entries(after: Place(revision: after, ordinal: .max)) {
+    for (key, event) in events.entries(after: Key(revision: after, ordinal: .max)) {
       let isFull =
-        wanted.count >= limit || bytes >= ControlLimits.answerBytesMax
-        || lookedAt >= EventHistory.lookedAtMax
-      if place.revision != previous {
-        if isFull { return .events(wanted, through: previous) }
-        previous = place.revision
+        matches.count >= limit || bytes >= ControlLimits.responseBytesMax
+        || scanned >= EventHistory.scanMax
+      if key.revision != previous {
+        if isFull { return .events(matches, through: previous) }
+        previous = key.revision
       }
-      lookedAt += 1
-      if filter.wants(event) {
-        wanted.append(ControlEventRecord(revision: place.revision, event: event))
+      scanned += 1
+      if filter.matches(event) {
+        matches.append(ControlEventRecord(revision: key.revision, event: event))
         bytes += event.byteCount
       }
     }
-    return .events(wanted, through: max(after, latest))
+    return .events(matches, through: max(after, latest))
   }
 }

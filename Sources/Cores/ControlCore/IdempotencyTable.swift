@@ -1,50 +1,44 @@
 internal import Primitives
 
-/// The results of the latest operations that clients gave names to. How long they stay is the
-/// state's matter.
+/// The results of recent operations, by idempotency key. `ControlState` controls their retention.
 ///
-/// Every decision is remembered, refusals too: a name is decided once, so that a client that was
-/// refused through one node cannot see its first attempt, sent through another, take effect later.
+/// Refusals are stored too. Each key has exactly one result, so a client that was rejected through
+/// one node cannot see its first attempt, sent through another, take effect later.
 struct IdempotencyTable: Sendable {
-  /// What a name stands for.
   struct Entry: Sendable {
-    /// The operation.
+    /// The hash of the operation.
     let operation: Digest
-    /// What it came to.
     let result: ControlResult
-    /// The index at which that was decided; 0 under the first rules.
+    /// The log index at which it was applied; 0 under protocol version 1.
     let index: UInt64
-    /// Its place in the order of arrival.
+    /// The entry's key in `order`.
     let ordinal: UInt64
   }
 
-  /// The entries by name.
   private(set) var entries = ChunkedMap<Identifier<ControlIdempotency>, Entry>()
-  /// The names in the order of arrival.
+  /// The keys in arrival order.
   private(set) var order = ChunkedMap<UInt64, Identifier<ControlIdempotency>>()
 
-  /// What is remembered of a name.
-  subscript(name: Identifier<ControlIdempotency>) -> Entry? { entries[name] }
+  subscript(key: Identifier<ControlIdempotency>) -> Entry? { entries[key] }
 
-  /// Remembers a name that is not known.
-  mutating func remember(
-    _ name: Identifier<ControlIdempotency>, operation: Digest, result: ControlResult, index: UInt64
+  /// Inserts a key, which must be new.
+  mutating func insert(
+    _ key: Identifier<ControlIdempotency>, operation: Digest, result: ControlResult, index: UInt64
   ) {
     let ordinal = order.last.map { $0.key + 1 } ?? 0
-    let position = entries.search(name)
+    let position = entries.search(key)
     entries.insert(
-      name, Entry(operation: operation, result: result, index: index, ordinal: ordinal),
+      key, Entry(operation: operation, result: result, index: index, ordinal: ordinal),
       at: position)
-    order.append(ordinal, name)
+    order.append(ordinal, key)
   }
 
-  /// Forgets the oldest names until there are no more than these.
+  /// Evicts the oldest keys until at most `count` remain.
   mutating func trim(to count: Int) {
-    while order.count > count { forgetOldest() }
+    while order.count > count { evictOldest() }
   }
 
-  /// Forgets the oldest name.
-  mutating func forgetOldest() {
+  mutating func evictOldest() {
     if let oldest = order.popFirst() { entries.removeValue(forKey: oldest.value) }
   }
 }

@@ -1,11 +1,11 @@
 internal import Wire
 
-/// A lock in a snapshot, without its name: with the ends of waits in format 2, like `ControlLock`
-/// in format 1.
+/// The snapshot encoding of a lock, without its name. Format 1 matches `ControlLock`; format 2 adds
+/// wait timeouts.
 extension LockRecord {
-  /// Whether waits began after their leases and before now, and the one that led to the lock before
-  /// its token.
-  func hasSoundWaits(at revision: UInt64) -> Bool {
+  /// Whether every wait began after its lease was granted and no later than `revision`, and the
+  /// holder's wait before its token.
+  func hasValidWaits(at revision: UInt64) -> Bool {
     guard wait == 0 || (holder.value < wait && wait < token) else { return false }
     return waiters.allSatisfy { waiter in
       waiter.wait == 0
@@ -15,7 +15,7 @@ extension LockRecord {
     }
   }
 
-  /// Appends it in format 2.
+  /// Encodes the lock in format 2.
   func encode(into writer: inout WireWriter) {
     holder.encode(into: &writer)
     writer.writeVariable(token)

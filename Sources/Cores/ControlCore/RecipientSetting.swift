@@ -1,21 +1,21 @@
 internal import Primitives
 internal import Wire
 
-/// The setting `backupRecipients`, which is a list of public keys and therefore no
+/// The setting `backupRecipients`, which is a list of public keys and therefore not a
 /// `ControlSetting`.
 package enum RecipientSetting {
   /// The name in the API.
   package static let name = "backupRecipients"
-  /// The protocol version that brought it.
-  package static let rules: UInt16 = 7
-  /// The greatest number of recipients.
+  /// The protocol version that introduced the setting.
+  package static let protocolVersion: UInt16 = 7
+  /// The maximum number of recipients.
   package static let countMax = 16
   /// Its tag among the settings of a snapshot.
   static let tag: UInt8 = 5
 }
 
 extension ControlCoder {
-  /// The value of `backupRecipients`.
+  /// Encodes or decodes the value of `backupRecipients`.
   mutating func recipients(_ keys: [Digest], _ span: borrowing RawSpan) throws(Failure) -> [Digest]
   {
     let limit = RecipientSetting.countMax

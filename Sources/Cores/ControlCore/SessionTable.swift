@@ -1,46 +1,44 @@
 internal import Primitives
 
-/// The sessions and the results that they have not acknowledged: what makes a repeated command
-/// harmless (Lee, Park, Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large
-/// Scale and Low Latency", SOSP 2015; Ongaro 2014, section 6.3).
+/// Sessions and their unacknowledged results, used to deduplicate retried commands (Lee, Park,
+/// Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large Scale and Low
+/// Latency", SOSP 2015; Ongaro 2014, section 6.3).
 ///
-/// A session that was not used for long is forgotten. So that none of its commands is then taken
-/// for a new one, the table keeps the greatest index at which a forgotten session was used:
-/// whoever was opened before that index and is not here may have been forgotten.
+/// The least recently used session is evicted. So that its commands are not mistaken for new ones,
+/// the table keeps the highest index at which an evicted session was used: an unknown session
+/// opened before that index may have been evicted.
 struct SessionTable: Sendable {
-  /// What is known of one session.
   struct Session: Sendable {
     /// The index of its latest command.
     var lastUsed: UInt64
-    /// Its commands below this number are done with.
+    /// Commands with a lower sequence number are acknowledged.
     var acknowledgedBelow: UInt64
-    /// The results of its commands from there on.
+    /// The results of unacknowledged commands, by sequence number.
     var results = ChunkedMap<UInt64, ControlResult>()
   }
 
-  /// What a command is to its session.
+  /// The result of the duplicate check.
   enum Admission {
-    /// One that was not applied yet, or one without a session.
+    /// The command has not been applied, or has no session.
     case fresh
-    /// One that was applied, with this result.
-    case known(ControlResult)
-    /// One that cannot be told apart from applied ones, or that has no room.
+    /// The command was already applied, with this result.
+    case duplicate(ControlResult)
+    /// The command may be a duplicate, or its session is full.
     case refused(ControlRefusal)
   }
 
   /// The sessions by number.
   private(set) var sessions = ChunkedMap<UInt64, Session>()
-  /// The results of all sessions.
+  /// The number of results across all sessions.
   private(set) var resultCount = 0
-  /// The greatest index at which a forgotten session was used.
-  private(set) var forgottenThrough: UInt64 = 0
+  /// The highest index at which an evicted session was used.
+  private(set) var evictedThrough: UInt64 = 0
 
-  /// Makes an empty table, or one whose sessions follow.
-  init(forgottenThrough: UInt64 = 0) {
-    self.forgottenThrough = forgottenThrough
+  init(evictedThrough: UInt64 = 0) {
+    self.evictedThrough = evictedThrough
   }
 
-  /// Looks a command up that is applied at `index`, and notes that its session was used.
+  /// Checks whether the command at `index` is a duplicate, and marks its session as used.
   mutating func admit(
     _ command: ControlCommand, index: UInt64, _ bounds: ControlBounds,
     into notices: inout [ControlNotice]
@@ -48,12 +46,12 @@ struct SessionTable: Sendable {
     if command.session.number == 0 { return .fresh }
     let position = sessions.search(command.session.number)
     guard position.isFound else {
-      if command.session.openedAt < forgottenThrough { return .refused(.sessionExpired) }
+      if command.session.openedAt < evictedThrough { return .refused(.sessionExpired) }
       sessions.insert(
         command.session.number,
         Session(lastUsed: index, acknowledgedBelow: command.acknowledgedBelow), at: position)
       if sessions.count > bounds.sessions {
-        forgetOldest(but: command.session.number, into: &notices)
+        evictOldest(except: command.session.number, into: &notices)
       }
       return .fresh
     }
@@ -63,36 +61,36 @@ struct SessionTable: Sendable {
       resultCount -= sessions[position].results.removeAll(below: command.acknowledgedBelow)
     }
     if command.sequence < sessions[position].acknowledgedBelow { return .refused(.stale) }
-    if let result = sessions[position].results[command.sequence] { return .known(result) }
+    if let result = sessions[position].results[command.sequence] { return .duplicate(result) }
     if sessions[position].results.count >= bounds.resultsPerSession {
       return .refused(.tooManyUnacknowledged)
     }
     return .fresh
   }
 
-  /// Keeps the result of a command that was admitted as fresh.
-  mutating func remember(
+  /// Stores the result of a command that was admitted as fresh.
+  mutating func record(
     _ result: ControlResult, of command: ControlCommand, _ bounds: ControlBounds,
     into notices: inout [ControlNotice]
   ) {
     if command.session.number == 0 { return }
     let position = sessions.search(command.session.number)
-    let place = sessions[position].results.search(command.sequence)
-    sessions[position].results.insert(command.sequence, result, at: place)
+    let slot = sessions[position].results.search(command.sequence)
+    sessions[position].results.insert(command.sequence, result, at: slot)
     resultCount += 1
     while resultCount > bounds.results {
-      forgetOldest(but: command.session.number, into: &notices)
+      evictOldest(except: command.session.number, into: &notices)
     }
   }
 
-  /// Adds a session as a snapshot states it, behind all others.
+  /// Appends a session from a snapshot. Numbers must ascend.
   mutating func append(_ number: UInt64, _ session: Session) {
     sessions.append(number, session)
     resultCount += session.results.count
   }
 
-  /// Forgets the session that was not used for longest.
-  private mutating func forgetOldest(but kept: UInt64, into notices: inout [ControlNotice]) {
+  /// Evicts the least recently used session.
+  private mutating func evictOldest(except kept: UInt64, into notices: inout [ControlNotice]) {
     var oldest: (number: UInt64, lastUsed: UInt64)?
     for (number, session) in sessions where number != kept {
       if session.lastUsed < oldest?.lastUsed ?? .max { oldest = (number, session.lastUsed) }
@@ -101,7 +99,7 @@ struct SessionTable: Sendable {
       preconditionFailure("no session but \(kept) to forget, with \(resultCount) results")
     }
     resultCount -= session.results.count
-    forgottenThrough = max(forgottenThrough, session.lastUsed)
+    evictedThrough = max(evictedThrough, session.lastUsed)
     notices.append(.sessionForgotten(number: oldest.number))
   }
 }

@@ -65,7 +65,7 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   /// What is wanted.
-  package let terms: WebhookTerms
+  package let terms: WebhookSpec
   /// How far it is.
   package private(set) var progress: WebhookProgress
   /// Whether there is something to say that another node would have to know at once.
@@ -84,12 +84,12 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// Goes on from where the control state is.
   package init(_ webhook: Webhook) {
-    terms = webhook.terms
+    terms = webhook.spec
     progress = webhook.progress
     version = webhook.version
     told = webhook.progress
-    asked = webhook.progress.answered
-    hear(webhook.asked)
+    asked = webhook.progress.redeliveryCompleted
+    hear(webhook.redeliveryRequested)
   }
 
   // MARK: Events
@@ -140,7 +140,7 @@ package struct WebhookDeliveryQueue: Sendable {
     switch outcome {
     case .unwanted:
       progress.isEnded = true
-      progress.answered = asked
+      progress.redeliveryCompleted = asked
       lost = []
       found = nil
     case .taken where isDead:
@@ -212,7 +212,7 @@ package struct WebhookDeliveryQueue: Sendable {
     found = parcel
     if parcel == nil {
       hasNews = true
-      bury(event, .forgotten, at: milliseconds)
+      bury(event, .eventExpired, at: milliseconds)
     }
   }
 
@@ -231,7 +231,7 @@ package struct WebhookDeliveryQueue: Sendable {
 
   private mutating func endSearch(for event: String) {
     lost.removeAll { $0 == event }
-    if lost.isEmpty { progress.answered = asked }
+    if lost.isEmpty { progress.redeliveryCompleted = asked }
   }
 
   /// Hears of a wish to send again what has failed.
@@ -241,14 +241,14 @@ package struct WebhookDeliveryQueue: Sendable {
     progress.isEnded = false
     progress.failure?.retryMilliseconds = 0
     lost = progress.dead.map(\.event)
-    if lost.isEmpty { progress.answered = asked }
+    if lost.isEmpty { progress.redeliveryCompleted = asked }
     hasNews = true
   }
 
   // MARK: What others have to know
 
   /// Says how far it is.
-  package mutating func tell() -> WebhookNews {
+  package mutating func tell() -> WebhookUpdate {
     told = progress
     hasNews = false
     return .progress(terms.id, since: version, progress)
@@ -266,7 +266,7 @@ package struct WebhookDeliveryQueue: Sendable {
       // What was said last has not come there, or not yet.
       hasNews = true
     }
-    hear(webhook.asked)
+    hear(webhook.redeliveryRequested)
     return true
   }
 }

@@ -17,10 +17,10 @@ package protocol ControlBackend: AnyObject {
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void)
   /// What the control state here answers, whether or not it is up to date.
-  func answer(_ query: ControlQuery) -> ControlAnswer
+  func answer(_ query: ControlQuery) -> ControlQueryResult
   /// What a watch is to show of the history after a revision, at most so many events besides those
   /// that share the last one's revision.
-  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer
+  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse
   /// The protocol version for commands. A swarm's is lower while it replays its ledger.
   var commandRules: UInt16 { get }
   /// The latest revision of the control state here.
@@ -44,7 +44,7 @@ package protocol ControlWatching: AnyObject {
   func eventsAdded()
   /// The whole state was replaced: the history before it is gone.
   func restored()
-  /// The instant that `wakeControlWatch` was asked for has come.
+  /// The instant that `scheduleControlTimer` was asked for has come.
   func timeReached()
 }
 

@@ -116,7 +116,7 @@ extension ControlHandler {
   ) throws(APIProblem) -> Deferred<ControlResult> {
     var operation = operation
     if let agent = context.credentials.agent?.agent, operation.subjects != nil,
-      backend.commandRules >= ControlOperation.accessRules
+      backend.commandRules >= ControlOperation.accessVersion
     {
       operation = .asAgent(agent, operation)
     }
@@ -140,7 +140,7 @@ extension ControlHandler {
   /// with what `make` makes of that; where that is nothing, with the problem that `absence` names.
   package func query<Result: DescribedObject>(
     _ query: ControlQuery, _ level: ControlReadLevel? = nil, orElse absence: String = "",
-    _ make: @escaping (ControlAnswer.Content) -> Result?
+    _ make: @escaping (ControlQueryResult.Content) -> Result?
   ) throws(APIProblem) -> Deferred<Fresh<Result>> {
     let isLocal = context.options.consistency == "local"
     let level = level ?? (isLocal ? .local : .linearizable)

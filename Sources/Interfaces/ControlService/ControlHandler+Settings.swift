@@ -18,7 +18,7 @@ extension Endpoint<ControlHandler> {
 
 extension ControlSetting {
   /// The names of the settings that clients can see and change.
-  package static let clientNames = ofClients.map(\.name) + [RecipientSetting.name]
+  package static let clientNames = clientVisible.map(\.name) + [RecipientSetting.name]
 }
 
 private struct SettingRequest: Request {
@@ -53,8 +53,8 @@ private struct SettingsView: DescribedObject {
   static let properties: [Property<SettingsView>] = [
     Property(
       "settings",
-      of: ControlSetting.ofClients.map { setting in
-        guard let words = setting.words else {
+      of: ControlSetting.clientVisible.map { setting in
+        guard let words = setting.valueNames else {
           // Optional, since released nodes lack it.
           if setting == .swarmsMax || setting == .retentionSeconds {
             return Property(optional: setting.name) { $0.settings[setting] }
@@ -125,7 +125,7 @@ extension ControlHandler {
     guard plane.access.swarmID == nil || operation.isScopable else {
       throw APIProblem(.forbidden, "\(name) is a setting of the cluster; use /v1/settings")
     }
-    try clock.requireRules(operation.rules, "\(name) can be set")
+    try clock.requireRules(operation.requiredVersion, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }
 
@@ -136,7 +136,7 @@ extension ControlHandler {
       let known = ControlSetting.clientNames.joined(separator: ", ")
       throw APIProblem(.notFound, "unknown setting; valid settings: \(known)")
     }
-    if let words = setting.words {
+    if let words = setting.valueNames {
       let word: String = try request.read(.word(words))
       guard word != words[0] || !plane.access.floor.contains(setting) else {
         throw APIProblem(

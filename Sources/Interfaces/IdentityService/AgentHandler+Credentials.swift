@@ -149,7 +149,7 @@ extension AgentHandler {
     _ request: SuspensionRequest
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
     let agent = try known(try context.agentID()).agent
-    try backend.requireRules(ControlOperation.accessRules, "agents can be suspended")
+    try backend.requireRules(ControlOperation.accessVersion, "agents can be suspended")
     let order = { () throws(APIProblem) in
       try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
         SuspendedAgent(agent: agent, isSuspended: request.isSuspended)

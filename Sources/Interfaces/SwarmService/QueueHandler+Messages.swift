@@ -122,7 +122,7 @@ extension QueueHandler {
       throw APIProblem(.forbidden, "share requires the swarm's admin token")
     }
     return try swarms.control.synchronize().then { () throws(APIProblem) in
-      var terms = MessageTerms(
+      var terms = MessageSpec(
         to: try shared.peer(named: request.target, for: kind).number, kind,
         body: Array(request.body.utf8))
       let body = try MessageBody.read(terms)
@@ -210,7 +210,7 @@ extension QueueHandler {
     throws(APIProblem) -> Deferred<[MessageView]>
   {
     guard index < messages.count else { return .now(messages) }
-    let isWanted = messages[index].message.terms.kind == .handoff && backend.now < deadline
+    let isWanted = messages[index].message.spec.kind == .handoff && backend.now < deadline
     return try (isWanted ? exchange.fetch(messages[index].message) : .now(nil)).then {
       content throws(APIProblem) in
       var messages = messages
@@ -224,11 +224,11 @@ extension QueueHandler {
   {
     let (kinds, id) = (try claimable(), UInt64(context.names[0]))
     return try swarms.control.synchronize().then { () throws(APIProblem) -> Deferred<String> in
-      let message = try message(id) { $0.terms.target == own }.message
-      guard kinds.contains(message.terms.kind) else {
-        throw APIProblem(.forbidden, "the caller cannot settle a \(message.terms.kind) message")
+      let message = try message(id) { $0.spec.target == own }.message
+      guard kinds.contains(message.spec.kind) else {
+        throw APIProblem(.forbidden, "the caller cannot settle a \(message.spec.kind) message")
       }
-      guard verdict == .ack, message.terms.kind == .handoff else { return .now(request.result) }
+      guard verdict == .ack, message.spec.kind == .handoff else { return .now(request.result) }
       guard message.state == .claimed, message.token == request.token else {
         return .now(String(decoding: message.result, as: UTF8.self))
       }

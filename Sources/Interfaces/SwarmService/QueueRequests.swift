@@ -21,7 +21,7 @@ struct MessageRequest: Request {
       "to", .token(1...SwarmGenesis.nameBytesMax), \.target, isRequired: true, "The target swarm."),
     Field("kind", .word(kinds), \.kind, isRequired: true, "The kind of message."),
     Field(
-      "body", .json(1...MessageTerms.bodyBytesMax), \.body, isRequired: true,
+      "body", .json(1...MessageSpec.bodyBytesMax), \.body, isRequired: true,
       "handoff: {question}. sync: {collection, everySeconds}. share: {memoryBytes, agents,"
         + " seconds}. notify: any JSON of up to 4 KiB, which every node stores."),
     Field(
@@ -63,7 +63,7 @@ struct MessageBody: Request {
     }
   }
 
-  static func read(_ terms: MessageTerms) throws(APIProblem) -> MessageBody {
+  static func read(_ terms: MessageSpec) throws(APIProblem) -> MessageBody {
     guard terms.kind != .notify else { return MessageBody() }
     // What is not JSON breaks the rule as null does.
     let value = (try? JSONValue.parse(terms.body)) ?? .null
@@ -146,7 +146,7 @@ struct MessageView: DescribedObject {
 
   init(_ message: QueuedMessage, in state: ControlState) {
     self.message = message
-    names = (state.swarm(message.source)?.name, state.swarm(message.terms.target)?.name)
+    names = (state.swarm(message.source)?.name, state.swarm(message.spec.target)?.name)
   }
 
   static let states = QueuedMessage.State.caseNames.filter { $0 != "delayed" }
@@ -156,9 +156,9 @@ struct MessageView: DescribedObject {
     Property("id") { $0.message.id },
     Property("source", note: "The sending swarm; null if it was terminated.") { $0.names.source },
     Property("to") { $0.names.target ?? "" },
-    Property("kind", as: .word(MessageRequest.kinds)) { "\($0.message.terms.kind)" },
-    Property("body") { StoredJSON(String(decoding: $0.message.terms.body, as: UTF8.self)) },
-    Property("priority") { Int($0.message.terms.priority) },
+    Property("kind", as: .word(MessageRequest.kinds)) { "\($0.message.spec.kind)" },
+    Property("body") { StoredJSON(String(decoding: $0.message.spec.body, as: UTF8.self)) },
+    Property("priority") { Int($0.message.spec.priority) },
     Property("state", as: .word(states)) { "\($0.message.shownState)" },
     Property("attempts") { $0.message.attempts },
     Property("result") {

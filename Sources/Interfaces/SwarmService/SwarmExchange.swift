@@ -54,7 +54,7 @@ package struct SwarmExchange {
     [UInt8]
   > {
     try shared.requireSwarm()
-    let body = try MessageBody.read(message.terms)
+    let body = try MessageBody.read(message.spec)
     guard let id = body.question else { return try records(in: body.collection, after: key) }
     guard let known = shared.backend.summary(of: id) else {
       throw shared.backend.unknownQuestion(id)
@@ -151,7 +151,7 @@ package struct SwarmExchange {
   package func copyRecords(
     of message: QueuedMessage, as agent: AgentID?, after key: String = "", count: Int = 0
   ) throws(APIProblem) -> Deferred<Int> {
-    let collection = try MessageBody.read(message.terms).collection
+    let collection = try MessageBody.read(message.spec).collection
     guard let writer = agent.flatMap(shared.backend.agent),
       !shared.backend.isSuspended(writer.agent), writer.capabilities != .readOnly
     else {

@@ -29,10 +29,10 @@ final class ControlLog {
   fileprivate(set) var faultLease: FaultLease?
   var leader: NodeID? = NodeID(key: TestNode.key.publicKey)
   var staleMilliseconds: UInt64? = 12
-  fileprivate(set) var state = ControlState(rules: 2)
+  fileprivate(set) var state = ControlState(protocolVersion: 2)
   fileprivate(set) var index: UInt64 = 0
   /// The rules in force; new ones begin with an empty state.
-  var rules: UInt16 = 2 { didSet { state = ControlState(rules: rules) } }
+  var rules: UInt16 = 2 { didSet { state = ControlState(protocolVersion: rules) } }
   fileprivate(set) var deadlines: [Instant] = []
   fileprivate(set) var names: [Identifier<ControlIdempotency>?] = []
   fileprivate(set) var levels: [ControlReadLevel] = []
@@ -70,7 +70,7 @@ extension TestNode: ControlBackend {
         let stale = level == .linearizable ? 0 : control.staleMilliseconds
         completion(
           .answer(
-            control.state.answer(query),
+            control.state.evaluate(query),
             ControlFreshness(
               staleMilliseconds: stale, index: control.index, leader: control.leader)))
       }
@@ -146,11 +146,11 @@ extension TestNode: ControlBackend {
 
   func events(
     after revision: UInt64, _ filter: ControlFilter, limit: Int
-  ) -> ControlWatchAnswer {
+  ) -> ControlWatchResponse {
     control.state.events(after: revision, matching: filter, limit: limit)
   }
 
-  func answer(_ query: ControlQuery) -> ControlAnswer { control.state.answer(query) }
+  func answer(_ query: ControlQuery) -> ControlQueryResult { control.state.evaluate(query) }
 
   var settings: ControlSettings { control.state.settings }
 

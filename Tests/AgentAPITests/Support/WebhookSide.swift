@@ -19,7 +19,7 @@ final class WebhookSide: WebhookBackend {
   /// Begins a node, or one that has run before anew.
   init(over node: TestNode? = nil) {
     http = TestClient(over: node ?? TestNode())
-    if node == nil { http.node.control.rules = WebhookTerms.rules }
+    if node == nil { http.node.control.rules = WebhookSpec.protocolVersion }
     holders = [http.node.node]
     desk = WebhookDispatcher(for: http.api.service.events, at: self)
     http.api.service.webhooks = desk

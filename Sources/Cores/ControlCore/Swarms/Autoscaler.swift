@@ -26,7 +26,7 @@ package struct Autoscaler: Sendable {
 
   package init() {}
 
-  /// Takes a sample, and returns the scale to propose if a step is due.
+  /// Records a sample, and returns the scale to propose if a step is due.
   package mutating func step(_ swarm: SwarmRecord, _ sample: Sample, at now: UInt64)
     -> SwarmCapacity?
   {

@@ -5,7 +5,7 @@ extension ControlState {
   /// The maximum number of timeouts that one command processes.
   private static let timeoutsMax = 1_024
 
-  mutating func enqueue(_ terms: MessageTerms, from source: SwarmRecord, at now: UInt64)
+  mutating func enqueue(_ terms: MessageSpec, from source: SwarmRecord, at now: UInt64)
     throws(SwarmRefusal) -> Bool
   {
     guard let target = swarmTable[terms.target] else { throw .unknownSwarm }
@@ -13,7 +13,7 @@ extension ControlState {
     guard target.drainingMilliseconds == nil else { throw .terminating }
     if terms.kind == .share { try checkLoan(terms.amount, from: source) }
     var message = QueuedMessage(
-      id: revision + 1, source: source.number, terms: terms, sentMilliseconds: now,
+      id: revision + 1, source: source.number, spec: terms, sentMilliseconds: now,
       dueMilliseconds: 0)
     guard queue.openCount(for: target.number) < bounds.messagesPerSwarm,
       queue.openByteCount + message.byteCount <= bounds.queueBytes
@@ -48,33 +48,33 @@ extension ControlState {
 
   /// Whether both swarms of a message still exist and agree to it.
   package func permits(_ message: QueuedMessage) -> Bool {
-    guard let target = swarmTable[message.terms.target] else { return false }
-    return swarmTable[message.source]?.maySend(message.terms.kind, to: target) ?? false
+    guard let target = swarmTable[message.spec.target] else { return false }
+    return swarmTable[message.source]?.maySend(message.spec.kind, to: target) ?? false
   }
 
   mutating func settle(
     _ id: UInt64, in target: SwarmNumber, token: UInt64, _ verdict: QueuedMessage.Verdict,
     result: [UInt8], at now: UInt64
   ) throws(SwarmRefusal) -> Bool {
-    guard var message = queue[id], message.terms.target == target else { throw .unknownMessage }
+    guard var message = queue[id], message.spec.target == target else { throw .unknownMessage }
     guard message.token == token else { throw .claimLost }
     if (verdict, message.state) == (.ack, .done) || (verdict, message.state) == (.reject, .rejected)
     {
       return false
     }
     guard message.state == .claimed else { throw .claimLost }
-    let next = now + UInt64(message.terms.periodSeconds) * 1_000
+    let next = now + UInt64(message.spec.periodSeconds) * 1_000
     switch verdict {
     case .retry: message.backOff(at: now)
     case .reject: message.finish(as: .rejected, at: now)
-    case .ack where message.terms.kind == .sync && now < next && next < message.expiresMilliseconds:
+    case .ack where message.spec.kind == .sync && now < next && next < message.expiresMilliseconds:
       (message.state, message.dueMilliseconds, message.attempts) = (.delayed, next, 0)
     case .ack:
-      if message.terms.kind == .share {
+      if message.spec.kind == .share {
         guard permits(message), var lender = swarmTable[message.source] else { throw .isolation }
-        try checkLoan(message.terms.amount, from: lender)
+        try checkLoan(message.spec.amount, from: lender)
         lender.loans.append(
-          BudgetLoan(borrower: target, amount: message.terms.amount, endMilliseconds: next))
+          BudgetLoan(borrower: target, amount: message.spec.amount, endMilliseconds: next))
         store(lender)
       }
       message.finish(as: .done, at: now)
@@ -84,7 +84,7 @@ extension ControlState {
     return true
   }
 
-  /// Deletes the messages to a swarm that is gone. Their senders keep no trace of its name.
+  /// Deletes the messages to a removed swarm. Their senders keep no trace of its name.
   mutating func dropMessages(to swarm: SwarmNumber) {
     for message in queue.first(.max, of: .inbox(swarm)) { queue[message.id] = nil }
   }
@@ -108,7 +108,7 @@ extension ControlState {
     }
   }
 
-  /// Returns a swarm's present limits, after scaling and loans; 0 agents is no limit.
+  /// Returns a swarm's current limits, after scaling and loans; 0 agents is no limit.
   package func limits(of swarm: SwarmRecord) -> SwarmCapacity {
     let lent = ControlState.sum(swarm.loans)
     let borrowed = ControlState.sum(
@@ -121,7 +121,7 @@ extension ControlState {
 
   // MARK: Timeouts
 
-  /// The time from which on `expireSwarmTimers` has something to do.
+  /// The earliest time at which `expireSwarmTimers` has work to do.
   package var nextSwarmTimeout: UInt64? {
     var times = [queue.nextDue?.dueMilliseconds]
     for (_, swarm) in swarmTable {

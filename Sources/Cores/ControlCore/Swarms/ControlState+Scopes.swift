@@ -5,45 +5,45 @@ internal import Wire
 
 /// A swarm's *scope*: its keys, leases, locks, webhooks, suspensions and access settings.
 ///
-/// A scope is a nested `ControlState`, so that no command or query can reach beyond it. It counts
-/// with the cluster's revisions, which makes lease IDs unique across scopes.
+/// A scope is a nested `ControlState`, so that no command or query can reach beyond it. It shares
+/// the cluster's revision counter, which makes lease IDs unique across scopes.
 extension ControlState {
   /// The sum of the swarms' quotas.
   var scopeQuota: UInt64 { swarmTable.reduce(0) { $0 + $1.value.settings.controlBytes } }
 
   func newScope(for plan: SwarmPlan) -> ControlState {
-    var scope = ControlState(bounds: ControlBounds(of: plan.settings), rules: plan.genesis.protocolVersion)
+    var scope = ControlState(bounds: ControlBounds(of: plan.settings), protocolVersion: plan.genesis.protocolVersion)
     for setting in [ControlSetting.registration, .reads] {
       scope.settings[setting] = plan.isOpen ? 0 : 1
     }
     return scope
   }
 
-  /// Returns a scope as of the latest revision; that of a swarm which is gone is empty and closed.
+  /// Returns a scope as of the latest revision. A removed swarm's scope is empty and closed.
   package func scope(_ number: SwarmNumber) -> ControlState {
     var scope = scopes[number] ?? newScope(for: .blank)
     var merged = settings
-    for setting in ControlSetting.ofSwarms { merged[setting] = scope.settings[setting] }
+    for setting in ControlSetting.perSwarm { merged[setting] = scope.settings[setting] }
     (scope.revision, scope.appliedIndex, scope.settings) = (revision, appliedIndex, merged)
     return scope
   }
 
-  mutating func carryOut(
+  mutating func execute(
     _ operation: ControlOperation, in number: SwarmNumber, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
-    // Taken out, so that its tables change in place.
+    // Moved out of the map, so that its tables mutate in place.
     guard var scope = scopes.removeValue(forKey: number) else {
       return .refused(.swarm(.unknownSwarm))
     }
     (scope.revision, scope.appliedIndex) = (revision, appliedIndex)
-    let result = scope.carryOut(operation, &notices)
+    let result = scope.execute(operation, &notices)
     (revision, scopes[number]) = (result.revision, scope)
     if result.outcome == .settingChanged { swarmsChanged = revision }
     return result.outcome
   }
 
-  /// Addresses an operation to the scope that has a lease.
-  package func addressed(_ operation: ControlOperation, toScopeOf lease: LeaseID)
+  /// Routes an operation to the scope that contains a lease.
+  package func routed(_ operation: ControlOperation, toScopeOf lease: LeaseID)
     -> ControlOperation
   {
     scopes.first(where: { $0.value.leaseTable.contains(lease) }).map { .inSwarm($0.key, operation) }
@@ -63,16 +63,16 @@ extension ControlState {
 
   /// Returns the operations that recreate a scope in a restored swarm. Leases end, and webhooks
   /// continue at `cursor`.
-  package func recreation(webhookCursor cursor: String) -> [ControlOperation] {
+  package func restoreOperations(webhookCursor cursor: String) -> [ControlOperation] {
     var operations: [ControlOperation] = []
     for (key, record) in keyTable where record.lease == nil {
       let put = ControlOperation.put(key: key, value: record.value)
       operations.append(record.owner.map { .asAgent($0, put) } ?? put)
     }
-    operations += webhooks.map { .setWebhook($0.terms, after: cursor) }
+    operations += webhooks.map { .setWebhook($0.spec, after: cursor) }
     operations += suspendedAgents.map { .setSuspension($0, isSuspended: true) }
     return operations
-      + ControlSetting.ofSwarms.map { .setSetting($0, value: settings.restored[$0]) }
+      + ControlSetting.perSwarm.map { .setSetting($0, value: settings.restored[$0]) }
   }
 
   // MARK: Snapshots
@@ -94,12 +94,12 @@ extension ControlState {
       try swarmTable.expectAscending(swarm.number)
       let bytes = try cursor.readBytes(span, limit: span.byteCount)
       // The format is checked before the recursion, whose depth a peer must not choose.
-      guard swarm.isSound(at: revision), self.swarm(named: swarm.name) == nil,
+      guard swarm.isValid(at: revision), self.swarm(named: swarm.name) == nil,
         bytes.first != ControlState.swarmsFormat
       else { throw .invalid("an unsound swarm") }
       let scope = try ControlState(
         snapshot: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings))
-      guard scope.revision <= revision, scope.settings.rules == swarm.genesis.protocolVersion else {
+      guard scope.revision <= revision, scope.settings.protocolVersion == swarm.genesis.protocolVersion else {
         throw .invalid("an unsound scope")
       }
       (swarmTable[swarm.number], scopes[swarm.number]) = (swarm, scope)
@@ -109,24 +109,24 @@ extension ControlState {
       try queue.messages.expectAscending(message.id)
       queue[message.id] = message
     }
-    if brokenSwarmBounds != nil { throw .overLimit }
+    if swarmBoundsViolation != nil { throw .overLimit }
   }
 
-  private var brokenSwarmBounds: String? {
+  private var swarmBoundsViolation: String? {
     if scopeQuota > bounds.scopeBytes || queue.byteCount > bounds.queueBytes { return "4: swarms" }
     let stray = queue.messages.first(where: {
-      max($0.key, $0.value.token) > revision || !swarmTable.contains($0.value.terms.target)
+      max($0.key, $0.value.token) > revision || !swarmTable.contains($0.value.spec.target)
     })
     return stray.map { "8: message \($0.key)" }
   }
 
-  var brokenSwarm: String? {
+  var swarmViolation: String? {
     guard swarmTable.map(\.key) == scopes.map(\.key) else { return "8: scopes" }
     for (number, swarm) in swarmTable {
-      guard swarm.isSound(at: revision) else { return "8: swarm \(swarm.name)" }
-      if let broken = scopes[number]?.brokenInvariant { return "\(broken) in \(swarm.name)" }
+      guard swarm.isValid(at: revision) else { return "8: swarm \(swarm.name)" }
+      if let violation = scopes[number]?.brokenInvariant { return "\(violation) in \(swarm.name)" }
     }
-    return brokenSwarmBounds
+    return swarmBoundsViolation
   }
 }
 

@@ -1,8 +1,8 @@
 internal import Records
 internal import Primitives
 
-/// The lifecycle of swarms. Each step returns whether it has changed something, and throws before
-/// it changes anything; `counting` then makes the revision.
+/// The lifecycle of swarms. Each step returns whether it changed the state, and throws only before
+/// any change; `withRevision` then advances the revision.
 extension ControlState {
   /// The swarms other than `main`, oldest first.
   package var swarms: [SwarmRecord] { swarmTable.map(\.value) }
@@ -19,7 +19,7 @@ extension ControlState {
     swarmTable.contains(where: { $0.value.host(node) != nil })
   }
 
-  mutating func counting(_ step: (inout ControlState) throws(SwarmRefusal) -> Bool)
+  mutating func withRevision(_ step: (inout ControlState) throws(SwarmRefusal) -> Bool)
     -> ControlOutcome
   {
     do {
@@ -39,15 +39,15 @@ extension ControlState {
   }
 
   mutating func createSwarm(_ plan: SwarmPlan) throws(SwarmRefusal) -> Bool {
-    if let known = swarm(named: plan.genesis.name) {
-      guard known.drainingMilliseconds == nil else { throw .terminating }
+    if let existing = swarm(named: plan.genesis.name) {
+      guard existing.drainingMilliseconds == nil else { throw .terminating }
       // Only a retry has the same token.
-      guard known.adminDigest == plan.adminDigest, plan.genesis.base == nil else {
+      guard existing.adminDigest == plan.adminDigest, plan.genesis.base == nil else {
         throw .nameTaken
       }
       return false
     }
-    guard plan.settings.isValid, UInt64(plan.genesis.protocolVersion) <= settings.rules else {
+    guard plan.settings.isValid, UInt64(plan.genesis.protocolVersion) <= settings.protocolVersion else {
       throw .invalidSettings
     }
     guard swarmTable.count < settings[.swarmsMax],
@@ -152,7 +152,7 @@ extension SwarmRecord {
     for index in hosts.indices { hosts[index].hasConfirmed = false }
   }
 
-  /// Begins a change, or reverses the one under way; quorums then stay joint.
+  /// Begins a host change, or reverses the one in progress; quorums then stay joint.
   fileprivate mutating func change(
     _ node: NodeID, _ change: SwarmCommand.HostChange, at revision: UInt64
   ) throws(SwarmRefusal) {

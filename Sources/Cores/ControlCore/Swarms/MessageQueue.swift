@@ -1,23 +1,20 @@
 internal import Primitives
 
-/// A message as its sender states it. Every node stores it, so content travels by reference.
-package struct MessageTerms: Hashable, Sendable {
+/// The sender-supplied part of a message. Every node stores it, so content is passed by reference.
+package struct MessageSpec: Hashable, Sendable {
   /// The maximum size of a body.
   package static let bodyBytesMax = 4_096
   /// The highest priority, which is delivered first.
   package static let priorityMax: UInt8 = 9
 
-  /// The target swarm.
   package var target: SwarmNumber
-  /// The kind.
   package var kind: PeeringKind
   /// JSON text; the control state does not read it.
   package var body: [UInt8]
-  /// The priority.
   package var priority: UInt8 = 5
   /// The TTL.
   package var expiresSeconds: UInt32 = 3_600
-  /// The number of claims after which it is dead.
+  /// The number of claims after which the message is dead-lettered.
   package var attemptsMax: UInt32 = 8
   /// The duration of a `share`, or the interval at which a `sync` repeats.
   package var periodSeconds: UInt32 = 0
@@ -52,13 +49,11 @@ package struct QueuedMessage: Hashable, Sendable {
   package let id: UInt64
   /// The swarm that sent it.
   package let source: SwarmNumber
-  /// The message.
-  package let terms: MessageTerms
+  package let spec: MessageSpec
   /// The time at which it was sent.
   package let sentMilliseconds: UInt64
-  /// Its stage.
   package internal(set) var state = State.queued
-  /// The time at which it leaves that stage by itself.
+  /// The time at which the current state times out.
   package internal(set) var dueMilliseconds: UInt64
   /// The number of claims.
   package internal(set) var attempts: UInt32 = 0
@@ -69,21 +64,21 @@ package struct QueuedMessage: Hashable, Sendable {
 
   /// The time after which it is not delivered.
   package var expiresMilliseconds: UInt64 {
-    sentMilliseconds + UInt64(terms.expiresSeconds) * 1_000
+    sentMilliseconds + UInt64(spec.expiresSeconds) * 1_000
   }
   /// Whether it may still be delivered.
   package var isOpen: Bool { state == .queued || state == .delayed || state == .claimed }
-  /// Its share of the queue's size, with room for a result so that settling never fails.
-  var byteCount: Int { terms.body.count + QueuedMessage.resultBytesMax + 96 }
+  /// Its share of the queue's size, with space reserved for a result so that settling never fails.
+  var byteCount: Int { spec.body.count + QueuedMessage.resultBytesMax + 96 }
 
   mutating func finish(as end: State, at now: UInt64) {
     (state, dueMilliseconds) = (end, now + 86_400_000)
   }
 
   mutating func backOff(at now: UInt64) {
-    guard attempts < terms.attemptsMax else { return finish(as: .dead, at: now) }
-    let pause = min(UInt64(500) << min(attempts, 10), 300_000)
-    (state, dueMilliseconds) = (.delayed, min(now + pause, expiresMilliseconds))
+    guard attempts < spec.attemptsMax else { return finish(as: .dead, at: now) }
+    let backoff = min(UInt64(500) << min(attempts, 10), 300_000)
+    (state, dueMilliseconds) = (.delayed, min(now + backoff, expiresMilliseconds))
   }
 }
 
@@ -115,7 +110,6 @@ package struct MessageQueue: Sendable {
   private(set) var byteCount = 0
   private(set) var openByteCount = 0
 
-  /// The message with an ID.
   package internal(set) subscript(id: UInt64) -> QueuedMessage? {
     get { messages[id] }
     set {
@@ -126,38 +120,38 @@ package struct MessageQueue: Sendable {
   }
 
   private mutating func account(for message: QueuedMessage, _ sign: Int) {
-    let (terms, rank) = (message.terms, UInt64(MessageTerms.priorityMax - message.terms.priority))
-    var places: [(List, UInt64)] = [
-      (.inbox(terms.target), 0), (.outbox(message.source), 0),
+    let (spec, rank) = (message.spec, UInt64(MessageSpec.priorityMax - message.spec.priority))
+    var slots: [(List, UInt64)] = [
+      (.inbox(spec.target), 0), (.outbox(message.source), 0),
       (message.isOpen ? .open : .finished, message.dueMilliseconds),
     ]
     if message.state == .queued {
-      places.append((.ready(terms.target, kind: terms.kind.rawValue), rank))
+      slots.append((.ready(spec.target, kind: spec.kind.rawValue), rank))
     }
-    if message.state == .claimed { places.append((.claimed(token: message.token), rank)) }
-    for (list, rank) in places {
+    if message.state == .claimed { slots.append((.claimed(token: message.token), rank)) }
+    for (list, rank) in slots {
       index[Slot(list: list, rank: rank, id: message.id)] = sign > 0 ? () : nil
     }
     byteCount += sign * message.byteCount
     guard message.isOpen else { return }
     openByteCount += sign * message.byteCount
-    let count = openCount(for: terms.target) + sign
-    openCounts[terms.target] = count == 0 ? nil : count
+    let count = openCount(for: spec.target) + sign
+    openCounts[spec.target] = count == 0 ? nil : count
   }
 
   func first(
     _ limit: Int, of list: List, after id: UInt64 = 0,
-    where isWanted: (QueuedMessage) -> Bool = { _ in true }
+    where isIncluded: (QueuedMessage) -> Bool = { _ in true }
   ) -> [QueuedMessage] {
     var found: [QueuedMessage] = []
     for (slot, _) in index.entries(after: Slot(list: list, rank: 0, id: id)) {
       guard slot.list == list, found.count < limit else { break }
-      if let message = messages[slot.id], isWanted(message) { found.append(message) }
+      if let message = messages[slot.id], isIncluded(message) { found.append(message) }
     }
     return found
   }
 
-  /// The message whose stage ends first.
+  /// The message whose state times out first.
   var nextDue: QueuedMessage? {
     (first(1, of: .open) + first(1, of: .finished)).min { $0.dueMilliseconds < $1.dueMilliseconds }
   }
@@ -170,7 +164,7 @@ package struct MessageQueue: Sendable {
   {
     let all = kinds.flatMap { first(limit, of: .ready(target, kind: $0.rawValue)) }
     return Array(
-      all.sorted { ($1.terms.priority, $0.id) < ($0.terms.priority, $1.id) }.prefix(limit))
+      all.sorted { ($1.spec.priority, $0.id) < ($0.spec.priority, $1.id) }.prefix(limit))
   }
 
   /// Returns the messages that a claim still holds, in the same order.
@@ -181,8 +175,8 @@ package struct MessageQueue: Sendable {
   /// Returns a page of a swarm's received or sent messages, by ID.
   package func page(
     of swarm: SwarmNumber, isInbox: Bool, after id: UInt64, limit: Int,
-    where isWanted: (QueuedMessage) -> Bool
+    where isIncluded: (QueuedMessage) -> Bool
   ) -> [QueuedMessage] {
-    first(limit, of: isInbox ? .inbox(swarm) : .outbox(swarm), after: id, where: isWanted)
+    first(limit, of: isInbox ? .inbox(swarm) : .outbox(swarm), after: id, where: isIncluded)
   }
 }

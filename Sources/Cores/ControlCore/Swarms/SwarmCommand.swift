@@ -12,7 +12,7 @@ package enum SwarmCommand: Hashable, Sendable {
   case update([SwarmOptionValue])
   /// Begins to add or remove a host.
   case changeHost(NodeID, HostChange)
-  /// States that a host has done its part for a version: see `HostChangeWatch`.
+  /// Confirms that a host has done its part for a version: see `HostChangeWatch`.
   case confirm(NodeID, version: UInt64)
   /// Begins draining, or removes the swarm at once.
   case terminate(isForced: Bool, at: UInt64)
@@ -20,17 +20,17 @@ package enum SwarmCommand: Hashable, Sendable {
   case setAdminDigest(Digest)
   /// Sets a peering; one without kinds is deleted.
   case setPeering(Peering)
-  /// Takes a step of the autoscaler, unless the last one is within the cooldown.
+  /// Applies an autoscaler step, unless the last one is within the cooldown.
   case scale(SwarmCapacity, at: UInt64)
   /// Sends a message, whose ID is the result's revision.
-  case enqueue(MessageTerms, at: UInt64)
+  case enqueue(MessageSpec, at: UInt64)
   /// Leases messages, whose fencing token is the result's revision.
   case claim([PeeringKind], limit: UInt32, leaseSeconds: UInt32, at: UInt64)
   /// Ends the lease of a message.
   case settle(UInt64, token: UInt64, QueuedMessage.Verdict, result: [UInt8], at: UInt64)
 
   /// The same command without its time, which differs between retries.
-  var timeless: SwarmCommand {
+  var withoutTime: SwarmCommand {
     switch self {
     case .update, .changeHost, .confirm, .setPeering, .scale, .setAdminDigest: self
     case .terminate(let isForced, _): .terminate(isForced: isForced, at: 0)
@@ -43,15 +43,14 @@ package enum SwarmCommand: Hashable, Sendable {
   }
 }
 
-/// Everything that a new swarm begins with.
+/// The initial configuration of a swarm.
 package struct SwarmPlan: Hashable, Sendable {
-  /// Its identity and first hosts.
+  /// The swarm's identity and initial hosts.
   package var genesis: SwarmGenesis
-  /// Its settings.
   package var settings: SwarmSettings
   /// The digest of its admin token.
   package var adminDigest: Digest
-  /// Whether anybody may register and read, as in `main`.
+  /// Whether registration and reads are open to all, as in `main`.
   package var isOpen: Bool
 
   package init(
@@ -64,7 +63,7 @@ package struct SwarmPlan: Hashable, Sendable {
   }
 }
 
-/// The reason why a command about a swarm was refused.
+/// The reason for rejecting a swarm command.
 package enum SwarmRefusal: UInt8, Error {
   case unknownSwarm, nameTaken, terminating, tooManySwarms, invalidSettings
   case ineligibleHost, hostsChanging, lastHost, tooManyHosts, hostsSwarms
@@ -72,12 +71,12 @@ package enum SwarmRefusal: UInt8, Error {
 }
 
 extension ControlOperation {
-  /// Whether `inSwarm` takes the operation.
+  /// Whether the operation is allowed inside `inSwarm`.
   package var isScopable: Bool {
     switch self {
-    case .setSetting(let setting, _): ControlSetting.ofSwarms.contains(setting)
-    case .asAgent, .expireLease, .setWebhook, .deleteWebhook, .noteWebhooks, .setSuspension: true
-    // open set: what agents may do, and nothing about the cluster
+    case .setSetting(let setting, _): ControlSetting.perSwarm.contains(setting)
+    case .asAgent, .expireLease, .setWebhook, .deleteWebhook, .updateWebhooks, .setSuspension: true
+    // open set: agent operations are allowed, cluster-wide ones are not
     default: subjects != nil
     }
   }
@@ -85,7 +84,7 @@ extension ControlOperation {
   /// The form by which a retry is recognized: without node-generated values, and without the
   /// agent, which a first attempt from before protocol version 7 lacks.
   var retryForm: ControlOperation {
-    if case .swarm(let number, let command) = self { return .swarm(number, command.timeless) }
+    if case .swarm(let number, let command) = self { return .swarm(number, command.withoutTime) }
     guard case .createSwarm(let plan) = self else { return unwrapped }
     var form = SwarmPlan.blank
     (form.genesis.name, form.isOpen) = (plan.genesis.name, plan.isOpen)

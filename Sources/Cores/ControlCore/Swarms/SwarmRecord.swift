@@ -16,13 +16,11 @@ package struct SwarmReplica: Hashable, Sendable {
     case joining, promoting, active, leaving, evicting
   }
 
-  /// The node.
   package let node: NodeID
-  /// Its stage.
   package internal(set) var state: State
   /// The revision at which it became a host.
   package let since: UInt64
-  /// Whether it has confirmed the swarm's present `version`.
+  /// Whether it has confirmed the swarm's current `version`.
   package internal(set) var hasConfirmed = false
 
   /// Whether it is being removed.
@@ -31,7 +29,6 @@ package struct SwarmReplica: Hashable, Sendable {
 
 /// One swarm's consent to exchanges with another.
 package struct Peering: Hashable, Sendable {
-  /// The other swarm.
   package let other: SwarmNumber
   /// The kinds that may go to it, ascending.
   package let send: [PeeringKind]
@@ -53,9 +50,7 @@ package struct Peering: Hashable, Sendable {
 
 /// An amount of memory and of agents.
 package struct SwarmCapacity: Hashable, Sendable {
-  /// Bytes of memory.
   package var memoryBytes: UInt64
-  /// The number of agents.
   package var agents: UInt64
 
   package init(memoryBytes: UInt64 = 0, agents: UInt64 = 0) {
@@ -71,20 +66,17 @@ struct BudgetLoan: Hashable, Sendable {
   let endMilliseconds: UInt64
 }
 
-/// A swarm other than `main`, as the control state has it.
+/// The control plane's record of a swarm other than `main`.
 package struct SwarmRecord: Hashable, Sendable {
-  /// The time that open questions get when a swarm is terminated.
+  /// The grace period for open questions when a swarm is terminated.
   package static let questionGraceMilliseconds: UInt64 = 60_000
-  /// The time after which a draining swarm is gone even if a host has not confirmed.
+  /// The time after which a draining swarm is removed even if a host has not confirmed.
   static let drainMillisecondsMax: UInt64 = 300_000
   /// The maximum number of a swarm's loans.
   static let loansMax = 64
 
-  /// Its number.
   package let number: SwarmNumber
-  /// Its identity.
   package let genesis: SwarmGenesis
-  /// Its settings.
   package internal(set) var settings: SwarmSettings
   /// The digest of its admin token.
   package internal(set) var adminDigest: Digest
@@ -104,18 +96,17 @@ package struct SwarmRecord: Hashable, Sendable {
   /// The nodes that have ever hosted it, ascending: their lanes are accepted.
   package internal(set) var authors: [NodeID]
 
-  /// Its name.
   package var name: String { genesis.name }
   /// The host that is being added or removed.
   package var changingHost: SwarmReplica? { hosts.first { $0.state != .active } }
   /// The hosts that serve clients.
   package var activeHosts: [NodeID] { hosts.filter { $0.state == .active }.map(\.node) }
-  /// The hosts that vote once the present change is complete.
+  /// The hosts that vote once the current change is complete.
   package var nextVoters: [NodeID] {
     hosts.filter { $0.state == .active || $0.state == .promoting }.map(\.node)
   }
 
-  /// The sets of which a `quorum` write needs a majority each.
+  /// The voter sets. A `quorum` write needs a majority of each.
   package var voterSets: [[NodeID]] {
     guard let host = changingHost, host.state != .joining else { return [activeHosts] }
     return [activeHosts, activeHosts + [host.node]]
@@ -143,8 +134,8 @@ package struct SwarmRecord: Hashable, Sendable {
       agents: min(max(scale.agents, 1), agentsMax))
   }
 
-  /// Whether commands could have led to it by a revision.
-  func isSound(at revision: UInt64) -> Bool {
+  /// Whether the record satisfies its invariants at `revision`.
+  func isValid(at revision: UInt64) -> Bool {
     number <= version && version <= revision && settings.isValid && scale == clamped(scale)
       && !activeHosts.isEmpty && hosts.count - activeHosts.count <= 1
       && Set(hosts.map(\.node)).count == hosts.count

@@ -2,7 +2,7 @@
 package enum SwarmEnvironment: UInt8, CaseIterable, Sendable {
   case production, staging, testing, development, research
 
-  /// The environment that takes this one's hand-offs.
+  /// The environment that receives this one's hand-offs.
   package var nextStage: SwarmEnvironment? {
     switch self {
     case .development: .testing
@@ -57,7 +57,7 @@ package enum SwarmOption: UInt8, CaseIterable, Sendable {
   case priority, maxAgents, memoryBytes, maxMemoryBytes, diskBytes, backupEverySeconds
   case autoscale, scaleIntervalSeconds, scaleCooldownSeconds, encrypted
 
-  /// Whether it is on or off.
+  /// Whether the setting is Boolean.
   package var isFlag: Bool { range == 0...1 }
 
   /// The valid values.
@@ -77,9 +77,7 @@ package enum SwarmOption: UInt8, CaseIterable, Sendable {
 
 /// A new value for one setting of a swarm.
 package struct SwarmOptionValue: Hashable, Sendable {
-  /// The setting.
   package let option: SwarmOption
-  /// Its value.
   package let value: UInt64
 
   package init(_ option: SwarmOption, _ value: UInt64) {
@@ -93,9 +91,7 @@ package struct SwarmSettings: Hashable, Sendable {
   /// The valid quotas of the key-value store.
   package static let controlBytesRange: ClosedRange<UInt64> = 1 << 10...32 << 20
 
-  /// The environment.
   package var environment: SwarmEnvironment
-  /// The isolation level.
   package var isolation: SwarmIsolation
   /// The quota of the swarm's key-value store.
   package var controlBytes: UInt64 = 1 << 20
@@ -147,7 +143,7 @@ package struct SwarmSettings: Hashable, Sendable {
       && SwarmSettings.controlBytesRange.contains(controlBytes)
   }
 
-  /// Sets values. A memory bound that is not among them yields to the one that is.
+  /// Applies changes. If only one memory bound is set, the other is adjusted to stay consistent.
   package mutating func apply(_ changes: [SwarmOptionValue]) {
     for change in changes { self[change.option] = change.value }
     if !changes.contains(where: { $0.option == .maxMemoryBytes }) {

@@ -116,28 +116,28 @@ extension SwarmRecord: ControlCoded {
   }
 }
 
-extension MessageTerms: ControlCoded {
+extension MessageSpec: ControlCoded {
   static var blank: Self { Self(to: 0, .notify, body: []) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
   {
-    var terms = try Self(
+    var spec = try Self(
       to: coder.number(target, span), coder.choice(kind, span),
       body: coder.bytes(body, limit: Self.bodyBytesMax, span))
-    terms.priority = try coder.byte(priority, span)
-    try coder.require(terms.priority <= Self.priorityMax, .overLimit)
-    terms.expiresSeconds = try coder.small(expiresSeconds, span)
-    terms.attemptsMax = try coder.small(attemptsMax, span)
-    terms.periodSeconds = try coder.small(periodSeconds, span)
-    terms.amount = try coder.nested(amount, span)
-    return terms
+    spec.priority = try coder.byte(priority, span)
+    try coder.require(spec.priority <= Self.priorityMax, .overLimit)
+    spec.expiresSeconds = try coder.small(expiresSeconds, span)
+    spec.attemptsMax = try coder.small(attemptsMax, span)
+    spec.periodSeconds = try coder.small(periodSeconds, span)
+    spec.amount = try coder.nested(amount, span)
+    return spec
   }
 }
 
 extension QueuedMessage: ControlCoded {
   static var blank: Self {
-    Self(id: 0, source: 0, terms: .blank, sentMilliseconds: 0, dueMilliseconds: 0)
+    Self(id: 0, source: 0, spec: .blank, sentMilliseconds: 0, dueMilliseconds: 0)
   }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -145,7 +145,7 @@ extension QueuedMessage: ControlCoded {
   {
     try Self(
       id: coder.positive(id, span), source: coder.number(source, span),
-      terms: coder.nested(terms, span), sentMilliseconds: coder.time(sentMilliseconds, span),
+      spec: coder.nested(spec, span), sentMilliseconds: coder.time(sentMilliseconds, span),
       state: coder.choice(state, span), dueMilliseconds: coder.number(dueMilliseconds, span),
       attempts: coder.small(attempts, span), token: coder.number(token, span),
       result: coder.bytes(result, limit: Self.resultBytesMax, span))
@@ -185,8 +185,8 @@ extension SwarmCommand: ControlTagged {
       try (coder.byte(6, span), .setPeering(coder.nested(peering, span)))
     case .scale(let scale, let now):
       try (coder.byte(7, span), .scale(coder.nested(scale, span), at: coder.time(now, span)))
-    case .enqueue(let terms, let now):
-      try (coder.byte(8, span), .enqueue(coder.nested(terms, span), at: coder.time(now, span)))
+    case .enqueue(let spec, let now):
+      try (coder.byte(8, span), .enqueue(coder.nested(spec, span), at: coder.time(now, span)))
     case .claim(let kinds, let limit, let seconds, let now):
       try (
         coder.byte(9, span),

@@ -3,27 +3,27 @@ internal import Records
 internal import Wire
 
 extension ControlState {
-  /// Makes a webhook; one that was made before as somebody asks for it again stays as it is.
-  mutating func setWebhook(_ terms: WebhookTerms, after cursor: String) -> ControlOutcome {
-    let position = webhookTable.search(terms.id)
+  /// Creates a webhook. A retry leaves the existing one unchanged.
+  mutating func setWebhook(_ spec: WebhookSpec, after cursor: String) -> ControlOutcome {
+    let position = webhookTable.search(spec.id)
     if position.isFound {
-      return webhookTable[position].terms.isSame(as: terms)
+      return webhookTable[position].spec.isSame(as: spec)
         ? .unchanged : .refused(.idempotencyReused)
     }
-    let own = webhookTable.count(where: { $0.value.terms.owner == terms.owner })
-    guard webhookTable.count < bounds.webhooks, own < bounds.webhooksPerOwner else {
+    let ownedCount = webhookTable.count(where: { $0.value.spec.owner == spec.owner })
+    guard webhookTable.count < bounds.webhooks, ownedCount < bounds.webhooksPerOwner else {
       return .refused(.tooManyWebhooks)
     }
     webhooksChanged = advance()
     webhookTable.insert(
-      terms.id,
+      spec.id,
       Webhook(
-        terms: terms, progress: WebhookProgress(cursor: cursor), version: webhooksChanged),
+        spec: spec, progress: WebhookProgress(cursor: cursor), version: webhooksChanged),
       at: position)
     return .webhooksChanged
   }
 
-  /// Deletes a webhook of its owner, or of anybody for the operator.
+  /// Deletes a webhook that `owner` owns. The operator (`nil`) may delete any.
   mutating func deleteWebhook(_ id: WebhookID, by owner: AgentID?) -> ControlOutcome {
     guard isWebhook(id, of: owner) else { return .unchanged }
     webhooksChanged = advance()
@@ -31,26 +31,26 @@ extension ControlState {
     return .webhooksChanged
   }
 
-  /// Takes note of what is new about webhooks. What was built on an outdated version is passed
-  /// over: somebody else has delivered since.
-  mutating func note(_ news: [WebhookNews]) -> ControlOutcome {
-    let valid = news.filter { item in
-      switch item {
-      case .again(let id, let owner): isWebhook(id, of: owner)
+  /// Applies webhook updates. Progress based on a stale version is ignored, because another node
+  /// has delivered since.
+  mutating func updateWebhooks(_ updates: [WebhookUpdate]) -> ControlOutcome {
+    let valid = updates.filter { update in
+      switch update {
+      case .redeliver(let id, let owner): isWebhook(id, of: owner)
       case .progress(let id, let version, _): webhookTable[id]?.version == version
       }
     }
     if valid.isEmpty { return .unchanged }
-    let now = advance()
-    for item in valid {
-      let position = webhookTable.search(item.webhook)
-      switch item {
-      case .again:
-        webhookTable[position].asked = now
-        webhooksChanged = now
+    let newRevision = advance()
+    for update in valid {
+      let position = webhookTable.search(update.webhook)
+      switch update {
+      case .redeliver:
+        webhookTable[position].redeliveryRequested = newRevision
+        webhooksChanged = newRevision
       case .progress(_, _, let progress):
         webhookTable[position].progress = progress
-        webhookTable[position].version = now
+        webhookTable[position].version = newRevision
       }
     }
     return .webhooksChanged
@@ -58,25 +58,25 @@ extension ControlState {
 
   private func isWebhook(_ id: WebhookID, of owner: AgentID?) -> Bool {
     guard let webhook = webhookTable[id] else { return false }
-    return owner == nil || owner == webhook.terms.owner
+    return owner == nil || owner == webhook.spec.owner
   }
 
-  /// All webhooks, in the order of their names.
+  /// All webhooks, ordered by ID.
   package var webhooks: [Webhook] { webhookTable.map(\.value) }
 
-  /// A webhook.
+  /// Returns the webhook with an ID.
   package func webhook(_ id: WebhookID) -> Webhook? { webhookTable[id] }
 
-  /// The webhooks of an agent, or of everybody, from the one behind `after` on.
+  /// Returns a page of an agent's webhooks, or of all for `nil`, with IDs greater than `after`.
   func webhooks(
     of owner: AgentID?, after: WebhookID?, limit: Int
   ) -> (found: [Webhook], more: Bool) {
     let rest = after.map { webhookTable.entries(after: $0) } ?? webhookTable.makeIterator()
     var found: [Webhook] = []
     var byteCount = 0
-    for (_, webhook) in rest where owner == nil || webhook.terms.owner == owner {
-      if found.count == min(max(limit, 1), ControlLimits.answerEntriesMax)
-        || byteCount >= ControlLimits.answerBytesMax
+    for (_, webhook) in rest where owner == nil || webhook.spec.owner == owner {
+      if found.count == min(max(limit, 1), ControlLimits.responseEntriesMax)
+        || byteCount >= ControlLimits.responseBytesMax
       {
         return (found, true)
       }
@@ -86,13 +86,13 @@ extension ControlState {
     return (found, false)
   }
 
-  /// The rule about webhooks that does not hold.
-  var brokenWebhook: String? {
+  /// The violated webhook invariant, if any.
+  var webhookViolation: String? {
     for (id, webhook) in webhookTable {
-      let latest = max(webhook.version, webhook.asked, webhook.progress.answered)
+      let latest = max(webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted)
       if latest > revision { return "1: the webhook \(id)" }
-      let own = webhookTable.count(where: { $0.value.terms.owner == webhook.terms.owner })
-      if own > bounds.webhooksPerOwner { return "4: webhooks of the owner of \(id)" }
+      let ownedCount = webhookTable.count(where: { $0.value.spec.owner == webhook.spec.owner })
+      if ownedCount > bounds.webhooksPerOwner { return "4: webhooks of the owner of \(id)" }
     }
     return webhookTable.count <= bounds.webhooks ? nil : "4: webhooks"
   }

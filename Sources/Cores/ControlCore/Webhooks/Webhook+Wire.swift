@@ -2,22 +2,22 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-extension WebhookTerms: ControlCoded {
+extension WebhookSpec: ControlCoded {
   static var blank: Self {
-    Self(id: .blank, owner: nil, url: "", rooms: [], types: [], secret: .zero)
+    Self(id: .blank, owner: nil, url: "", topics: [], types: [], secret: .zero)
   }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
   {
-    let terms = try Self(
+    let spec = try Self(
       id: coder.id(id, span), owner: coder.id(orNone: owner, span),
-      url: coder.word(url, limit: ControlLimits.webhookURLBytes, span),
-      rooms: coder.words(rooms, limit: ControlLimits.webhookWordsMax, span),
-      types: coder.words(types, limit: ControlLimits.webhookTypesMax, span),
+      url: coder.asciiString(url, limit: ControlLimits.webhookURLBytes, span),
+      topics: coder.asciiStrings(topics, limit: ControlLimits.webhookTopicsMax, span),
+      types: coder.asciiStrings(types, limit: ControlLimits.webhookTypesMax, span),
       secret: coder.digest(secret, span))
-    try coder.require(!terms.rooms.isEmpty, .invalid("a webhook without rooms"))
-    return terms
+    try coder.require(!spec.topics.isEmpty, .invalid("a webhook without rooms"))
+    return spec
   }
 }
 
@@ -28,54 +28,54 @@ extension WebhookProgress: ControlCoded {
     .Failure) -> Self
   {
     var progress = try Self(
-      cursor: coder.word(cursor, limit: ControlLimits.webhookCursorBytes, span))
+      cursor: coder.asciiString(cursor, limit: ControlLimits.webhookCursorBytes, span))
     progress.failure = try coder.optional(failure, span)
     progress.dead = try coder.list(dead, limit: ControlLimits.webhookDeadMax, bytesEach: 5, span)
     progress.isEnded = try coder.flag(isEnded, span)
-    progress.answered = try coder.number(answered, span)
+    progress.redeliveryCompleted = try coder.number(redeliveryCompleted, span)
     return progress
   }
 }
 
 extension WebhookProgress.Failure: ControlCoded {
-  static var blank: Self { Self(event: "", count: 0, retryMilliseconds: 0, reason: .noAnswer) }
+  static var blank: Self { Self(event: "", count: 0, retryMilliseconds: 0, reason: .noResponse) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
   {
     try Self(
-      event: coder.word(event, limit: ControlLimits.webhookEventBytes, span),
+      event: coder.asciiString(event, limit: ControlLimits.webhookEventBytes, span),
       count: coder.byte(count, span), retryMilliseconds: coder.number(retryMilliseconds, span),
       reason: coder.reason(reason, span))
   }
 }
 
 extension WebhookProgress.DeadEvent: ControlCoded {
-  static var blank: Self { Self(event: "", milliseconds: 0, reason: .noAnswer) }
+  static var blank: Self { Self(event: "", milliseconds: 0, reason: .noResponse) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
   {
     try Self(
-      event: coder.word(event, limit: ControlLimits.webhookEventBytes, span),
+      event: coder.asciiString(event, limit: ControlLimits.webhookEventBytes, span),
       milliseconds: coder.number(milliseconds, span), reason: coder.reason(reason, span))
   }
 }
 
 extension Webhook: ControlCoded {
-  static var blank: Self { Self(terms: .blank, progress: .blank, version: 0) }
+  static var blank: Self { Self(spec: .blank, progress: .blank, version: 0) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
   {
     try Self(
-      terms: coder.nested(terms, span), progress: coder.nested(progress, span),
-      version: coder.positive(version, span), asked: coder.number(asked, span))
+      spec: coder.nested(spec, span), progress: coder.nested(progress, span),
+      version: coder.positive(version, span), redeliveryRequested: coder.number(redeliveryRequested, span))
   }
 }
 
-extension WebhookNews: ControlCoded {
-  static var blank: Self { .again(.blank, by: nil) }
+extension WebhookUpdate: ControlCoded {
+  static var blank: Self { .redeliver(.blank, by: nil) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self
@@ -83,18 +83,18 @@ extension WebhookNews: ControlCoded {
     let id = try coder.id(webhook, span)
     var (owner, version, progress): (AgentID?, UInt64, WebhookProgress?) = (nil, 0, nil)
     switch self {
-    case .again(_, let agent): owner = agent
-    case .progress(_, let since, let given): (version, progress) = (since, given)
+    case .redeliver(_, let agent): owner = agent
+    case .progress(_, let since, let value): (version, progress) = (since, value)
     }
     return try coder.flag(progress != nil, span)
       ? .progress(id, since: coder.positive(version, span), coder.nested(progress ?? .blank, span))
-      : .again(id, by: coder.id(orNone: owner, span))
+      : .redeliver(id, by: coder.id(orNone: owner, span))
   }
 }
 
 extension ControlCoder {
-  /// A text of visible ASCII characters, one at least.
-  mutating func word(_ value: String, limit: Int, _ span: borrowing RawSpan) throws(Failure)
+  /// Encodes or decodes a non-empty string of visible ASCII characters.
+  mutating func asciiString(_ value: String, limit: Int, _ span: borrowing RawSpan) throws(Failure)
     -> String
   {
     let bytes = try bytes(Array(value.utf8), limit: limit, span)
@@ -104,18 +104,18 @@ extension ControlCoder {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  fileprivate mutating func words(_ words: [String], limit: Int, _ span: borrowing RawSpan)
+  fileprivate mutating func asciiStrings(_ asciiStrings: [String], limit: Int, _ span: borrowing RawSpan)
     throws(Failure) -> [String]
   {
     var list: [String] = []
-    for index in 0..<(try count(words.count, limit: limit, bytesEach: 2, span)) {
-      let given = words.isEmpty ? "" : words[index]
-      list.append(try word(given, limit: ControlLimits.webhookWordBytes, span))
+    for index in 0..<(try count(asciiStrings.count, limit: limit, bytesEach: 2, span)) {
+      let value = asciiStrings.isEmpty ? "" : asciiStrings[index]
+      list.append(try asciiString(value, limit: ControlLimits.webhookNameBytes, span))
     }
     return list
   }
 
-  /// Two bytes, the low one first.
+  /// Encodes or decodes a failure reason as two little-endian bytes.
   fileprivate mutating func reason(_ value: WebhookReason, _ span: borrowing RawSpan)
     throws(Failure) -> WebhookReason
   {

@@ -1,78 +1,74 @@
 package import Primitives
 package import Records
 
-/// The kind of identifier that names a webhook.
+/// The phantom type of `WebhookID`.
 package enum WebhookKind: Sendable {}
 
-/// A webhook's name.
+/// A webhook's identifier.
 package typealias WebhookID = Identifier<WebhookKind>
 
-/// What somebody wants to be told, and where. Its texts are visible ASCII, which every program
-/// compares alike.
-package struct WebhookTerms: Hashable, Sendable {
-  /// The first rules under which there are webhooks.
-  package static let rules: UInt16 = 5
+/// A webhook's subscription and destination. Its strings are visible ASCII, so every build compares
+/// them identically.
+package struct WebhookSpec: Hashable, Sendable {
+  /// The protocol version that introduced webhooks.
+  package static let protocolVersion: UInt16 = 5
 
-  /// The webhook's name.
   package let id: WebhookID
-  /// The agent whose it is; `nil`: the operator's.
+  /// The owning agent, or `nil` for the operator.
   package let owner: AgentID?
-  /// Where events are posted to.
   package let url: String
-  /// The rooms whose events are meant.
-  package let rooms: [String]
-  /// The types of events that are wanted; none: all.
+  package let topics: [String]
+  /// The event types to deliver; empty means all.
   package let types: [String]
-  /// What events are signed with.
+  /// The key that signs deliveries.
   package let secret: Digest
 
   package init(
-    id: WebhookID, owner: AgentID?, url: String, rooms: [String], types: [String], secret: Digest
+    id: WebhookID, owner: AgentID?, url: String, topics: [String], types: [String], secret: Digest
   ) {
     self.id = id
     self.owner = owner
     self.url = url
-    self.rooms = rooms
+    self.topics = topics
     self.types = types
     self.secret = secret
   }
 
-  /// Whether both ask for the same, each with a secret of its own.
-  package func isSame(as other: WebhookTerms) -> Bool {
-    owner == other.owner && url == other.url && rooms == other.rooms && types == other.types
+  /// Whether both specs are equal, ignoring their IDs and secrets.
+  package func isSame(as other: WebhookSpec) -> Bool {
+    owner == other.owner && url == other.url && topics == other.topics && types == other.types
   }
 }
 
-/// Why a receiver has not taken an event: the status that it answered with, or a number below 100.
+/// The reason for a failed delivery: the receiver's HTTP status, or an internal code below 100.
 package struct WebhookReason: Hashable, Sendable {
-  /// The number.
   package let code: UInt16
 
   package init(code: UInt16) { self.code = code }
 
-  /// Nobody could be connected to.
+  /// The connection could not be established.
   package static let noConnection = WebhookReason(code: 1)
-  /// No answer came in time, or the connection broke.
-  package static let noAnswer = WebhookReason(code: 2)
+  /// The response timed out, or the connection broke.
+  package static let noResponse = WebhookReason(code: 2)
   /// The certificate was not accepted, or TLS failed otherwise.
-  package static let noTrust = WebhookReason(code: 3)
-  /// The name leads to an address that the node does not connect to.
+  package static let tlsFailed = WebhookReason(code: 3)
+  /// The host name resolves to a disallowed address.
   package static let addressRefused = WebhookReason(code: 4)
-  /// The node that delivers has not found the event any more.
-  package static let forgotten = WebhookReason(code: 5)
+  /// The delivering node no longer has the event.
+  package static let eventExpired = WebhookReason(code: 5)
 }
 
-/// How far the deliveries of a webhook are: what whoever goes on with them has to know.
+/// A webhook's delivery checkpoint, from which any node can resume.
 package struct WebhookProgress: Hashable, Sendable {
-  /// Deliveries that have failed in a row.
+  /// A run of consecutive failed deliveries.
   package struct Failure: Hashable, Sendable {
-    /// The event that is to be delivered next.
+    /// The next event to deliver.
     package var event: String
-    /// How often it has failed.
+    /// The number of failed attempts.
     package var count: UInt8
-    /// When it is tried again, in milliseconds since 1970.
+    /// The time of the next retry, in milliseconds since 1970.
     package var retryMilliseconds: UInt64
-    /// Why it has failed last.
+    /// The reason for the last failure.
     package var reason: WebhookReason
 
     package init(event: String, count: UInt8, retryMilliseconds: UInt64, reason: WebhookReason) {
@@ -83,13 +79,12 @@ package struct WebhookProgress: Hashable, Sendable {
     }
   }
 
-  /// An event that was given up.
+  /// A dead-lettered event.
   package struct DeadEvent: Hashable, Sendable {
-    /// The event.
     package let event: String
-    /// When it was given up, in milliseconds since 1970.
+    /// The time at which it was dead-lettered, in milliseconds since 1970.
     package let milliseconds: UInt64
-    /// Why it has failed last.
+    /// The reason for the last failure.
     package let reason: WebhookReason
 
     package init(event: String, milliseconds: UInt64, reason: WebhookReason) {
@@ -99,47 +94,45 @@ package struct WebhookProgress: Hashable, Sendable {
     }
   }
 
-  /// All events before it are delivered or dead. A position; nothing here reads it.
+  /// A position, opaque to this module. All earlier events are delivered or dead-lettered.
   package var cursor: String
-  /// What the receiver does not take at present.
+  /// The delivery that is currently failing.
   package var failure: Failure?
-  /// Events that were given up, the one that failed longest ago first.
+  /// The dead-lettered events, oldest failure first.
   package var dead: [DeadEvent] = []
-  /// Whether the receiver wants nothing more.
+  /// Whether the receiver has unsubscribed.
   package var isEnded = false
-  /// The last wish to send again what has failed that was fulfilled.
-  package var answered: UInt64 = 0
+  /// The revision of the last redelivery request that was fulfilled.
+  package var redeliveryCompleted: UInt64 = 0
 
   package init(cursor: String) { self.cursor = cursor }
 }
 
-/// A webhook as the control state has it.
+/// The control plane's record of a webhook.
 package struct Webhook: Hashable, Sendable {
-  /// What is wanted.
-  package let terms: WebhookTerms
-  /// How far it is, as the one that delivers has said last.
+  package let spec: WebhookSpec
+  /// The progress that the delivering node last reported.
   package internal(set) var progress: WebhookProgress
-  /// The revision at which that was said; who builds on another one has been overtaken.
+  /// The revision of that report. An update based on another version is stale.
   package internal(set) var version: UInt64
-  /// The revision of the last wish to send again what has failed; 0: there was none.
-  package internal(set) var asked: UInt64 = 0
+  /// The revision of the last request to redeliver failed events, or 0 if there was none.
+  package internal(set) var redeliveryRequested: UInt64 = 0
 
-  /// Whether there is anything to deliver, or may be.
-  package var isOpen: Bool { !progress.isEnded || asked > progress.answered }
+  /// Whether there may still be events to deliver.
+  package var isOpen: Bool { !progress.isEnded || redeliveryRequested > progress.redeliveryCompleted }
 }
 
-/// Something new about a webhook.
-package enum WebhookNews: Hashable, Sendable {
-  /// Whose it is wants what has failed to be sent again; `nil`: the operator, who may do so for
-  /// all.
-  case again(WebhookID, by: AgentID?)
-  /// Whoever delivers it is so far, and was at `version` before.
+/// An update to a webhook's delivery state.
+package enum WebhookUpdate: Hashable, Sendable {
+  /// The owner requests redelivery of failed events. The operator (`nil`) may do so for any
+  /// webhook.
+  case redeliver(WebhookID, by: AgentID?)
+  /// The delivering node reports its progress, based on the version `since`.
   case progress(WebhookID, since: UInt64, WebhookProgress)
 
-  /// The webhook.
   package var webhook: WebhookID {
     switch self {
-    case .again(let id, _), .progress(let id, _, _): id
+    case .redeliver(let id, _), .progress(let id, _, _): id
     }
   }
 }

@@ -53,7 +53,7 @@ extension ControlPlane {
       // Should this command be lost, the next look at the same lease makes another.
       leases.arm(lease, renewals: renewals, at: now.instant + ControlPlane.dutySpan)
       submit(
-        nil, state.addressed(.expireLease(lease, renewals: renewals), toScopeOf: lease), name: nil,
+        nil, state.routed(.expireLease(lease, renewals: renewals), toScopeOf: lease), name: nil,
         deadline: now.instant + ControlPlane.dutySpan, at: now, into: &effects)
     }
   }
@@ -74,7 +74,7 @@ extension ControlPlane {
       waits.add(wait, at: now.instant + ControlPlane.dutySpan)
       submit(
         nil,
-        state.addressed(
+        state.routed(
           .endWait(name: wait.name, lease: wait.lease, wait: wait.wait, isAbandoned: false),
           toScopeOf: wait.lease),
         name: nil,
@@ -85,15 +85,15 @@ extension ControlPlane {
   /// Proposes to forget clients' names of operations that were decided long enough ago, as this
   /// leader keeps time: a new one lets the time of all begin anew, as with leases.
   mutating func forgetNames(at now: Moment, into effects: inout ControlPlaneEffects) {
-    guard raft.role == .leader, state.allows(.forgetNames(through: 0)),
+    guard raft.role == .leader, state.allows(.pruneIdempotency(through: 0)),
       names.nextDue ?? .origin <= now.instant
     else { return }
     let old = names.look(
       at: now.instant, applied: state.appliedIndex, keeping: configuration.nameSpan)
-    guard let old, let oldest = state.oldestNameIndex, oldest <= old else { return }
+    guard let old, let oldest = state.oldestIdempotencyIndex, oldest <= old else { return }
     names.goOnSoon(at: now.instant)
     submit(
-      nil, .forgetNames(through: old), name: nil, deadline: now.instant + ControlPlane.dutySpan,
+      nil, .pruneIdempotency(through: old), name: nil, deadline: now.instant + ControlPlane.dutySpan,
       at: now, into: &effects)
   }
 

@@ -63,7 +63,7 @@ extension ControlPlane {
     let freshness = ControlFreshness(
       staleMilliseconds: isFresh ? 0 : staleMilliseconds(at: now), index: raft.applied,
       leader: leaderNode)
-    effects.replies.append((request, .answer(state.answer(query), freshness)))
+    effects.replies.append((request, .answer(state.evaluate(query), freshness)))
   }
 
   /// For how long this node has not known whether it is up to date; `nil` when it never was.

@@ -12,7 +12,7 @@ internal import Records
 /// ```
 extension ControlPlane {
   /// The rules in force for the control state.
-  package var rules: UInt16 { UInt16(clamping: state.settings.rules) }
+  package var rules: UInt16 { UInt16(clamping: state.settings.protocolVersion) }
 
   /// The protocol version that swarms may use, as far as the control plane is concerned.
   ///

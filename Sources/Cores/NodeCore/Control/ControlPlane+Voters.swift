@@ -106,8 +106,8 @@ extension ControlPlane {
       leaving = node
     case .removeMember(let node): leaving = node
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
-      .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .forgetNames, .setWebhook,
-      .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent, .createSwarm,
+      .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .pruneIdempotency, .setWebhook,
+      .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent, .createSwarm,
       .swarm, .inSwarm, .expireSwarmTimers:
       return []
     }

@@ -58,7 +58,7 @@ package struct ControlPlaneConfiguration: Sendable {
   /// The same for founders in ascending order.
   static func bootstrap(of founders: [NodeID]) -> RaftConfiguration {
     let members = founders.map { RaftMember(node: $0, incarnation: 0) }
-    let votersMax = Int(ControlSetting.votersMax.standard)
+    let votersMax = Int(ControlSetting.votersMax.defaultValue)
     return RaftConfiguration(
       members: members, voters: members.prefix(votersMax).map(\.id),
       learners: members.dropFirst(votersMax).map(\.id))

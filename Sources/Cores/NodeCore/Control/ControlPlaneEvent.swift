@@ -33,7 +33,7 @@ package enum ControlReply: Hashable, Sendable {
   /// The command was applied.
   case result(ControlResult)
   /// The query was answered.
-  case answer(ControlAnswer, ControlFreshness)
+  case answer(ControlQueryResult, ControlFreshness)
   /// The deadline passed first, and the command may still be applied: unknown, not failed.
   case unknown
   /// The deadline passed, and the command never left this node, or nobody confirmed the read:

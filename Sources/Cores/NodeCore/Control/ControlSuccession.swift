@@ -29,8 +29,8 @@ package enum ControlSuccession {
       state = try ControlState(
         snapshot: bytes, through: RaftLimits.numberMax - leap)
     }
-    let next = state.succeeded(
-      by: founders, leap: leap, webhookCursor: cursor)
+    let next = state.successor(
+      founders: founders, indexGap: leap, webhookCursor: cursor)
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: 1, vote: nil, commit: next.appliedIndex)
     step.installedSnapshot = RaftSnapshot(

@@ -36,7 +36,7 @@ package final class WebhookDispatcher {
   /// What the webhooks were shared out by last.
   private var assigned: (revision: UInt64, isCalm: Bool)?
   /// Last words on webhooks that were left.
-  private var parting: [WebhookNews] = []
+  private var parting: [WebhookUpdate] = []
   private var isSaving = false
   private var savedAt = Instant.origin
   private var restedAt = Instant.origin
@@ -84,7 +84,7 @@ package final class WebhookDispatcher {
     var former = errands
     errands = [:]
     for webhook in backend.webhooks where webhook.isOpen {
-      let id = webhook.terms.id
+      let id = webhook.spec.id
       guard WebhookDuty.deliverer(of: id, among: holders) == backend.thisNode else { continue }
       if let errand = former.removeValue(forKey: id) {
         if errand.follow(webhook) {
@@ -111,10 +111,10 @@ package final class WebhookDispatcher {
     let waiting = errands.values.filter {
       $0.courier.hasNews || isResting && $0.courier.hasMoved
     }.sorted { $0.toldAt < $1.toldAt }
-    var news: [WebhookNews] = []
+    var news: [WebhookUpdate] = []
     var byteCount = 0
     var hasRoom: Bool {
-      byteCount < WebhookDispatcher.saveBytesMax && news.count < ControlLimits.webhookNewsMax
+      byteCount < WebhookDispatcher.saveBytesMax && news.count < ControlLimits.webhookUpdatesMax
     }
     while hasRoom, let word = parting.popLast() {
       news.append(word)
@@ -133,10 +133,10 @@ package final class WebhookDispatcher {
     if !news.isEmpty { submit(news, at: now) }
   }
 
-  private func submit(_ news: [WebhookNews], at now: Instant) {
+  private func submit(_ news: [WebhookUpdate], at now: Instant) {
     isSaving = true
     shared.backend.controlPlane.request {
-      .submit($0, .noteWebhooks(news), name: nil, deadline: now + WebhookDispatcher.saveSpan)
+      .submit($0, .updateWebhooks(news), name: nil, deadline: now + WebhookDispatcher.saveSpan)
     } completion: { [weak self] _ in
       guard let self else { return }
       // Whatever the answer is, the control state shows what has come there.

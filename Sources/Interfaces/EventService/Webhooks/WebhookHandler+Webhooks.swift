@@ -58,7 +58,7 @@ private struct WebhookRequest: Request {
       "The URL to post events to. Must use HTTPS unless the operator allows the host."),
     Field(
       "rooms",
-      .lines(each: 1...ControlLimits.webhookWordBytes, count: 1...ControlLimits.webhookWordsMax),
+      .lines(each: 1...ControlLimits.webhookNameBytes, count: 1...ControlLimits.webhookTopicsMax),
       \.rooms, isRequired: true,
       "The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster."),
     Field(
@@ -120,11 +120,11 @@ extension Webhook: ControlListed {
   package static var listTitle: String { "WebhookList" }
   package static var plural: String { "webhooks" }
   package static let properties: [Property<Webhook>] = [
-    Property("id") { $0.terms.id },
-    Property("agent", note: "The owner; null for the operator.") { $0.terms.owner },
-    Property("url") { $0.terms.url },
-    Property("rooms", note: "The subscribed topics.") { $0.terms.rooms },
-    Property("types", note: "The event types to deliver; empty means all.") { $0.terms.types },
+    Property("id") { $0.spec.id },
+    Property("agent", note: "The owner; null for the operator.") { $0.spec.owner },
+    Property("url") { $0.spec.url },
+    Property("rooms", note: "The subscribed topics.") { $0.spec.topics },
+    Property("types", note: "The event types to deliver; empty means all.") { $0.spec.types },
     Property("state", as: .word(["delivering", "failing", "ended"])) { $0.state },
     Property("cursor", note: "All events before this cursor are delivered or dead-lettered.") {
       $0.progress.cursor
@@ -146,13 +146,13 @@ extension Webhook: ControlListed {
 private struct NewWebhook: DescribedObject {
   let webhook: Webhook
 
-  var newName: String? { webhook.terms.id.description }
+  var newName: String? { webhook.spec.id.description }
 
   static var title: String? { "WebhookCreated" }
   static let properties: [Property<NewWebhook>] = [
     Property(all: Webhook.properties) { $0.webhook },
     Property("secret", note: "The key that signs deliveries. Shown only once.") {
-      WebhookMessage.text(ofSecret: $0.webhook.terms.secret)
+      WebhookMessage.text(ofSecret: $0.webhook.spec.secret)
     },
   ]
 }
@@ -185,8 +185,8 @@ extension WebhookHandler {
   fileprivate func createWebhook(
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
-    guard backend.commandRules >= WebhookTerms.rules else {
-      throw APIProblem(needingRules: WebhookTerms.rules, "webhooks are available")
+    guard backend.commandRules >= WebhookSpec.protocolVersion else {
+      throw APIProblem(needingRules: WebhookSpec.protocolVersion, "webhooks are available")
     }
 
     try check(url: request.url)
@@ -199,8 +199,8 @@ extension WebhookHandler {
       context.options.idempotencyKey.map {
         RequestContext.identifier(for: $0, scope: owner?.bytes ?? [], kind: owner == nil ? 5 : 6)
       } ?? Entropy.identifier()
-    let terms = WebhookTerms(
-      id: id, owner: owner, url: request.url, rooms: rooms.map(\.name), types: request.types,
+    let terms = WebhookSpec(
+      id: id, owner: owner, url: request.url, topics: rooms.map(\.name), types: request.types,
       secret: Entropy.digest())
     // The name keeps a retry from bringing back a webhook that was deleted since. Each try has its
     // own secret, so the Raft log refuses a retry, and the stored webhook answers it.
@@ -213,7 +213,7 @@ extension WebhookHandler {
     }.map { result throws(APIProblem) in
       if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
         let webhook = try known(id)
-        guard webhook.terms.isSame(as: terms) else { throw problem }
+        guard webhook.spec.isSame(as: terms) else { throw problem }
         return control.ordered(NewWebhook(webhook: webhook), at: backend.controlRevision)
       }
       let revision = try result.get().revision
@@ -279,7 +279,7 @@ extension WebhookHandler {
       guard case .webhook(let webhook) = content else {
         preconditionFailure("a webhook was asked for")
       }
-      return owner == nil || webhook?.terms.owner == owner ? webhook : nil
+      return owner == nil || webhook?.spec.owner == owner ? webhook : nil
     }
   }
 
@@ -292,7 +292,7 @@ extension WebhookHandler {
 
   fileprivate func resendWebhook() throws(APIProblem) -> Deferred<Ordered<ResentWebhook>> {
     let id = try context.webhookID()
-    return try control.order(.noteWebhooks([.again(id, by: owner)])).map {
+    return try control.order(.updateWebhooks([.redeliver(id, by: owner)])).map {
       result throws(APIProblem) in
       guard result.outcome == .webhooksChanged else {
         throw APIProblem(.notFound, Self.noWebhook).with("revision", result.revision)

@@ -22,7 +22,7 @@ package struct WebhookMessage: Sendable {
 
   /// Signs an event that is sent at this time.
   init(
-    _ parcel: WebhookDeliveryQueue.Payload, for terms: WebhookTerms, to host: String,
+    _ parcel: WebhookDeliveryQueue.Payload, for terms: WebhookSpec, to host: String,
     at seconds: UInt64
   ) {
     url = terms.url

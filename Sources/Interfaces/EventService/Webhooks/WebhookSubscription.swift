@@ -27,7 +27,7 @@ final class WebhookSubscription: EventFollower {
 
   private var shared: SharedServices { desk.shared }
   private var milliseconds: UInt64 { shared.backend.wallMilliseconds }
-  private var rooms: [Room] { courier.terms.rooms.compactMap { Room($0) } }
+  private var rooms: [Room] { courier.terms.topics.compactMap { Room($0) } }
 
   /// Whose events they are; `nil` while this node does not know the agent.
   private var credentials: Credentials? {
@@ -39,7 +39,7 @@ final class WebhookSubscription: EventFollower {
   func follow(_ webhook: Webhook) -> Bool { courier.follow(webhook) }
 
   /// Says how far it is.
-  func tell() -> WebhookNews {
+  func tell() -> WebhookUpdate {
     toldAt = shared.backend.now
     return courier.tell()
   }

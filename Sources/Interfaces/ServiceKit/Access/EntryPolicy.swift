@@ -21,7 +21,7 @@ package struct EntryPolicy: Sendable {
   /// Reads the values of all instances of the header.
   package init(values: [String]) {
     readOnlyNode = values.lazy.compactMap { Digest(hexadecimal: $0) }.first.map { NodeID(key: $0) }
-    closed = Set(ControlSetting.ofSwarms.filter { values.contains("\($0)") })
+    closed = Set(ControlSetting.perSwarm.filter { values.contains("\($0)") })
   }
 
   /// One header value for each restriction.

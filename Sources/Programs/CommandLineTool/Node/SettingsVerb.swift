@@ -80,7 +80,7 @@ enum SettingsVerb {
   /// Reads one of the setting's words, or a number.
   private static func scalar(_ text: String, of name: String) throws -> JSONValue {
     let setting = ControlSetting.allCases.first { $0.name == name }
-    guard let words = setting?.words else {
+    guard let words = setting?.valueNames else {
       if let range = setting?.range, Int(text) == nil {
         return .number(
           try ArgumentList.integer(text, "VALUE", in: Int(range.lowerBound)...Int(range.upperBound))

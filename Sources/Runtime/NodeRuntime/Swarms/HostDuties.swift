@@ -195,7 +195,7 @@ final class HostDuties {
       guard health.status != status ?? "healthy" else { return }
       let body: JSONValue = ["event": "health", "status": .string(health.status)]
       for peering in listeners {
-        order(.enqueue(MessageTerms(to: peering.other, .notify, body: body.compact), at: time))
+        order(.enqueue(MessageSpec(to: peering.other, .notify, body: body.compact), at: time))
       }
     }
   }

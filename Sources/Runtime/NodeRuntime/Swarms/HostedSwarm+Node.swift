@@ -80,9 +80,9 @@ extension HostedSwarm: SwarmNode {
 
   func isSuspended(_ agent: AgentID) -> Bool { readScope { $0.isSuspended(agent) } }
 
-  func answer(_ query: ControlQuery) -> ControlAnswer { readScope { $0.answer(query) } }
+  func answer(_ query: ControlQuery) -> ControlQueryResult { readScope { $0.evaluate(query) } }
 
-  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
+  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse {
     readScope { $0.events(after: revision, matching: filter, limit: limit) }
   }
 

@@ -87,7 +87,7 @@ extension SwarmFleet: SwarmDirectory {
     } completion: { [self] _ in
       let state = controlState
       guard let message = state.queue[id], message.isOpen, state.permits(message),
-        state.swarm(message.terms.target)?.host(member) != nil,
+        state.swarm(message.spec.target)?.host(member) != nil,
         let service = swarm(message.source)?.servingAPI?.service
       else { return completion(nil) }
       // Whatever went wrong, another host is asked.

@@ -145,10 +145,10 @@ extension WebhookDeliveryQueue.Outcome {
       case .answered(let status, nil): .failed(WebhookReason(code: UInt16(clamping: status)))
       case .addressRefused: .failed(.addressRefused)
       case .failed(.cannotConnect): .failed(.noConnection)
-      case .failed(.tls): .failed(.noTrust)
+      case .failed(.tls): .failed(.tlsFailed)
       case .failed(.timedOut), .failed(.connectionLost), .failed(.responseTooLarge),
         .failed(.cancelled), .failed(.other):
-        .failed(.noAnswer)
+        .failed(.noResponse)
       }
   }
 }

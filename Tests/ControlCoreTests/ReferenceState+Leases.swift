@@ -1,7 +1,7 @@
 import ControlCore
 import Records
 
-extension PlainState {
+extension ReferenceState {
   mutating func grant(_ ttl: UInt32) -> ControlOutcome {
     guard ttl >= 500, ttl <= 24 * 60 * 60 * 1_000 else { return .refused(.leaseOutOfRange) }
     if leases.count >= bounds.leases { return .refused(.tooManyLeases) }
@@ -21,57 +21,57 @@ extension PlainState {
   mutating func end(_ lease: LeaseID, expired: Bool) -> ControlOutcome {
     guard leases.removeValue(forKey: lease.value) != nil else { return .refused(.leaseUnknown) }
     revision += 1
-    let gone = keys.filter { $0.lease == lease.value }
+    let deleted = keys.filter { $0.lease == lease.value }
     keys.removeAll { $0.lease == lease.value }
-    for key in gone.sorted(by: { $0.name.lexicographicallyPrecedes($1.name) }) {
+    for key in deleted.sorted(by: { $0.name.lexicographicallyPrecedes($1.name) }) {
       guard let name = ControlName(validating: key.name) else { continue }
-      happened(.deleted(key: name, formerVersion: key.version))
+      record(.deleted(key: name, formerVersion: key.version))
     }
-    let mine = locks.filter { $0.queue.contains(lease.value) }.map(\.name)
+    let lockNames = locks.filter { $0.queue.contains(lease.value) }.map(\.name)
     var held: UInt32 = 0
-    for name in mine.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
-      if leave(name, lease.value) { held += 1 }
+    for name in lockNames.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+      if dequeue(name, lease.value) { held += 1 }
     }
-    happened(.leaseGone(lease, expired: expired))
-    return .leaseEnded(lease, keys: UInt32(gone.count), locks: held)
+    record(.leaseGone(lease, expired: expired))
+    return .leaseEnded(lease, keys: UInt32(deleted.count), locks: held)
   }
 
-  /// Takes a lease out of a lock's queue; whoever is first then holds the lock. Returns whether the
-  /// lease held it.
-  private mutating func leave(_ bytes: [UInt8], _ lease: UInt64) -> Bool {
-    guard let place = locks.firstIndex(where: { $0.name == bytes }),
+  /// Removes a lease from a lock's queue, whose first entry then holds the lock. Returns whether
+  /// the lease held it.
+  private mutating func dequeue(_ bytes: [UInt8], _ lease: UInt64) -> Bool {
+    guard let index = locks.firstIndex(where: { $0.name == bytes }),
       let name = ControlName(validating: bytes), let id = LeaseID(lease)
     else { return false }
-    let former = locks[place]
-    locks[place].queue = former.queue.filter { $0 != lease }
-    locks[place].waits[lease] = nil
-    if former.queue[0] != lease { return false }
-    happened(.lockReleased(name: name, lease: id, token: former.token))
-    if let next = locks[place].queue.first.flatMap(LeaseID.init) {
-      locks[place].token = revision
-      happened(.lockGranted(name: name, lease: next))
+    let previous = locks[index]
+    locks[index].queue = previous.queue.filter { $0 != lease }
+    locks[index].waits[lease] = nil
+    if previous.queue[0] != lease { return false }
+    record(.lockReleased(name: name, lease: id, token: previous.token))
+    if let next = locks[index].queue.first.flatMap(LeaseID.init) {
+      locks[index].token = revision
+      record(.lockGranted(name: name, lease: next))
     } else {
-      locks.remove(at: place)
+      locks.remove(at: index)
     }
     return true
   }
 
   mutating func acquire(_ name: ControlName, _ lease: LeaseID, _ wait: Bool) -> ControlOutcome {
     if leases[lease.value] == nil { return .refused(.leaseUnknown) }
-    guard let place = locks.firstIndex(where: { $0.name == name.bytes }) else {
+    guard let index = locks.firstIndex(where: { $0.name == name.bytes }) else {
       if locks.count >= bounds.locks || bytes + name.bytes.count > bounds.storeBytes {
         return .refused(.storeFull)
       }
       if attachments(lease.value) >= bounds.attachmentsPerLease { return .refused(.leaseFull) }
       revision += 1
       locks.append(Lock(name: name.bytes, token: revision, queue: [lease.value]))
-      happened(.lockGranted(name: name, lease: lease))
+      record(.lockGranted(name: name, lease: lease))
       return .lockHeld(token: revision)
     }
-    let lock = locks[place]
-    if lock.queue[0] == lease.value { return claim(place) }
-    if let mine = lock.queue.firstIndex(of: lease.value) {
-      return .lockQueued(ahead: UInt32(mine - 1))
+    let lock = locks[index]
+    if lock.queue[0] == lease.value { return claim(index) }
+    if let position = lock.queue.firstIndex(of: lease.value) {
+      return .lockQueued(ahead: UInt32(position - 1))
     }
     if !wait, let holder = LeaseID(lock.queue[0]) {
       return .refused(.lockTaken(holder: holder, token: lock.token))
@@ -80,25 +80,25 @@ extension PlainState {
     if lock.queue.count > 1_024 || waiting >= bounds.waiters { return .refused(.tooManyWaiters) }
     if attachments(lease.value) >= bounds.attachmentsPerLease { return .refused(.leaseFull) }
     revision += 1
-    locks[place].queue.append(lease.value)
+    locks[index].queue.append(lease.value)
     return .lockQueued(ahead: UInt32(lock.queue.count - 1))
   }
 
-  /// Asking for a lock that is held ends what was left of the wait for it.
-  private mutating func claim(_ place: Int) -> ControlOutcome {
-    if locks[place].waits.removeValue(forKey: locks[place].queue[0]) != nil { revision += 1 }
-    return .lockHeld(token: locks[place].token)
+  /// Handles a request from the lock's holder, which clears its remaining wait record.
+  private mutating func claim(_ index: Int) -> ControlOutcome {
+    if locks[index].waits.removeValue(forKey: locks[index].queue[0]) != nil { revision += 1 }
+    return .lockHeld(token: locks[index].token)
   }
 
-  mutating func standInLine(_ name: ControlName, _ lease: LeaseID) -> ControlOutcome {
-    let place = locks.firstIndex { $0.name == name.bytes }
-    if let place, let mine = locks[place].queue.firstIndex(of: lease.value), mine > 0 {
+  mutating func awaitLock(_ name: ControlName, _ lease: LeaseID) -> ControlOutcome {
+    let index = locks.firstIndex { $0.name == name.bytes }
+    if let index, let position = locks[index].queue.firstIndex(of: lease.value), position > 0 {
       revision += 1
-      locks[place].waits[lease.value] = revision
-      return .lockQueued(ahead: UInt32(mine - 1))
+      locks[index].waits[lease.value] = revision
+      return .lockQueued(ahead: UInt32(position - 1))
     }
     let outcome = acquire(name, lease, true)
-    if case .lockQueued = outcome, let place { locks[place].waits[lease.value] = revision }
+    if case .lockQueued = outcome, let index { locks[index].waits[lease.value] = revision }
     return outcome
   }
 
@@ -118,7 +118,7 @@ extension PlainState {
     else { return .unchanged }
     if lock.queue[0] == lease.value { return .lockHeld(token: lock.token) }
     revision += 1
-    _ = leave(name.bytes, lease.value)
+    _ = dequeue(name.bytes, lease.value)
     return .waitCancelled
   }
 
@@ -129,11 +129,11 @@ extension PlainState {
     else { return .refused(.notHolder) }
     if token ?? lock.token != lock.token { return .refused(.staleToken(token: lock.token)) }
     revision += 1
-    _ = leave(name.bytes, lease.value)
+    _ = dequeue(name.bytes, lease.value)
     return .lockReleased
   }
 
-  mutating func member(
+  mutating func setMember(
     _ node: NodeID, _ role: ControlRole?, isRestored: Bool
   ) -> ControlOutcome {
     if let known = roles[node] {
@@ -165,13 +165,13 @@ extension PlainState {
       case .registration, .reads, .ownership: value <= 1
       }
     if !isAllowed { return .refused(.settingOutOfRange) }
-    if settings[setting] ?? PlainState.firstValue(of: setting) == value { return .unchanged }
+    if settings[setting] ?? ReferenceState.defaultValue(of: setting) == value { return .unchanged }
     settings[setting] = value
     revision += 1
     return .settingChanged
   }
 
-  private static func firstValue(of setting: ControlSetting) -> UInt64 {
+  private static func defaultValue(of setting: ControlSetting) -> UInt64 {
     switch setting {
     case .votersMax: 5
     case .egressBytesPerSecond: 25_000_000

@@ -3,15 +3,15 @@ import Primitives
 import Records
 import Testing
 
-/// A state that commands are applied to one after the other.
-struct Steps {
+/// A control state that applies commands at consecutive indices.
+struct StateHarness {
   var state: ControlState
   var index: UInt64 = 0
-  /// What the last command told.
+  /// The notices of the last command.
   var notices: [ControlNotice] = []
 
-  init(bounds: ControlBounds = .standard, rules: UInt16 = 1) {
-    state = ControlState(bounds: bounds, rules: rules)
+  init(bounds: ControlBounds = .standard, protocolVersion: UInt16 = 1) {
+    state = ControlState(bounds: bounds, protocolVersion: protocolVersion)
   }
 
   @discardableResult
@@ -27,9 +27,9 @@ struct Steps {
   }
 
   /// Applies a random command.
-  mutating func apply(from source: inout CommandSource) {
-    let command = source.next(index: index + 1)
-    source.learn(apply(command), of: command, at: index)
+  mutating func apply(from generator: inout CommandGenerator) {
+    let command = generator.next(index: index + 1)
+    generator.observe(apply(command), of: command, at: index)
   }
 
   mutating func lease() throws -> LeaseID {
@@ -38,18 +38,17 @@ struct Steps {
   }
 
   func lock(_ name: ControlName) -> ControlLock? {
-    guard case .lock(let lock) = state.answer(.lock(name: name)).content else { return nil }
+    guard case .lock(let lock) = state.evaluate(.lock(name: name)).content else { return nil }
     return lock
   }
 
   func entry(_ key: ControlName) -> ControlEntry? {
-    guard case .entry(let entry) = state.answer(.get(key: key)).content else { return nil }
+    guard case .entry(let entry) = state.evaluate(.get(key: key)).content else { return nil }
     return entry
   }
 }
 
-/// A name that the test knows to be one.
+/// Parses a name that must be valid.
 func name(_ text: String) throws -> ControlName { try #require(ControlName(text)) }
 
-/// A node by number.
 func node(_ number: UInt64) -> NodeID { NodeID(key: Digest(words: number, 0, 0, 0)) }

@@ -2,17 +2,17 @@ import ControlCore
 import Primitives
 import Records
 
-/// A client's name for an operation.
-struct PlainName {
+/// An idempotency key with its operation and result.
+struct ReferenceIdempotencyEntry {
   let name: Identifier<ControlIdempotency>
   let operation: ControlOperation
   let result: ControlResult
   let index: UInt64
 }
 
-/// The control state's rules in their plainest form: lists and tables that are searched and rebuilt
-/// from end to end, without any index, count or bookkeeping of the state under test.
-struct PlainState {
+/// The reference model of the control state. It uses linear scans and shares no index, counter or
+/// bookkeeping with the state under test.
+struct ReferenceState {
   struct Key {
     var name: [UInt8]
     var value: [UInt8]
@@ -29,9 +29,9 @@ struct PlainState {
   struct Lock {
     var name: [UInt8]
     var token: UInt64
-    /// The holder, then who waits.
+    /// The holder, followed by the waiters.
     var queue: [UInt64]
-    /// The revision at which each last asked to wait for some time; not of who did not.
+    /// The revision of each lease's latest timed wait. Untimed waits have no entry.
     var waits: [UInt64: UInt64] = [:]
   }
 
@@ -49,11 +49,11 @@ struct PlainState {
   var roles: [NodeID: ControlRole?] = [:]
   var settings: [ControlSetting: UInt64] = [:]
   var sessions: [UInt64: Session] = [:]
-  var forgotten: UInt64 = 0
-  var names: [PlainName] = []
-  /// The index of the command that is applied.
+  var evictedThrough: UInt64 = 0
+  var idempotencyEntries: [ReferenceIdempotencyEntry] = []
+  /// The index of the command being applied.
   var index: UInt64 = 0
-  /// Everything that ever happened.
+  /// The complete event history.
   var events: [ControlEventRecord] = []
 
   init(bounds: ControlBounds) {
@@ -64,22 +64,21 @@ struct PlainState {
     keys.map { $0.name.count + $0.value.count }.reduce(0, +) + locks.map(\.name.count).reduce(0, +)
   }
 
-  /// Keys of a lease and locks in whose queue it is.
+  /// Returns the number of keys attached to a lease plus the locks that it holds or waits for.
   func attachments(_ lease: UInt64) -> Int {
     keys.count { $0.lease == lease } + locks.count { $0.queue.contains(lease) }
   }
 
-  /// Whether the second rules are in force.
-  var isLater: Bool { settings[.rules] ?? 1 >= 2 }
+  var isVersion2Active: Bool { settings[.rules] ?? 1 >= 2 }
 
   mutating func apply(_ command: ControlCommand, index: UInt64) -> ControlResult {
     self.index = index
     let number = command.session.number
     if number == 0 { return decide(command) }
     if sessions[number] == nil {
-      if command.session.openedAt < forgotten { return refused(.sessionExpired) }
+      if command.session.openedAt < evictedThrough { return refused(.sessionExpired) }
       sessions[number] = Session(lastUsed: index, acknowledged: command.acknowledgedBelow)
-      if sessions.count > bounds.sessions { forgetOldest(but: number) }
+      if sessions.count > bounds.sessions { evictOldestSession(except: number) }
     }
     guard var session = sessions[number] else { preconditionFailure("session \(number)") }
     session.lastUsed = index
@@ -92,33 +91,33 @@ struct PlainState {
     let result = decide(command)
     sessions[number]?.results[command.sequence] = result
     while sessions.values.map(\.results.count).reduce(0, +) > bounds.results {
-      forgetOldest(but: number)
+      evictOldestSession(except: number)
     }
     return result
   }
 
-  private mutating func forgetOldest(but number: UInt64) {
+  private mutating func evictOldestSession(except number: UInt64) {
     let oldest = sessions.filter { $0.key != number }.min { $0.value.lastUsed < $1.value.lastUsed }
     guard let oldest else { return }
     sessions[oldest.key] = nil
-    forgotten = max(forgotten, oldest.value.lastUsed)
+    evictedThrough = max(evictedThrough, oldest.value.lastUsed)
   }
 
   private mutating func decide(_ command: ControlCommand) -> ControlResult {
-    if let name = command.idempotency, let known = names.first(where: { $0.name == name }) {
+    if let name = command.idempotency, let known = idempotencyEntries.first(where: { $0.name == name }) {
       return known.operation == command.operation ? known.result : refused(.idempotencyReused)
     }
-    let wasLater = isLater
-    if command.idempotency != nil, wasLater, names.count >= bounds.namesKept {
+    let wasVersion2Active = isVersion2Active
+    if command.idempotency != nil, wasVersion2Active, idempotencyEntries.count >= bounds.idempotencyKeys {
       return refused(.tooManyNames)
     }
-    let outcome = carryOut(command.operation)
+    let outcome = perform(command.operation)
     let result = ControlResult(revision: revision, outcome: outcome)
     if let name = command.idempotency {
-      names.append(
-        PlainName(
-          name: name, operation: command.operation, result: result, index: isLater ? index : 0))
-      if !isLater, names.count > bounds.idempotencyNames { names.removeFirst() }
+      idempotencyEntries.append(
+        ReferenceIdempotencyEntry(
+          name: name, operation: command.operation, result: result, index: isVersion2Active ? index : 0))
+      if !isVersion2Active, idempotencyEntries.count > bounds.legacyIdempotencyKeys { idempotencyEntries.removeFirst() }
     }
     return result
   }
@@ -127,11 +126,11 @@ struct PlainState {
     ControlResult(revision: revision, outcome: .refused(refusal))
   }
 
-  mutating func happened(_ event: ControlEvent) {
+  mutating func record(_ event: ControlEvent) {
     events.append(ControlEventRecord(revision: revision, event: event))
   }
 
-  private mutating func carryOut(_ operation: ControlOperation) -> ControlOutcome {
+  private mutating func perform(_ operation: ControlOperation) -> ControlOutcome {
     switch operation {
     case .put(let key, let value, let condition, let lease):
       put(key, value, condition, lease?.value ?? 0)
@@ -144,23 +143,23 @@ struct PlainState {
     case .acquireLock(let name, let lease, let wait): acquire(name, lease, wait)
     case .cancelWait(let name, let lease): cancel(name, lease)
     case .releaseLock(let name, let lease, let token): release(name, lease, token)
-    case .setMember(let node, let role): member(node, role, isRestored: false)
-    case .restoreMember(let node, let role): member(node, role, isRestored: true)
-    case .removeMember(let node): member(node, nil, isRestored: true)
+    case .setMember(let node, let role): setMember(node, role, isRestored: false)
+    case .restoreMember(let node, let role): setMember(node, role, isRestored: true)
+    case .removeMember(let node): setMember(node, nil, isRestored: true)
     case .setSetting(let setting, let value): set(setting, value)
-    case .awaitLock(let name, let lease, _): standInLine(name, lease)
+    case .awaitLock(let name, let lease, _): awaitLock(name, lease)
     case .endWait(let name, let lease, let wait, let isAbandoned):
       endWait(name, lease, wait, isAbandoned)
-    case .forgetNames(let last):
+    case .pruneIdempotency(let last):
       forget(through: last)
-    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
+    case .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
       .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
       preconditionFailure("random commands omit webhooks and swarms, which have their own tests")
     }
   }
 
   private mutating func forget(through last: UInt64) -> ControlOutcome {
-    names.removeAll { $0.index <= last }
+    idempotencyEntries.removeAll { $0.index <= last }
     return .unchanged
   }
 
@@ -172,16 +171,16 @@ struct PlainState {
     switch condition {
     case .none: break
     case .mustBeAbsent: if version != 0 { return .refused(.conditionFailed(version: version)) }
-    case .version(let wanted):
-      if version != wanted { return .refused(.conditionFailed(version: version)) }
+    case .version(let expected):
+      if version != expected { return .refused(.conditionFailed(version: version)) }
     }
     if lease != 0, leases[lease] == nil { return .refused(.leaseUnknown) }
     var after = self
     after.revision += 1
     after.keys.removeAll { $0.name == key.bytes }
     let created = old?.created ?? after.revision
-    let isNewOfLease = lease != 0 && old?.lease != lease
-    if isNewOfLease, attachments(lease) >= bounds.attachmentsPerLease {
+    let isNewAttachment = lease != 0 && old?.lease != lease
+    if isNewAttachment, attachments(lease) >= bounds.attachmentsPerLease {
       return .refused(.leaseFull)
     }
     after.keys.append(
@@ -191,17 +190,17 @@ struct PlainState {
       return .refused(.storeFull)
     }
     self = after
-    happened(.put(key: key, value: value, created: created, lease: LeaseID(lease)))
+    record(.put(key: key, value: value, created: created, lease: LeaseID(lease)))
     return .put(created: created, formerVersion: version)
   }
 
   private mutating func delete(_ key: ControlName, _ version: UInt64?) -> ControlOutcome {
-    let present = keys.first { $0.name == key.bytes }?.version ?? 0
-    if version ?? present != present { return .refused(.conditionFailed(version: present)) }
-    if present == 0 { return .unchanged }
+    let current = keys.first { $0.name == key.bytes }?.version ?? 0
+    if version ?? current != current { return .refused(.conditionFailed(version: current)) }
+    if current == 0 { return .unchanged }
     revision += 1
     keys.removeAll { $0.name == key.bytes }
-    happened(.deleted(key: key, formerVersion: present))
-    return .deleted(formerVersion: present)
+    record(.deleted(key: key, formerVersion: current))
+    return .deleted(formerVersion: current)
   }
 }

@@ -1,39 +1,38 @@
 package import Primitives
 
 extension ControlState {
-  /// Answers a question as of the latest revision.
-  package func answer(_ query: ControlQuery) -> ControlAnswer {
-    ControlAnswer(revision: revision, content: content(query))
+  /// Evaluates a query as of the latest revision.
+  package func evaluate(_ query: ControlQuery) -> ControlQueryResult {
+    ControlQueryResult(revision: revision, content: content(query))
   }
 
-  /// The events after a revision that `filter` wants, at least one whole revision and about `limit`
-  /// events at most.
+  /// Returns the matching events after a revision: at least one complete revision, and at most
+  /// about `limit` events.
   package func events(
     after revision: UInt64, matching filter: ControlFilter, limit: Int = 1_000
-  ) -> ControlWatchAnswer {
-    history.answer(after: revision, matching: filter, limit: max(limit, 1), latest: self.revision)
+  ) -> ControlWatchResponse {
+    history.query(after: revision, matching: filter, limit: max(limit, 1), latest: self.revision)
   }
 
   /// Watches can start after this revision or any later one.
   package var historyFloor: UInt64 { history.floor }
 
-  /// The leases of all scopes: whose timers a new leader starts.
+  /// The leases of all scopes, whose timers a new leader starts.
   package var leases: [ControlLease] {
     leaseTable.map { ControlLease($0.key, $0.value) } + scopes.flatMap(\.value.leases)
   }
 
-  /// How much there is of everything.
   package var counts: ControlCounts {
     ControlCounts(
       keys: keyTable.count, storeBytes: storeBytes, leases: leaseTable.count,
       locks: lockTable.count,
       waiters: waiterCount, members: memberTable.count, voters: voterCount,
       sessions: sessionTable.sessions.count, results: sessionTable.resultCount,
-      idempotencyNames: idempotencyTable.order.count, historyEvents: history.events.count,
+      idempotencyKeys: idempotencyTable.order.count, historyEvents: history.events.count,
       historyBytes: history.byteCount)
   }
 
-  private func content(_ query: ControlQuery) -> ControlAnswer.Content {
+  private func content(_ query: ControlQuery) -> ControlQueryResult.Content {
     switch query {
     case .get(let key):
       return .entry(keyTable[key].map { ControlEntry(key, $0) })
@@ -62,7 +61,7 @@ extension ControlState {
     }
   }
 
-  /// The entries whose names start with `prefix`, from the one behind `after` on.
+  /// The entries whose names start with `prefix`, following the cursor `after`.
   private func page<Value>(
     _ map: ChunkedMap<ControlName, Value>, _ prefix: [UInt8], _ after: ControlName?, _ limit: Int,
     bytes: (ControlName, Value) -> Int
@@ -73,17 +72,17 @@ extension ControlState {
     return page(rest, limit, while: { $0.hasPrefix(prefix) }, bytes: bytes)
   }
 
-  /// As many entries as an answer may have, and whether there are more.
+  /// Returns as many entries as fit in a response, and whether more follow.
   private func page<Key, Value>(
     _ entries: ChunkedMap<Key, Value>.Iterator, _ limit: Int, while belongs: (Key) -> Bool,
     bytes: (Key, Value) -> Int
   ) -> (items: [(key: Key, value: Value)], more: Bool) {
-    let countMax = min(max(limit, 1), ControlLimits.answerEntriesMax)
+    let countMax = min(max(limit, 1), ControlLimits.responseEntriesMax)
     var items: [(key: Key, value: Value)] = []
     var total = 0
     for (key, value) in entries {
       guard belongs(key) else { break }
-      if items.count == countMax || total >= ControlLimits.answerBytesMax { return (items, true) }
+      if items.count == countMax || total >= ControlLimits.responseBytesMax { return (items, true) }
       total += bytes(key, value)
       items.append((key, value))
     }
@@ -91,7 +90,7 @@ extension ControlState {
   }
 }
 
-/// How much there is of everything in a control state.
+/// The sizes of a control state's tables.
 package struct ControlCounts: Hashable, Sendable {
   package let keys: Int
   package let storeBytes: Int
@@ -100,20 +99,20 @@ package struct ControlCounts: Hashable, Sendable {
   package let waiters: Int
   /// Members, removed ones included.
   package let members: Int
-  /// Members that are to vote.
+  /// Members whose desired role is voter.
   package let voters: Int
   package let sessions: Int
   /// Results that sessions have not acknowledged.
   package let results: Int
-  /// Results that are remembered by idempotency name.
-  package let idempotencyNames: Int
+  /// Results cached by idempotency key.
+  package let idempotencyKeys: Int
   package let historyEvents: Int
   package let historyBytes: Int
 }
 
 extension ControlCounts: MetricSource {
   package static let metrics: Metrics<ControlCounts> = [
-    // order: their number.
+    // order: `keys` is a count, not a collection.
     "swarmoracle_control_keys": Metric("Keys.", \.keys),
     "swarmoracle_control_store_bytes": Metric(
       "Size of the keys, values and lock names in the key-value store.", \.storeBytes),
