@@ -3,29 +3,29 @@ import CoreKit
 import Primitives
 import Records
 
-/// A moment so many milliseconds after the start.
+/// Returns the moment `milliseconds` after the start.
 func moment(_ milliseconds: UInt64) -> Moment {
   Moment(instant: instant(milliseconds), wallMilliseconds: 1_700_000_000_000 + milliseconds)
 }
 
-/// An instant so many milliseconds after the start.
+/// Returns the instant `milliseconds` after the start.
 func instant(_ milliseconds: UInt64) -> Instant { .origin + .milliseconds(milliseconds) }
 
-/// Nodes with keys by chance, in ascending order.
-func someNodes(_ count: Int, seed: UInt64) -> [NodeID] {
+/// Returns nodes with random keys, in ascending order.
+func makeNodes(_ count: Int, seed: UInt64) -> [NodeID] {
   var random = Xoshiro256(seed: seed, purpose: "nodes")
   return (0..<count).map { _ in
     NodeID(key: Digest(words: random.next(), random.next(), random.next(), random.next()))
   }.sorted()
 }
 
-/// Members without regions.
-func someMembers(_ count: Int, seed: UInt64) -> [CoordinatorMember] {
-  someNodes(count, seed: seed).map { CoordinatorMember(node: $0) }
+/// Returns members without regions.
+func makeMembers(_ count: Int, seed: UInt64) -> [CoordinatorMember] {
+  makeNodes(count, seed: seed).map { CoordinatorMember(node: $0) }
 }
 
-/// A coordinator, what it asked for, and what it was given.
-struct Rig {
+/// A coordinator with the effects of its last event.
+struct Harness {
   var core: Coordinator
   var effects = CoordinatorEffects()
 
@@ -33,24 +33,24 @@ struct Rig {
     core = Coordinator(node: node, at: moment(0))
   }
 
-  /// Gives an event; what was asked for before is forgotten.
-  mutating func give(_ event: CoordinatorEvent, at milliseconds: UInt64) {
+  /// Clears the previous effects and handles an event.
+  mutating func handle(_ event: CoordinatorEvent, at milliseconds: UInt64) {
     effects.removeAll()
     core.handle(event, at: moment(milliseconds), into: &effects)
   }
 
-  mutating func see(_ members: [CoordinatorMember], at milliseconds: UInt64) {
-    give(.members(members, stableSince: instant(milliseconds)), at: milliseconds)
+  mutating func setMembers(_ members: [CoordinatorMember], at milliseconds: UInt64) {
+    handle(.members(members, stableSince: instant(milliseconds)), at: milliseconds)
   }
 
-  mutating func follow(_ leader: NodeID?, hasQuorum: Bool, at milliseconds: UInt64) {
-    give(
+  mutating func setLeader(_ leader: NodeID?, hasQuorum: Bool, at milliseconds: UInt64) {
+    handle(
       .leader(
         CoordinatorLeader(node: leader, isQuorumAlive: hasQuorum, term: 7, commitIndex: 70)),
       at: milliseconds)
   }
 
-  /// The partners named in assignments, by receiver.
+  /// The assignments sent, by receiver.
   var assignments: [NodeID: CoordinatorMessage.Assignment] {
     var found: [NodeID: CoordinatorMessage.Assignment] = [:]
     for send in effects.sends {
@@ -59,7 +59,7 @@ struct Rig {
     return found
   }
 
-  /// To whom which mode was announced.
+  /// The announced dissemination modes, by receiver.
   var announcements: [NodeID: DisseminationMode] {
     var found: [NodeID: DisseminationMode] = [:]
     for send in effects.sends {

@@ -5,13 +5,13 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `Coordinator messages` {
+@Suite struct MessageTests {
   static func message(_ random: inout Xoshiro256) -> CoordinatorMessage {
     guard random.chance(Ratio(2, in: 3)) else {
       let modes = DisseminationMode.allCases
       return .dissemination(modes[random.next(below: modes.count)])
     }
-    let nodes = someNodes(2, seed: random.next())
+    let nodes = makeNodes(2, seed: random.next())
     let shift = random.next(below: 64 as UInt64)
     return .assignment(
       .init(
@@ -24,7 +24,7 @@ import Wire
   }
 
   @Test(arguments: 1...200 as ClosedRange<UInt64>)
-  func `what is written is read, whole and nothing else`(seed: UInt64) throws {
+  func `messages round-trip, and truncation or trailing bytes are rejected`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     let message = Self.message(&random)
     let bytes = message.encoded
@@ -39,7 +39,7 @@ import Wire
   }
 
   @Test func `the largest message is within the limit`() {
-    let node = someNodes(1, seed: 1)[0]
+    let node = makeNodes(1, seed: 1)[0]
     let largest = CoordinatorMessage.assignment(
       .init(
         identity: .init(
@@ -53,14 +53,14 @@ import Wire
     arguments: [
       ([0], WireError.unknownTag(0)), ([3], .unknownTag(3)), ([2, 0], .unknownTag(0)),
       ([2, 4], .unknownTag(4)), ([], .truncated),
-    ] as [([UInt8], WireError)]) func `what is no message is refused`(
+    ] as [([UInt8], WireError)]) func `unknown tags and empty input are rejected`(
       bytes: [UInt8], error: WireError
     )
   {
     #expect(throws: error) { try CoordinatorMessage(decoding: bytes) }
   }
 
-  @Test func `a partner is there or not, and nothing between`() {
+  @Test func `the partner's presence flag must be 0 or 1`() {
     let bytes = CoordinatorMessage.assignment(
       .init(
         identity: .init(

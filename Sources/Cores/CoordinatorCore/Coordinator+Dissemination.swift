@@ -7,7 +7,7 @@ extension Coordinator {
     DisseminationPlan.hasRegions(members) ? .gateways : .direct
   }
 
-  /// Whether the first hops of a mode take more than this part of the budget, in quarters.
+  /// Whether a mode's first hops need more than `quarters` quarters of the egress budget.
   private func exceeds(_ mode: DisseminationMode, quarters: UInt64) -> Bool {
     let plan = DisseminationPlan.make(origin: node, members: members, mode: mode)
     let needed = demand.multipliedReportingOverflow(by: UInt64(plan.branches.count))
@@ -15,23 +15,23 @@ extension Coordinator {
     return needed.overflow || needed.partialValue > budget - budget / 4 * (4 - quarters)
   }
 
-  /// Chooses how own bundles spread: relays at once when the budget is exceeded, and none again
-  /// when the demand has been well below it for a while.
+  /// Chooses the dissemination mode for local bundles, with hysteresis: switches to relays as soon
+  /// as the budget is exceeded, and back once demand has stayed well below it.
   mutating func chooseMode(at now: Instant, into effects: inout CoordinatorEffects) {
     let plain = plainMode
     guard mode == .relays else {
-      calmSince = nil
+      lowDemandSince = nil
       change(to: exceeds(plain, quarters: 4) ? .relays : plain, at: now, into: &effects)
       return
     }
     guard !exceeds(plain, quarters: 3) else {
-      calmSince = nil
+      lowDemandSince = nil
       return
     }
-    let since = calmSince ?? now
-    calmSince = since
-    if since + settings.calmPeriod <= now {
-      calmSince = nil
+    let since = lowDemandSince ?? now
+    lowDemandSince = since
+    if since + settings.relayCooldown <= now {
+      lowDemandSince = nil
       change(to: plain, at: now, into: &effects)
     }
   }
@@ -42,7 +42,7 @@ extension Coordinator {
     guard mode != other else { return }
     mode = other
     counters.modeChanges += 1
-    refreshAt = other == .direct ? nil : now + settings.refreshPeriod
+    refreshAt = other == .direct ? nil : now + settings.refreshInterval
     effects.notices.append(.mode(other))
     announceMode(to: members.map(\.node), into: &effects)
     reroute(into: &effects)
@@ -54,18 +54,18 @@ extension Coordinator {
     }
   }
 
-  /// Takes note of how a member's bundles spread.
-  mutating func note(
+  /// Records the dissemination mode that a member announced.
+  mutating func recordMode(
     _ mode: DisseminationMode, of origin: NodeID, at now: Instant,
     into effects: inout CoordinatorEffects
   ) {
     guard origin != node, isAlive(origin) else { return }
-    let known = announced[origin]?.mode ?? .direct
-    announced[origin] = mode == .direct ? nil : (mode, now + settings.modeSpan)
-    if known != mode { reroute(into: &effects) }
+    let previous = announced[origin]?.mode ?? .direct
+    announced[origin] = mode == .direct ? nil : (mode, now + settings.modeLifetime)
+    if previous != mode { reroute(into: &effects) }
   }
 
-  /// The routes that follow from members and modes (K3).
+  /// Derives the routes from the members and their modes (K3).
   func makeRoutes() -> RelayRoutes {
     var routes = RelayRoutes.direct
     if mode != .direct {
@@ -79,11 +79,11 @@ extension Coordinator {
     return routes
   }
 
-  /// Brings the routes up to date.
+  /// Recomputes the routes, and emits them if they changed.
   mutating func reroute(into effects: inout CoordinatorEffects) {
-    let made = makeRoutes()
-    guard made != routes else { return }
-    routes = made
-    effects.routes = made
+    let updated = makeRoutes()
+    guard updated != routes else { return }
+    routes = updated
+    effects.routes = updated
   }
 }

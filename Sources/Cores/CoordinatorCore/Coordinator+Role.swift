@@ -2,45 +2,46 @@ internal import Primitives
 internal import Records
 
 extension Coordinator {
-  /// Whether there is a leader to follow: alive, and with a quorum.
+  /// Whether a leader is known, alive and has a quorum.
   var hasLeader: Bool {
     guard let node = leader.node, leader.isQuorumAlive else { return false }
     return isAlive(node)
   }
 
-  /// When a component without a leader has a coordinator, if nothing changes.
+  /// The instant at which a leaderless component gets a coordinator, if nothing changes.
   var settlesAt: Instant {
-    max(stableSince, leaderlessSince, yieldedAt) + settings.stableSpan
+    max(stableSince, leaderlessSince, yieldedAt) + settings.settleDelay
   }
 
-  /// The member that coordinates a component without a leader: the greatest priority, then node.
-  /// Members that only read do so among themselves alone.
-  var greatest: NodeID {
-    let able = members.filter { $0.role != .edge }
-    let candidates = able.isEmpty ? members : able
+  /// The coordinator of a leaderless component: highest priority, then highest node ID. Edges are
+  /// eligible only if all members are edges.
+  var highestRanked: NodeID {
+    let eligible = members.filter { $0.role != .edge }
+    let candidates = eligible.isEmpty ? members : eligible
     return candidates.reduce(candidates[0]) { best, member in
       (best.priority, best.node) < (member.priority, member.node) ? member : best
     }.node
   }
 
-  private func judge(at now: Instant) -> CoordinatorStatus {
+  private func computeStatus(at now: Instant) -> CoordinatorStatus {
     if hasLeader, let node = leader.node { return .led(by: node) }
-    return settlesAt <= now ? .partitioned(coordinator: greatest) : .settling
+    return settlesAt <= now ? .partitioned(coordinator: highestRanked) : .settling
   }
 
-  /// Brings the status up to date, and makes a round when one is due.
-  mutating func settle(at now: Instant, into effects: inout CoordinatorEffects) {
-    let judged = judge(at: now)
-    if judged != status {
+  /// Updates the status, and starts a round if one is due.
+  mutating func updateStatus(at now: Instant, into effects: inout CoordinatorEffects) {
+    let computed = computeStatus(at: now)
+    if computed != status {
       if case .led = status, !hasLeader { leaderlessSince = now }
-      status = judge(at: now)
+      status = computeStatus(at: now)
       effects.notices.append(.status(status))
       changeTenure(into: &effects, at: now)
     }
-    if tenure != nil, nextRoundAt <= now { makeRound(at: now, into: &effects) }
+    if tenure != nil, nextRoundAt <= now { startRound(at: now, into: &effects) }
   }
 
-  /// Begins or ends a tenure as the status says; one coordinator in another part is another tenure.
+  /// Ends the current tenure, and begins one if this node coordinates. A switch between leader and
+  /// partition coordinator starts a new tenure.
   private mutating func changeTenure(into effects: inout CoordinatorEffects, at now: Instant) {
     if let ended = tenure { effects.notices.append(.tenureEnded(ended)) }
     tenure = nil
@@ -55,7 +56,6 @@ extension Coordinator {
     effects.notices.append(.tenureBegan(begun))
   }
 
-  /// Takes a message of a member.
   mutating func receive(
     _ message: CoordinatorMessage, from sender: NodeID, at now: Instant,
     into effects: inout CoordinatorEffects
@@ -69,12 +69,12 @@ extension Coordinator {
       yield(to: assignment, at: now)
       follow(assignment, at: now, into: &effects)
     case .dissemination(let mode):
-      note(mode, of: sender, at: now, into: &effects)
+      recordMode(mode, of: sender, at: now, into: &effects)
     }
   }
 
-  /// Gives way to a greater partition coordinator that this node does not yet see among the members
-  /// alive: after healing its greeting may come before the membership's news.
+  /// Yields to a higher-ranked partition coordinator that this node does not yet see as alive:
+  /// after a partition heals, its assignment may arrive before the membership update.
   private mutating func yield(to assignment: CoordinatorMessage.Assignment, at now: Instant) {
     let other = assignment.identity.node
     guard status == .partitioned(coordinator: node), !isAlive(other),
@@ -96,7 +96,7 @@ extension Coordinator {
     round = assignment.round
     guard let partner = assignment.partner else {
       counters.assignmentsFollowed += 1
-      compare(with: .anyone, into: &effects)
+      compare(with: .random, into: &effects)
       return
     }
     guard partner != node, isAlive(partner) else {
@@ -104,22 +104,22 @@ extension Coordinator {
       return
     }
     counters.assignmentsFollowed += 1
-    compare(with: .node(partner), until: now + settings.assignmentSpan, into: &effects)
+    compare(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
   }
 
-  /// Makes the pairs of the next round and tells everybody (K2).
-  private mutating func makeRound(at now: Instant, into effects: inout CoordinatorEffects) {
+  /// Computes the next round's pairs and sends each member its assignment (K2).
+  private mutating func startRound(at now: Instant, into effects: inout CoordinatorEffects) {
     guard let tenure, let own = members.first(where: { $0.node == node }) else { return }
     counters.rounds += 1
     round &+= 1
-    nextRoundAt = now + settings.roundPeriod
+    nextRoundAt = now + settings.roundInterval
     let partners = PairSchedule.partners(of: members.map(\.node), in: round)
     for (member, partner) in zip(members, partners) {
       guard member.node != node else {
         if let partner {
-          compare(with: .node(partner), until: now + settings.assignmentSpan, into: &effects)
+          compare(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
         } else {
-          compare(with: .anyone, into: &effects)
+          compare(with: .random, into: &effects)
         }
         continue
       }
@@ -129,11 +129,11 @@ extension Coordinator {
     }
   }
 
-  /// Sets with whom to compare frontiers; `until` is given with a node only.
+  /// Sets the anti-entropy peer. `until` is set only for a specific node.
   mutating func compare(
     with peer: ComparePeer, until: Instant? = nil, into effects: inout CoordinatorEffects
   ) {
-    comparesUntil = until
+    assignmentExpiry = until
     guard comparePeer != peer else { return }
     comparePeer = peer
     effects.comparePeer = peer

@@ -9,21 +9,21 @@ package import Records
 /// Purpose: every connected component, down to one node, has a coordinator that makes anti-entropy
 /// systematic; and an origin whose bundles exceed its egress budget is helped by relays.
 ///
-/// Design: the coordinator is the leader of the control log where there is one with a quorum. A
-/// component without has a *partition coordinator*: of the members that have been alive unchanged
-/// for three protocol periods the one with the greatest priority, then node. Nobody votes on it,
-/// so two may hold the role for a moment while views differ; what they do is advice (whom to
-/// compare with), and two pieces of advice do no harm. The role has no term, appends nothing,
-/// changes no membership and grants nothing: this type has no way to.
+/// Design: the coordinator is the leader of the control log where there is one with a quorum.
+/// Otherwise, once membership has been stable for three protocol periods, the live member with the
+/// highest priority, then node ID, is the *partition coordinator*. There is no vote, so two may
+/// hold the role for a moment while views differ; their pair assignments are advisory, so conflicts
+/// are harmless. The role has no term, appends nothing, changes no membership and grants nothing:
+/// this type has no way to.
 ///
 /// ```
 ///                members or leader changed
 ///      ┌───────────────────────────────────────────────┐
 ///      ▼            same for 3 periods                 │
-///  settling ───────────────────────────► partitioned ──┤ greatest: makes the pairs
-///      │ ▲                                    │ a greater one speaks: yields
+///  settling ───────────────────────────► partitioned ──┤ highest rank: assigns pairs
+///      │ ▲                                    │ yields to a higher rank
 ///      │ └────────────────────────────────────┘        │
-///      └──► led ◄── leader known, alive, with a quorum ┘ leader: makes the pairs
+///      └──► led ◄── leader known, alive, with a quorum ┘ leader: assigns pairs
 /// ```
 ///
 /// Dissemination is each origin's own choice, which it announces: direct while the first hops fit
@@ -32,18 +32,17 @@ package import Records
 ///
 /// Invariants:
 /// - K1: a node holds a tenure exactly when its status names it as the coordinator.
-/// - K2: in one round a node has one partner, who is told to compare with that node.
-/// - K3: the routes are those of the members alive and of the modes that they announced.
-/// - K4: nothing is planned further than the next deadline says.
+/// - K2: in one round a node has one partner, and the pairing is symmetric.
+/// - K3: the routes match the live members and their announced modes.
+/// - K4: `nextDeadline` covers all scheduled work.
 ///
 /// `PairTests` checks K2 across nodes.
 package struct Coordinator: ProtocolCore {
   /// This node.
   package let node: NodeID
-  /// What an operator may set, and the periods.
   package internal(set) var settings: CoordinatorSettings
 
-  // What the owner said.
+  // Inputs from the driver.
   var members: [CoordinatorMember]
   var stableSince: Instant
   var leader = CoordinatorLeader(node: nil, isQuorumAlive: false, term: 0, commitIndex: 0)
@@ -51,35 +50,33 @@ package struct Coordinator: ProtocolCore {
   var demand: UInt64 = 0
 
   // The role.
-  /// Who coordinates.
   package internal(set) var status = CoordinatorStatus.settling
   /// The tenure of this node; `nil` when it does not coordinate.
   package internal(set) var tenure: CoordinatorIdentity?
   var tenures: UInt64 = 0
-  /// When this node last gave way.
+  /// The instant at which this node last yielded.
   var yieldedAt = Instant.origin
 
   // Pairs.
   var round: UInt64 = 0
   var nextRoundAt = Instant.origin
-  /// With whom to compare frontiers.
-  package internal(set) var comparePeer = ComparePeer.anyone
-  var comparesUntil: Instant?
+  /// The current anti-entropy peer.
+  package internal(set) var comparePeer = ComparePeer.random
+  var assignmentExpiry: Instant?
 
   // Dissemination.
-  /// How this node spreads its own bundles.
+  /// The dissemination mode for this node's bundles.
   package internal(set) var mode = DisseminationMode.direct
-  /// Since when the demand has been small enough to do without relays.
-  var calmSince: Instant?
-  /// What others said about theirs, when it is not direct, and until when that holds.
+  /// The instant since which demand has been low enough not to need relays.
+  var lowDemandSince: Instant?
+  /// The modes other than `direct` that peers announced, with their expiry.
   var announced = SortedMap<NodeID, (mode: DisseminationMode, until: Instant)>()
   var refreshAt: Instant?
-  /// Which way bundles go.
+  /// The current routes for bundles.
   package internal(set) var routes = RelayRoutes.direct
-  /// What was counted.
   package internal(set) var counters = CoordinatorCounters()
 
-  /// Makes the coordinator of a node that is alone so far.
+  /// Creates a coordinator whose only known member is `node`.
   package init(node: NodeID, settings: CoordinatorSettings = .init(), at now: Moment) {
     self.node = node
     self.settings = settings
@@ -88,7 +85,7 @@ package struct Coordinator: ProtocolCore {
     leaderlessSince = now.instant
   }
 
-  /// A hash over the members alive: equal where the same members are seen in the same parts.
+  /// A hash of the live members: equal on nodes that see the same members with the same attributes.
   package var viewHash: UInt64 { Coordinator.hash(members) }
 
   static func hash(_ members: [CoordinatorMember]) -> UInt64 {
@@ -109,7 +106,7 @@ package struct Coordinator: ProtocolCore {
   ) {
     switch event {
     case .members(let members, let stableSince):
-      take(members, stableSince: stableSince, at: now.instant, into: &effects)
+      updateMembers(members, stableSince: stableSince, at: now.instant, into: &effects)
     case .leader(let leader):
       self.leader = leader
     case .demand(let bytesPerSecond):
@@ -123,10 +120,10 @@ package struct Coordinator: ProtocolCore {
     case .deadline:
       expire(at: now.instant, into: &effects)
     }
-    settle(at: now.instant, into: &effects)
+    updateStatus(at: now.instant, into: &effects)
   }
 
-  private mutating func take(
+  private mutating func updateMembers(
     _ members: [CoordinatorMember], stableSince: Instant, at now: Instant,
     into effects: inout CoordinatorEffects
   ) {
@@ -137,20 +134,19 @@ package struct Coordinator: ProtocolCore {
       "of \(members.count) members alive one is named twice, or this node is none of them")
     self.stableSince = stableSince
     guard sorted != self.members else { return }
-    let known = self.members
+    let previous = self.members
     self.members = sorted
     for entry in announced.entries where !isAlive(entry.key) { announced[entry.key] = nil }
-    if case .node(let peer) = comparePeer, !isAlive(peer) { compare(with: .anyone, into: &effects) }
+    if case .node(let peer) = comparePeer, !isAlive(peer) { compare(with: .random, into: &effects) }
     let before = mode
     chooseMode(at: now, into: &effects)
     if mode == before, mode != .direct {
-      let fresh = sorted.map(\.node).filter { one in !known.contains { $0.node == one } }
-      announceMode(to: fresh, into: &effects)
+      let joined = sorted.map(\.node).filter { member in !previous.contains { $0.node == member } }
+      announceMode(to: joined, into: &effects)
     }
     reroute(into: &effects)
   }
 
-  /// Whether a node is among the members alive.
   func isAlive(_ node: NodeID) -> Bool { members.contains { $0.node == node } }
 
   package var nextDeadline: Instant? {
@@ -162,27 +158,27 @@ package struct Coordinator: ProtocolCore {
     case .settling: consider(settlesAt)
     case .led, .partitioned: if tenure != nil { consider(nextRoundAt) }
     }
-    consider(comparesUntil)
+    consider(assignmentExpiry)
     consider(refreshAt)
-    consider(calmSince.map { $0 + settings.calmPeriod })
+    consider(lowDemandSince.map { $0 + settings.relayCooldown })
     for entry in announced.entries { consider(entry.value.until) }
     return next
   }
 
-  /// Does what is due, besides what `settle` does.
+  /// Handles the expired timers that `updateStatus` does not.
   private mutating func expire(at now: Instant, into effects: inout CoordinatorEffects) {
-    if let until = comparesUntil, until <= now { compare(with: .anyone, into: &effects) }
-    let gone = announced.entries.filter { $0.value.until <= now }.map(\.key)
-    for origin in gone { announced[origin] = nil }
-    if !gone.isEmpty { reroute(into: &effects) }
+    if let until = assignmentExpiry, until <= now { compare(with: .random, into: &effects) }
+    let expired = announced.entries.filter { $0.value.until <= now }.map(\.key)
+    for origin in expired { announced[origin] = nil }
+    if !expired.isEmpty { reroute(into: &effects) }
     chooseMode(at: now, into: &effects)
     if let due = refreshAt, due <= now {
-      refreshAt = now + settings.refreshPeriod
+      refreshAt = now + settings.refreshInterval
       announceMode(to: members.map(\.node), into: &effects)
     }
   }
 
-  /// The first numbered invariant that does not hold; for the simulator, after every step.
+  /// The first violated invariant, if any. The simulator checks it after every step.
   package var brokenInvariant: String? {
     let isCoordinator = status.coordinator == node
     if isCoordinator != (tenure != nil) {
@@ -192,7 +188,7 @@ package struct Coordinator: ProtocolCore {
     if case .node(let peer) = comparePeer, peer == node || !isAlive(peer) {
       return "K2: compares with itself or with nobody alive"
     }
-    if (comparePeer == .anyone) != (comparesUntil == nil) {
+    if (comparePeer == .random) != (assignmentExpiry == nil) {
       return "K2: an assignment without an end, or an end without one"
     }
     if (routes.own == nil) != (mode == .direct) { return "K3: own routes in mode \(mode)" }

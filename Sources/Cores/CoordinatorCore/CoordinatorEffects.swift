@@ -1,64 +1,61 @@
 package import Primitives
 package import Records
 
-/// What happened to a coordinator.
+/// An input to `Coordinator`.
 package enum CoordinatorEvent: Sendable {
-  /// These members are alive, this node among them, and have been so since an instant.
+  /// The live members, including this node, and the instant of their last change.
   case members([CoordinatorMember], stableSince: Instant)
-  /// What the control log says about leadership changed.
+  /// The Raft leadership state changed.
   case leader(CoordinatorLeader)
-  /// How many bytes of own bundles this node makes in a second.
+  /// The rate at which this node produces bundle data.
   case demand(bytesPerSecond: UInt64)
   /// An operator changed the settings.
   case settings(CoordinatorSettings)
-  /// A message came over the connection of a member.
+  /// A message arrived from a member.
   case received(CoordinatorMessage, from: NodeID)
-  /// An instant that the core asked for has come.
+  /// `nextDeadline` was reached.
   case deadline
 }
 
-/// With whom a node compares its whole frontier next.
+/// The peer with which a node next compares its full frontier (anti-entropy).
 package enum ComparePeer: Hashable, Sendable {
-  /// Nobody said: the node chooses by chance.
-  case anyone
+  /// No assignment: the node picks a random peer.
+  case random
   /// The partner of the round.
   case node(NodeID)
 }
 
-/// Something that operators and metrics are to hear of.
+/// A state change to report in logs and metrics.
 package enum CoordinatorNotice: Hashable, Sendable {
-  /// Who coordinates changed.
+  /// The coordinator status changed.
   case status(CoordinatorStatus)
-  /// This node coordinates from now on.
+  /// This node became the coordinator.
   case tenureBegan(CoordinatorIdentity)
-  /// This node coordinates no longer.
+  /// This node stopped being the coordinator.
   case tenureEnded(CoordinatorIdentity)
-  /// How this node spreads its own bundles changed.
+  /// This node's dissemination mode changed.
   case mode(DisseminationMode)
 }
 
-/// What a coordinator asks its owner to do.
+/// The outputs of `Coordinator`, which its driver performs.
 package struct CoordinatorEffects: Sendable {
   /// A message for one member.
   package struct Send: Hashable, Sendable {
-    /// The member.
     package let to: NodeID
-    /// The message.
     package let message: CoordinatorMessage
   }
 
   /// Messages, in order per member.
   package var sends: [Send] = []
-  /// With whom to compare frontiers from now on, when that changed.
+  /// The new anti-entropy peer, if it changed.
   package var comparePeer: ComparePeer?
-  /// Which way bundles go from now on, when that changed.
+  /// The new bundle routes, if they changed.
   package var routes: RelayRoutes?
-  /// What others are to hear of.
   package var notices: [CoordinatorNotice] = []
 
   package init() {}
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping capacity.
   package mutating func removeAll() {
     sends.removeAll(keepingCapacity: true)
     comparePeer = nil
@@ -67,7 +64,7 @@ package struct CoordinatorEffects: Sendable {
   }
 }
 
-/// What a coordinator counted since it was made; for metrics.
+/// Cumulative coordinator metrics.
 package struct CoordinatorCounters: Hashable, Sendable {
   package var tenures: UInt64 = 0
   package var rounds: UInt64 = 0

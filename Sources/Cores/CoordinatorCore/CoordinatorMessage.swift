@@ -1,25 +1,25 @@
 package import Records
 package import Wire
 
-/// What coordinators and the members they coordinate say to each other.
+/// A message of the coordination protocol.
 ///
-/// Both kinds state something anew each time; one that is lost is made good by the next.
+/// Both kinds carry their full state and are repeated, so the next message repairs a loss.
 package enum CoordinatorMessage: Hashable, Sendable {
-  /// A coordinator names the receiver's partner of the round. Sent each round, fit for a datagram.
+  /// A coordinator assigns the receiver's partner. Sent every round; fits in a datagram.
   case assignment(Assignment)
-  /// A member says how its own bundles spread from now on, so that relays and gateways know of
-  /// their duties. Sent on a change and from time to time; it should arrive in order.
+  /// A member announces its dissemination mode, so that relays and gateways know what to forward.
+  /// Sent on change and periodically; it should arrive in order.
   case dissemination(DisseminationMode)
 
-  /// A pair of one round, as one of the two is told of it.
+  /// One member's anti-entropy partner for one round.
   package struct Assignment: Hashable, Sendable {
-    /// Who says so.
+    /// The sending coordinator.
     package let identity: CoordinatorIdentity
-    /// The coordinator's priority: what a lesser one yields to before it knows the member.
+    /// The sender's priority, so that a lower-ranked coordinator can yield before it sees the
+    /// sender as a member.
     package let priority: UInt32
-    /// The round.
     package let round: UInt64
-    /// With whom to compare; `nil` for who is left over when their number is odd.
+    /// The peer to compare frontiers with; `nil` for the unpaired member when the count is odd.
     package let partner: NodeID?
 
     package init(

@@ -1,27 +1,25 @@
 package import Primitives
 package import Records
 
-/// A member that is believed to be alive, as far as coordination cares.
+/// The coordinator's view of a live member.
 package struct CoordinatorMember: Hashable, Sendable {
-  /// What part a member plays.
+  /// A member's role in the cluster.
   package enum Role: UInt8, Hashable, Sendable {
-    /// It votes in the control log.
+    /// A Raft voter.
     case voter = 1
-    /// It holds everything and does not vote.
+    /// A full replica without a vote.
     case learner = 2
-    /// It reads only: it neither coordinates nor relays while anybody else can.
+    /// A read-only member, which coordinates or relays only if no other member can.
     case edge = 3
   }
 
-  /// The node.
   package let node: NodeID
   /// The name of its region in UTF-8; empty when regions are not set.
   package let region: [UInt8]
   /// The name of its zone in UTF-8; empty when zones are not set.
   package let zone: [UInt8]
-  /// The part it plays.
   package let role: Role
-  /// How much it is wanted as a partition coordinator: the greatest is taken.
+  /// The rank for becoming partition coordinator; the highest wins.
   package let priority: UInt32
 
   package init(
@@ -36,20 +34,19 @@ package struct CoordinatorMember: Hashable, Sendable {
   }
 }
 
-/// One tenure of one coordinator.
+/// The identity of one coordinator's tenure.
 ///
-/// Never a term: it has no order, it names what was the case when the tenure began, and nothing in
-/// the control log is ever decided by it.
+/// Not a Raft term: it is unordered, only describes the state when the tenure began, and never
+/// affects the control log.
 package struct CoordinatorIdentity: Hashable, Sendable {
   /// The first word of the hash of the members it coordinates.
   package let viewHash: UInt64
-  /// The term of the control log that it had seen.
+  /// The last Raft term that the coordinator had seen.
   package let baseTerm: UInt64
-  /// The index up to which it knew the control log as committed.
+  /// The last Raft commit index that the coordinator had seen.
   package let baseCommitIndex: UInt64
-  /// Counts the tenures of the node since its start.
+  /// The number of the node's tenures since startup.
   package let sequence: UInt64
-  /// The coordinator.
   package let node: NodeID
 
   package init(
@@ -63,13 +60,13 @@ package struct CoordinatorIdentity: Hashable, Sendable {
   }
 }
 
-/// Who coordinates the nodes that this one reaches.
+/// The coordination state of this node's connected component.
 package enum CoordinatorStatus: Hashable, Sendable {
   /// The leader of the control log, which has a quorum.
   case led(by: NodeID)
-  /// There is no leader to reach: ordered and final writes wait, everything else goes on.
+  /// No leader is reachable: `ordered` and `final` writes wait, everything else continues.
   case partitioned(coordinator: NodeID)
-  /// The members or the leader changed a moment ago.
+  /// The members or the leader changed recently.
   case settling
 
   /// The coordinator, if there is one.
@@ -80,7 +77,7 @@ package enum CoordinatorStatus: Hashable, Sendable {
     }
   }
 
-  /// Whether the component has a coordinator for want of a leader.
+  /// Whether a partition coordinator stands in for a missing leader.
   package var isPartitioned: Bool {
     switch self {
     case .partitioned: true
@@ -89,21 +86,21 @@ package enum CoordinatorStatus: Hashable, Sendable {
   }
 }
 
-/// How an origin spreads its bundles.
+/// The topology over which an origin sends its bundles.
 package enum DisseminationMode: UInt8, CaseIterable, Hashable, Sendable {
-  /// To everybody by itself.
+  /// Directly to every member.
   case direct = 1
-  /// To everybody in its region by itself, to other regions through a gateway of each.
+  /// Directly within the origin's region, and through a gateway to each other region.
   case gateways = 2
   /// Through relays in every region, besides the gateways.
   case relays = 3
 }
 
-/// What the control log says about leadership, as this node knows it.
+/// This node's view of Raft leadership.
 package struct CoordinatorLeader: Hashable, Sendable {
   /// The leader; `nil` when none is known.
   package var node: NodeID?
-  /// Whether the members alive include a quorum of the voters.
+  /// Whether the live members include a quorum of the voters.
   package var isQuorumAlive: Bool
   /// The term of the control log.
   package var term: UInt64
@@ -118,29 +115,28 @@ package struct CoordinatorLeader: Hashable, Sendable {
   }
 }
 
-/// What an operator may set, and the periods.
+/// The coordinator's egress budget and timing.
 package struct CoordinatorSettings: Hashable, Sendable {
-  /// How many bytes of own bundles a node may push in a second before it asks relays for help.
+  /// The egress budget for a node's own bundles, above which it uses relays.
   package var egressBytesPerSecond: UInt64 = 40_000_000
   /// The protocol period of the membership.
   package var protocolPeriod = TimeSpan.milliseconds(500)
-  /// How many protocol periods members and leader must have stayed the same.
+  /// The number of protocol periods for which members and leader must be unchanged.
   package var stablePeriods: UInt64 = 3
-  /// How often pairs are made.
-  package var roundPeriod = TimeSpan.seconds(1)
-  /// How many rounds an assignment holds when no other follows.
+  /// The interval between pairing rounds.
+  package var roundInterval = TimeSpan.seconds(1)
+  /// The number of rounds for which an assignment stays valid unless replaced.
   package var assignmentRounds: UInt64 = 3
-  /// How long the demand must stay well within the budget before relays are done without.
-  package var calmPeriod = TimeSpan.seconds(5)
-  /// How often a node that needs relays or gateways says so again.
-  package var refreshPeriod = TimeSpan.seconds(3)
+  /// The time for which demand must stay well below the budget before relays are dropped.
+  package var relayCooldown = TimeSpan.seconds(5)
+  /// The interval at which a node that uses relays or gateways announces its mode again.
+  package var refreshInterval = TimeSpan.seconds(3)
 
   package init() {}
 
-  /// How long members and leader must have stayed the same.
-  var stableSpan: TimeSpan { protocolPeriod * stablePeriods }
-  /// How long an assignment holds.
-  var assignmentSpan: TimeSpan { roundPeriod * assignmentRounds }
-  /// How long a node's word about its mode holds.
-  var modeSpan: TimeSpan { refreshPeriod * 3 }
+  /// The time for which members and leader must be unchanged.
+  var settleDelay: TimeSpan { protocolPeriod * stablePeriods }
+  var assignmentLifetime: TimeSpan { roundInterval * assignmentRounds }
+  /// The time for which a mode announcement stays valid.
+  var modeLifetime: TimeSpan { refreshInterval * 3 }
 }

@@ -134,7 +134,7 @@ extension NodeMachine {
       swarms[place].hasNews = true
       switch effects.control.comparePeer {
       case .node(let node): swarms[place].gossip.setComparePeer(node)
-      case .anyone: swarms[place].gossip.setComparePeer(nil)
+      case .random: swarms[place].gossip.setComparePeer(nil)
       case nil: break
       }
       if let routes = effects.control.routes { swarms[place].gossip.setRoutes(routes) }
