@@ -57,7 +57,7 @@ private struct Hosts {
         clocks[index].review(
           [ids], alive: alive.map { ids[$0] }, node: ids[index], at: host(index))
         guard !isIsolated, milliseconds % 500 == 50 * UInt64(index) else { continue }
-        let reported = clocks[index].read(host(index)).toldMilliseconds
+        let reported = clocks[index].read(host(index)).reportedMilliseconds
         for other in alive where other != index {
           clocks[other].record(reported - UInt64(other * 7 % 30), from: ids[index], at: host(other))
         }

@@ -110,7 +110,7 @@ package struct ClusterClock: Sendable {
     let time = cluster.follow(ClusterClock.sum(reported, offset), at: now)
     hostOffset = Int64(wall) - Int64(time)
     if let end = untrustedUntil, end <= now { untrustedUntil = nil }
-    return Moment(instant: now, wallMilliseconds: time, toldMilliseconds: reported)
+    return Moment(instant: now, wallMilliseconds: time, reportedMilliseconds: reported)
   }
 
   /// Returns cluster time in Unix milliseconds without changing state. A jump of the host clock
@@ -127,7 +127,7 @@ package struct ClusterClock: Sendable {
 
   /// Records a peer's clock report.
   package mutating func record(_ milliseconds: UInt64, from node: NodeID, at host: Moment) {
-    let reported = read(host).toldMilliseconds
+    let reported = read(host).reportedMilliseconds
     var samples = peerOffsets[node] ?? []
     let sample = Int64(ClusterClock.bounded(milliseconds)) - Int64(reported)
     if samples.count == ClusterClock.samplesMax { samples.removeFirst() }
@@ -180,7 +180,7 @@ package struct ClusterClock: Sendable {
   /// Whether an offset may be adopted now. One that steps the clock back must persist (T1), unless
   /// it is the first.
   private mutating func shouldAdopt(_ offset: Int64, _ now: Moment) -> Bool {
-    let time = ClusterClock.sum(now.toldMilliseconds, offset)
+    let time = ClusterClock.sum(now.reportedMilliseconds, offset)
     let tolerance = ClusterClock.toleranceMilliseconds
     guard hasSynchronized, Int64(now.wallMilliseconds) - Int64(time) > tolerance else {
       earlierSince = nil
@@ -198,7 +198,7 @@ package struct ClusterClock: Sendable {
   /// Brings both clocks of this node near the median (T1, T3).
   private mutating func converge(_ host: Moment, _ now: Moment) {
     let tolerance = ClusterClock.toleranceMilliseconds
-    let time = ClusterClock.sum(now.toldMilliseconds, offset)
+    let time = ClusterClock.sum(now.reportedMilliseconds, offset)
     if Int64(now.wallMilliseconds) - Int64(time) > tolerance {
       cluster = SteadyClock(milliseconds: time, at: now.instant)
     }
@@ -210,7 +210,7 @@ package struct ClusterClock: Sendable {
   }
 
   private mutating func stepLocalClock(to milliseconds: UInt64, from now: Moment) {
-    let step = Int64(milliseconds) - Int64(now.toldMilliseconds)
+    let step = Int64(milliseconds) - Int64(now.reportedMilliseconds)
     guard step != 0 else { return }
     local = SteadyClock(milliseconds: milliseconds, at: now.instant)
     shiftPeerOffsets(by: step)

@@ -1,19 +1,19 @@
 package import Primitives
 
-/// A reading of the clocks that a node goes by.
+/// A reading of a node's clocks.
 package struct Moment: Hashable, Sendable {
-  /// The monotonic clock: what deadlines are measured by.
+  /// The monotonic time, used for deadlines.
   package var instant: Instant
-  /// The time in milliseconds since 1970: what timestamps are made of. A driver gives what its
-  /// host's clock shows, which may jump; the cores of a node get the cluster's time in its place.
+  /// Milliseconds since 1970, used for timestamps. A driver passes the host's wall clock, which may
+  /// jump; a node's cores receive the cluster time instead.
   package var wallMilliseconds: UInt64
-  /// What this node tells others that its own clock shows.
-  package var toldMilliseconds: UInt64
+  /// The local clock reading that this node reports to its peers.
+  package var reportedMilliseconds: UInt64
 
-  /// Joins the readings; the time is also what is told, unless that is given.
-  package init(instant: Instant, wallMilliseconds: UInt64, toldMilliseconds: UInt64? = nil) {
+  /// Creates a reading. The reported time defaults to `wallMilliseconds`.
+  package init(instant: Instant, wallMilliseconds: UInt64, reportedMilliseconds: UInt64? = nil) {
     self.instant = instant
     self.wallMilliseconds = wallMilliseconds
-    self.toldMilliseconds = toldMilliseconds ?? wallMilliseconds
+    self.reportedMilliseconds = reportedMilliseconds ?? wallMilliseconds
   }
 }

@@ -2,19 +2,18 @@ package import Primitives
 
 /// The interface of a protocol core: a deterministic state machine that takes one step per event.
 ///
-/// A core has no I/O, reads no clock and draws no randomness but from a generator seeded at its
-/// making. The node and the simulator drive the same cores, so whatever one can do the other can
-/// reach. A step never suspends and is a function of state, event and time alone.
+/// A core has no I/O, reads no clock and draws randomness only from a generator seeded at
+/// initialization. The node and the simulator drive the same cores, so both can reach the same
+/// states. A step never suspends and is a function of state, event and time alone.
 package protocol ProtocolCore: Sendable {
-  /// What happened.
+  /// An input to the core.
   associatedtype Event
-  /// What the driver is to do, in the order it was asked.
+  /// The actions for the driver to perform, in order.
   associatedtype Effects
 
-  /// Takes one step; the instant of `now` never goes back. Effects are appended to a buffer of the
-  /// caller's.
+  /// Handles one event and appends to the caller's effect buffer. `now.instant` never decreases.
   mutating func handle(_ event: consuming Event, at now: Moment, into effects: inout Effects)
 
-  /// The next instant at which the core wants to be told that time has passed.
+  /// The instant at which the core next needs a timer event.
   var nextDeadline: Instant? { get }
 }

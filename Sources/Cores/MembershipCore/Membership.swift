@@ -136,7 +136,7 @@ package struct Membership: ProtocolCore {
   package mutating func handle(
     _ event: consuming MembershipEvent, at now: Moment, into effects: inout MembershipEffects
   ) {
-    clockMilliseconds = now.toldMilliseconds
+    clockMilliseconds = now.reportedMilliseconds
     let now = now.instant
     forgiveStall(at: now)
     switch event {
