@@ -2,9 +2,9 @@ import DecisionCore
 import Primitives
 import Testing
 
-@Suite struct `What truths teach about agents` {
+@Suite struct ExpertiseTests {
   private static func question(
-    _ choices: [Int], among count: Int = 2, truth: DeclaredTruth = .unknown
+    _ choices: [Int], among count: Int = 2, truth: GroundTruth = .unknown
   ) -> AnsweredQuestion {
     AnsweredQuestion(
       choiceCount: count,
@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `depends neither on the order of answers nor on that of truths`(seed: UInt64) {
+  func `decisions are independent of the order of answers and ground truths`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed)
     let choices = 2 + generator.next(below: 11)
     let questions = (0..<12).map { _ in
@@ -36,19 +36,19 @@ import Testing
       first.learn(from: question, number: UInt64(number))
     }
     for (number, question) in questions.enumerated().reversed() {
-      let turned = AnsweredQuestion(
+      let reversed = AnsweredQuestion(
         choiceCount: choices, answers: question.answers.reversed(), truth: question.truth)
-      second.learn(from: turned, number: UInt64(number))
+      second.learn(from: reversed, number: UInt64(number))
     }
     for question in questions {
-      let turned = AnsweredQuestion(choiceCount: choices, answers: question.answers.reversed())
+      let reversed = AnsweredQuestion(choiceCount: choices, answers: question.answers.reversed())
       let outcome = first.decide(question)
-      #expect(outcome == second.decide(turned))
+      #expect(outcome == second.decide(reversed))
       #expect(outcome.allSatisfy { $0 >= 0 } && outcome.reduce(0, +) <= 65_536)
     }
   }
 
-  @Test func `counts records also when thousands answer`() {
+  @Test func `track records still count with thousands of agents`() {
     var generator = Xoshiro256(seed: 1)
     var expertise = Expertise(agentCount: 2_100, choiceCount: 2)
     for number in 0..<20 {
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `has the winner of equal votes while no truth is known`(seed: UInt64) throws {
+  func `without ground truth the winner is that of an unweighted vote`(seed: UInt64) throws {
     var generator = Xoshiro256(seed: seed)
     let choices = 2 + generator.next(below: 11)
     let question = Self.random(&generator, agents: 30, choices: choices)
@@ -71,7 +71,7 @@ import Testing
       question.votes.indices.allSatisfy { (question.votes[$0] == most) == (outcome[$0] == best) })
   }
 
-  @Test func `believes one who was always right more than two who never were`() {
+  @Test func `one agent that was always right outweighs two that never were`() {
     var expertise = Expertise(agentCount: 3, choiceCount: nil)
     let question = Self.question([0, 1, 1], truth: .choice(0))
     #expect(expertise.decide(question)[1] > expertise.decide(question)[0])
@@ -79,31 +79,32 @@ import Testing
     #expect(expertise.decide(question)[0] > expertise.decide(question)[1])
   }
 
-  /// Three agents make the same mistakes, two others as many but each its own; all are right else.
-  @Test func `counts agents who err together for less`() {
+  /// Three agents make identical errors, and two make as many independent ones. All other answers
+  /// are correct.
+  @Test func `agents with correlated errors are discounted`() {
     var expertise = Expertise(agentCount: 5, choiceCount: nil)
     for number in 0..<60 {
       let wrong = 1 + number % 3
-      let said =
+      let chosen =
         number % 3 == 0
         ? [wrong, wrong, wrong, 0, 0]
         : number % 3 == 1 ? [0, 0, 0, wrong, 0] : [0, 0, 0, 0, wrong]
       expertise.learn(
-        from: Self.question(said, among: 4, truth: .choice(0)), number: UInt64(number))
+        from: Self.question(chosen, among: 4, truth: .choice(0)), number: UInt64(number))
     }
     let outcome = expertise.decide(Self.question([1, 1, 1, 0, 0], among: 4))
     #expect(outcome[0] > outcome[1], "\(outcome)")
   }
 
-  @Test func `learns also that nobody was right`() {
+  @Test func `a question that every agent got wrong also updates track records`() {
     var expertise = Expertise(agentCount: 3, choiceCount: nil)
     let question = Self.question([0, 1, 1], truth: .other)
     for number in 0..<20 { expertise.learn(from: question, number: UInt64(number)) }
-    // Nobody's record carries weight any more, so that every answer counts alike.
+    // No track record carries weight now, so all answers count equally.
     #expect(expertise.decide(question) == [21_845, 43_690])
   }
 
-  @Test func `goes by records while tables are empty, however much else was answered`() {
+  @Test func `track records alone decide while the confusion matrices are empty`() {
     var records = Expertise(agentCount: 3, choiceCount: nil)
     var both = Expertise(agentCount: 3, choiceCount: 2)
     for number in 0..<200 as Range<UInt64> {
@@ -115,13 +116,13 @@ import Testing
     #expect(outcome[0] > 60_000 && both.decide(Self.question([0, 1, 1])) == outcome)
   }
 
-  @Test func `says nothing about a question without answers`() {
+  @Test func `a question without answers has zero shares`() {
     let expertise = Expertise(agentCount: 1, choiceCount: 3)
     #expect(expertise.decide(Self.question([], among: 3)) == [0, 0, 0])
   }
 }
 
-@Suite struct `Decisions on all questions at once` {
+@Suite struct JointDecisionTests {
   /// Agents 0 to 2 are right in nineteen of twenty answers, 3 to 14 guess among four.
   private static func crowd(truths: Int, of count: Int = 200) -> [AnsweredQuestion] {
     var generator = Xoshiro256(seed: 1)
@@ -140,7 +141,7 @@ import Testing
   }
 
   @Test(arguments: [0, 20])
-  func `find out who knows`(truths: Int) {
+  func `joint decisions identify the accurate agents`(truths: Int) {
     let questions = Self.crowd(truths: truths)
     let outcomes = JointDecision.decide(questions, agentCount: 15, choiceCount: 4)
     let votes = Self.wrong(questions.map(\.votes))
@@ -148,10 +149,11 @@ import Testing
       Self.wrong(outcomes) * 4 < votes * 3, "\(Self.wrong(outcomes)) wrong, equal votes \(votes)")
   }
 
-  /// Who agrees with others is wrong here, and both are as the other program has them.
-  @Test func `give way to equal votes where these are right more often`() {
-    let said = [[0, 1, 1, 1, 0], [0, 0, 1, 1, 0], [1, 0, 1, 1, 0]]
-    let questions = zip(said, [1, 0, 1]).map { choices, truth in
+  /// Agreement with others predicts errors here. The expected values match the reference
+  /// implementation.
+  @Test func `joint decisions fall back to equal votes when those are more accurate`() {
+    let chosen = [[0, 1, 1, 1, 0], [0, 0, 1, 1, 0], [1, 0, 1, 1, 0]]
+    let questions = zip(chosen, [1, 0, 1]).map { choices, truth in
       AnsweredQuestion(
         choiceCount: 2,
         answers: choices.enumerated().map { ChosenAnswer(agent: $0, choice: $1) },
@@ -161,7 +163,7 @@ import Testing
     #expect(outcomes == [[26_214, 39_321], [39_321, 26_214], [26_214, 39_321]])
   }
 
-  @Test func `take open questions with different numbers of answers`() {
+  @Test func `joint decisions accept open-ended questions with different choice counts`() {
     let questions = [
       AnsweredQuestion(choiceCount: 1, answers: [ChosenAnswer(agent: 0, choice: 0)]),
       AnsweredQuestion(
@@ -172,7 +174,7 @@ import Testing
     let outcomes = JointDecision.decide(questions, agentCount: 3, choiceCount: nil)
     #expect(outcomes.map(\.count) == [1, 3, 0])
     #expect(outcomes[0] == [65_536])
-    // Agent 0 has agreed with everybody once.
+    // Agent 0 was part of a unanimous answer once.
     #expect(outcomes[1][0] > outcomes[1][1] && outcomes[1][1] == outcomes[1][2])
   }
 }

@@ -1,7 +1,7 @@
 import DecisionCore
 import Foundation
 
-/// A crowd whose answers lie beside the tests, with the truth of every tenth question.
+/// Crowd answers loaded from a golden file, with ground truth for every tenth question.
 struct GoldenCrowd {
   let questions: [AnsweredQuestion]
   let agentCount: Int
@@ -13,7 +13,7 @@ struct GoldenCrowd {
     let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
       .map { $0.split(separator: " ").compactMap { Int($0) } }
     var answers: [[ChosenAnswer]] = []
-    var truths: [DeclaredTruth] = []
+    var truths: [GroundTruth] = []
     for line in lines {
       while answers.count <= line[0] {
         answers.append([])
@@ -29,12 +29,12 @@ struct GoldenCrowd {
     self.choiceCount = choiceCount
   }
 
-  /// The same questions when nobody has declared a truth.
+  /// The same questions without ground truth.
   var withoutTruths: [AnsweredQuestion] {
     questions.map { AnsweredQuestion(choiceCount: $0.choiceCount, answers: $0.answers) }
   }
 
-  /// FNV-1a over the numbers.
+  /// Returns the FNV-1a hash of the outcomes.
   static func digest(_ outcomes: [[Int64]]) -> UInt64 {
     outcomes.joined().reduce(0xcbf2_9ce4_8422_2325) {
       ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01b3

@@ -1,14 +1,14 @@
 import DecisionCore
 import Testing
 
-/// The digests were computed by two other programs that agree, in C and with NumPy.
-@Suite struct `Decisions on real crowds are the same bits everywhere` {
+/// The digests come from two other implementations, in C and NumPy, which agree.
+@Suite struct GoldenTests {
   @Test(
     arguments: [
       ("bluebird", 2, 0x6012_4819_d84a_db7c), ("entailment", 2, 0xbca5_9256_7e7d_134b),
       ("music", 10, 0x329f_3c4f_4bd0_246d),
     ] as [(String, Int, UInt64)])
-  func `one by one`(name: String, choiceCount: Int, digest: UInt64) throws {
+  func `sequential decisions match the golden digests`(name: String, choiceCount: Int, digest: UInt64) throws {
     let crowd = try GoldenCrowd(name, choiceCount: choiceCount)
     var expertise = Expertise(agentCount: crowd.agentCount, choiceCount: choiceCount)
     var outcomes: [[Int64]] = []
@@ -25,7 +25,7 @@ import Testing
       ("entailment", 2, 0xf811_e23d_7f7f_7792, 0x816f_0bc7_1daf_b006),
       ("music", 10, 0x2dd9_ac11_e2f6_3c73, 0xd953_141f_8bd7_3959),
     ] as [(String, Int, UInt64, UInt64)])
-  func `all at once`(
+  func `joint decisions match the golden digests`(
     name: String, choiceCount: Int, withoutTruths: UInt64, withTruths: UInt64
   ) throws {
     let crowd = try GoldenCrowd(name, choiceCount: choiceCount)

@@ -9,7 +9,7 @@ import Testing
     -> Voter
   {
     var voter = Voter()
-    (voter.choice, voter.right, voter.answers, voter.owner) = (choice, right, answers, node)
+    (voter.choice, voter.correct, voter.answers, voter.owner) = (choice, right, answers, node)
     return voter
   }
 
@@ -17,7 +17,7 @@ import Testing
     WeightedVote(voters, choiceCount: 6, offeredCount: offered).sharesMillionths
   }
 
-  /// Voters with all kinds of records, who make some of the same few errors.
+  /// Returns voters with varied track records and overlapping errors.
   private static func crowd(_ random: inout Xoshiro256, count: Int) -> [Voter] {
     (0..<count).map { _ in
       let answers = UInt32(random.next(below: 2) * random.next(below: 40))
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: [nil, 2, 6] as [Int?])
-  func `without records consensus is more than two thirds of the votes`(offered: Int?) {
+  func `without track records consensus needs more than two thirds of the votes`(offered: Int?) {
     for total in 1...24 {
       for agreeing in 1...total {
         for rivals in 1...5 {
@@ -58,7 +58,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<50)
-  func `nor does it under the cap, among agents without records`(seed: UInt64) throws {
+  func `dissent never raises the leader's capped share among new agents`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed, purpose: "capped dissent")
     var voters = (0...random.next(below: 12)).map { _ in
       Self.voter(random.next(below: 3), at: random.next(below: 7))
@@ -81,8 +81,8 @@ import Testing
     #expect((666_667..<1_000_000).contains(Self.shares(experts)[0]))
   }
 
-  /// Questions with four choices and nine agents of mixed skill; with `colluders` more agents, who
-  /// give one wrong answer together to every third question and the true one to all others.
+  /// Returns four-choice questions answered by nine agents of mixed skill and by `colluders`
+  /// agents, which agree on a wrong answer to every third question and answer the rest correctly.
   private static func questions(seed: UInt64, colluders: Int = 0) -> [AnsweredQuestion] {
     var random = Xoshiro256(seed: seed, purpose: "crowd")
     return (0..<600).map { number in
@@ -90,27 +90,27 @@ import Testing
       let honest = (0..<9).map {
         random.next(below: 100) < 25 + 6 * $0 ? truth : random.next(below: 4)
       }
-      let lie = number % 3 == 0 ? (truth + 1) % 4 : truth
-      let answers = (honest + Array(repeating: lie, count: colluders)).enumerated()
+      let colludingChoice = number % 3 == 0 ? (truth + 1) % 4 : truth
+      let answers = (honest + Array(repeating: colludingChoice, count: colluders)).enumerated()
       return AnsweredQuestion(
         choiceCount: 4, answers: answers.map { ChosenAnswer(agent: $0, choice: $1) },
         truth: .choice(truth))
     }
   }
 
-  /// The winner of each question, when the truth of every fifth is declared after its decision.
+  /// Returns each question's winner, declaring ground truth for every fifth after its decision.
   private static func winners(_ questions: [AnsweredQuestion], ids: UInt64) -> [Int?] {
     var roll = VoterRoll(agentCount: questions[0].answers.count, offeredCount: 4)
-    var names = Xoshiro256(seed: ids, purpose: "ids of questions")
+    var questionIDs = Xoshiro256(seed: ids, purpose: "ids of questions")
     return questions.enumerated().map { number, question in
       let shares = roll.decide(question)
-      if number % 5 == 0 { roll.learn(from: question, number: names.next()) }
+      if number % 5 == 0 { roll.learn(from: question, number: questionIDs.next()) }
       return shares.indices.max { shares[$0] < shares[$1] }
     }
   }
 
   @Test(arguments: UInt64(1)...4, [0, 5])
-  func `other question ids change fewer than 1 percent of winners`(seed: UInt64, colluders: Int) {
+  func `different question ids change fewer than 1 percent of winners`(seed: UInt64, colluders: Int) {
     let questions = Self.questions(seed: seed, colluders: colluders)
     let changed = zip(Self.winners(questions, ids: 1), Self.winners(questions, ids: 2)).count(
       where: !=)
@@ -131,7 +131,7 @@ import Testing
   }
 
   @Test(arguments: [3, 30, 300])
-  func `newcomers at other nodes do not outvote established agents by the cap`(count: Int) {
+  func `the cap does not let new agents on other nodes outvote established agents`(count: Int) {
     let established = Array(repeating: Self.voter(0, right: 8, of: 8), count: 20)
     for firstNode in [0, 1] {
       let newcomers = (0..<count).map { Self.voter(1, at: firstNode + $0 % 3) }
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func `an outcome says when the cap changed the winner`() {
+  @Test func `an outcome reports when the cap changed the winner`() {
     let many = Array(repeating: Self.voter(0), count: 9)
     let others = [Self.voter(1, at: 1), Self.voter(1, at: 2)]
     let capped = WeightedVote(many + others, choiceCount: 2, offeredCount: 2, capsOwners: true)
@@ -151,12 +151,12 @@ import Testing
       !WeightedVote(agreed, choiceCount: 2, offeredCount: 2, capsOwners: true).capChangedWinner)
   }
 
-  @Test func `errors are taken back in any order`() {
+  @Test func `recorded errors can be removed in any order`() {
     var random = Xoshiro256(seed: 1, purpose: "errors")
     var hashes = (0..<3_000).map { _ in random.next() }
     var record = ErrorRecord()
     for hash in hashes { record.count(error: hash) }
-    #expect(ErrorRecord.areSound(record.cells) && (1...1_024).contains(record.cells.count))
+    #expect(ErrorRecord.areValid(record.cells) && (1...1_024).contains(record.cells.count))
     random.shuffle(&hashes)
     for hash in hashes { record.count(error: hash, times: -1) }
     #expect(record.isEmpty)

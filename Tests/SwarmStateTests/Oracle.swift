@@ -13,7 +13,7 @@ struct TopicReading: Equatable {
 
   init(_ record: AgentRecord) {
     answers = record.answers
-    right = record.rightAnswers
+    right = record.correctAnswers
     errorSums = record.errorSums
   }
 
@@ -469,7 +469,7 @@ extension Oracle {
   ) -> [Int] {
     let isEqual = weights.allSatisfy { $0 == 0 }
     let lanes = agents.map { registration($0)?.stamp.lane }
-    let held = OwnerShares.hold(
+    let held = OwnerShares.cap(
       weights.map { isEqual ? 1_024 : Int64($0) }, of: lanes.map { lanes.firstIndex(of: $0) ?? 0 })
     let total = max(held.reduce(0, +), 1)
     return (0..<choices).map { choice in

@@ -1,41 +1,37 @@
-/// What declared truths have shown about one agent in one topic.
+/// One agent's track record in one topic, measured against ground truth.
 ///
-/// A sum over its answers to questions with a declared truth: each can be taken back, and their
-/// order does not matter.
+/// A sum over its answers to resolved questions, so updates are reversible and commutative.
 package struct AgentRecord: Sendable {
-  /// Right answers to such questions, times `Score.one`.
-  var right: Int64 = 0
-  /// All its answers to such questions, times `Score.one`.
-  var seen: Int64 = 0
-  /// Which errors it made.
+  /// The number of correct answers, scaled by `Score.one`.
+  var correct: Int64 = 0
+  /// The number of answers, scaled by `Score.one`.
+  var total: Int64 = 0
   var errors = ErrorSketch()
 
   package init() {}
 
-  /// Takes a record as it was kept: answers, how many of them were right, and the sums of the
-  /// errors of the others, as many as `ErrorSketch.width` or none at all.
-  package init(answers: UInt32, right: UInt32, errorSums: [Int32]) {
-    precondition(right <= answers, "\(right) right answers of \(answers)")
-    self.right = Int64(right) * Score.one
-    seen = Int64(answers) * Score.one
-    errors = ErrorSketch(count: Int32(clamping: answers - right), sums: errorSums)
+  /// Restores a stored record. `errorSums` is empty or has `ErrorSketch.width` elements.
+  package init(answers: UInt32, correct: UInt32, errorSums: [Int32]) {
+    precondition(correct <= answers, "\(correct) right answers of \(answers)")
+    self.correct = Int64(correct) * Score.one
+    total = Int64(answers) * Score.one
+    errors = ErrorSketch(count: Int32(clamping: answers - correct), sums: errorSums)
   }
 
-  /// Answers to questions with a declared truth.
-  package var answers: UInt32 { UInt32(seen / Score.one) }
-  /// How many of them were right.
-  package var rightAnswers: UInt32 { UInt32(right / Score.one) }
+  /// The number of answers to questions with ground truth.
+  package var answers: UInt32 { UInt32(total / Score.one) }
+  package var correctAnswers: UInt32 { UInt32(correct / Score.one) }
   /// The sums of its errors, see `ErrorSketch`.
   package var errorSums: [Int32] { errors.allSums }
 
-  /// Adds an answer to a question whose truth was declared, or takes it back with −1 for `times`.
-  /// `error` is what `ErrorSketch.hash` gives for a wrong answer, and `nil` for a right one.
+  /// Adds an answer to a resolved question, or removes it if `times` is −1. `error` is the
+  /// `ErrorSketch.hash` of a wrong answer, or `nil` for a correct one.
   package mutating func count(error: UInt64?, times: Int64 = 1) {
-    seen += times * Score.one
+    total += times * Score.one
     if let error {
-      errors.note(error, times: Int32(times))
+      errors.record(error, times: Int32(times))
     } else {
-      right += times * Score.one
+      correct += times * Score.one
     }
   }
 }

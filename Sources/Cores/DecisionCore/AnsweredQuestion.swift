@@ -1,8 +1,6 @@
-/// Which of a question's answers an agent gives. Agents and answers are numbers from 0.
+/// One agent's choice for a question. Agents and choices are zero-based indices.
 package struct ChosenAnswer: Hashable, Sendable {
-  /// The agent.
   package let agent: Int
-  /// What it says.
   package let choice: Int
 
   package init(agent: Int, choice: Int) {
@@ -11,26 +9,25 @@ package struct ChosenAnswer: Hashable, Sendable {
   }
 }
 
-/// What is known of the true answer of a question.
-package enum DeclaredTruth: Hashable, Sendable {
-  /// Nobody has declared it.
+/// The ground truth of a question.
+package enum GroundTruth: Hashable, Sendable {
+  /// Not declared.
   case unknown
-  /// It is this one.
+  /// The choice with this index.
   case choice(Int)
-  /// It is none of the question's choices, or of the answers to an open question.
+  /// None of the question's choices, or of the answers to an open question.
   case other
 }
 
-/// A question with what was said to it.
+/// A question with its answers.
 package struct AnsweredQuestion: Sendable {
-  /// How many choices the question has; for an open one, how many different answers it got.
+  /// The number of choices; for an open question, the number of distinct answers.
   package let choiceCount: Int
-  /// One answer an agent, in any order.
+  /// One answer per agent, in any order.
   package let answers: [ChosenAnswer]
-  /// What is known of its truth.
-  package var truth: DeclaredTruth
+  package var truth: GroundTruth
 
-  package init(choiceCount: Int, answers: [ChosenAnswer], truth: DeclaredTruth = .unknown) {
+  package init(choiceCount: Int, answers: [ChosenAnswer], truth: GroundTruth = .unknown) {
     precondition(
       answers.allSatisfy { $0.choice >= 0 && $0.choice < choiceCount },
       "an answer is none of the \(choiceCount) choices")
@@ -39,7 +36,7 @@ package struct AnsweredQuestion: Sendable {
     self.truth = truth
   }
 
-  /// How many answers say each of the choices.
+  /// The number of answers for each choice.
   package var votes: [Int64] {
     var votes = [Int64](repeating: 0, count: choiceCount)
     for answer in answers { votes[answer.choice] += 1 }

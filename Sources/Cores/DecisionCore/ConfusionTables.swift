@@ -1,40 +1,40 @@
-/// What agents say when something else is true: for questions with one list of 2 to 10 choices.
+/// Per-agent confusion matrices, for questions that share one list of 2 to 10 choices.
 ///
-/// Dawid and Skene (1979) count for every agent how often it says `l` when `t` is true. Here such a
-/// table begins with four answers that have the agent's own accuracy and the errors that are usual
-/// among all agents, because most agents have answered less than a table has cells.
+/// Dawid and Skene (1979) count how often each agent answers `l` when `t` is true. Most agents have
+/// fewer answers than a matrix has cells, so each row has a prior of four pseudo-answers, with the
+/// agent's own accuracy and the pooled error distribution of all agents.
 package struct ConfusionTables: Sendable {
-  /// How long the lists are that have tables: agents could never fill those of longer ones.
+  /// The supported numbers of choices. Larger matrices would stay too sparse.
   package static let choices = 2...10
-  /// How many answers a table begins with.
-  private static let answersAssumed: Int64 = 4
+  /// The number of pseudo-answers in each row's prior.
+  private static let pseudoCount: Int64 = 4
 
-  /// Choices in the list.
+  /// The number of choices.
   let count: Int
-  /// Of each agent and true choice how often it said each choice, times `Score.one`.
-  private var own: [Int64] = []
-  /// How many answers each of these tables holds.
-  private var answered: [Int64] = []
-  /// Where the tables are read when they are not in `own`.
-  private var kept: (@Sendable (Int) -> [UInt32]?)?
-  /// The sum of all agents' tables.
+  /// Counts by agent, true choice and given choice, scaled by `Score.one`.
+  private var agentCells: [Int64] = []
+  /// The number of answers in each agent's matrix.
+  private var answerCounts: [Int64] = []
+  /// The lookup for stored matrices, used instead of `agentCells` if set.
+  private var storedTable: (@Sendable (Int) -> [UInt32]?)?
+  /// The sum of all agents' matrices.
   private var common: [Int64]
-  /// How often each choice was the truth, times `Score.one`; begins with once.
+  /// The number of times each choice was true, plus one, scaled by `Score.one`.
   private var truths: [Int64]
 
-  /// Makes tables for agents with the numbers from 0 to `agentCount`, who have answered nothing.
+  /// Creates empty matrices for agents `0..<agentCount`.
   package init(agentCount: Int, choiceCount: Int) {
     precondition(ConfusionTables.choices.contains(choiceCount), "\(choiceCount) choices")
     count = choiceCount
-    own = [Int64](repeating: 0, count: agentCount * choiceCount * choiceCount)
-    answered = [Int64](repeating: 0, count: agentCount)
+    agentCells = [Int64](repeating: 0, count: agentCount * choiceCount * choiceCount)
+    answerCounts = [Int64](repeating: 0, count: agentCount)
     common = [Int64](repeating: 0, count: choiceCount * choiceCount)
     truths = [Int64](repeating: Score.one, count: choiceCount)
   }
 
-  /// Takes tables as they were kept, row by row of what was true: how often all agents together
-  /// said each choice, how often each was true, and where the table of one agent is found, if it
-  /// has one. It is asked for when it is looked at: all of them would take 8 K² bytes an answer.
+  /// Wraps stored matrices, which have one row per true choice: the pooled matrix, the number of
+  /// times each choice was true, and a lookup for an agent's matrix, if it has one. The lookup is
+  /// lazy, because loading all matrices would take 8 K² bytes per answer.
   package init(
     common cells: [UInt32], truths counts: [UInt32],
     table: @escaping @Sendable (_ agent: Int) -> [UInt32]?
@@ -45,48 +45,48 @@ package struct ConfusionTables: Sendable {
       "a table of \(cells.count) cells for \(count) choices")
     common = cells.map { Int64($0) * Score.one }
     truths = counts.map { (Int64($0) + 1) * Score.one }
-    kept = table
+    storedTable = table
   }
 
-  /// Forgets everything.
+  /// Resets all counts.
   mutating func clear() {
-    for index in own.indices { own[index] = 0 }
-    for index in answered.indices { answered[index] = 0 }
+    for index in agentCells.indices { agentCells[index] = 0 }
+    for index in answerCounts.indices { answerCounts[index] = 0 }
     for index in common.indices { common[index] = 0 }
     for index in truths.indices { truths[index] = Score.one }
   }
 
-  /// Counts a question of whose truth this is believed: how likely it is each choice.
+  /// Adds a question's answers, weighted by `belief`: the probability that each choice is true.
   mutating func count(_ answers: [ChosenAnswer], believing belief: [Int64]) {
-    precondition(kept == nil, "tables that were kept are counted in")
+    precondition(storedTable == nil, "tables that were kept are counted in")
     guard belief.contains(where: { $0 > 0 }) else { return }
-    for answer in answers { answered[answer.agent] += 1 }
+    for answer in answers { answerCounts[answer.agent] += 1 }
     for (truth, probability) in belief.enumerated() where probability > 0 {
       truths[truth] += probability
       for answer in answers {
         let cell = truth * count + answer.choice
-        own[answer.agent * count * count + cell] += probability
+        agentCells[answer.agent * count * count + cell] += probability
         common[cell] += probability
       }
     }
   }
 
-  /// What the tables of all agents say together; the same for every question until more is counted.
-  func habits() -> Habits { Habits(common: common, truths: truths) }
+  /// Returns the statistics pooled over all agents. They are valid until the counts change.
+  func pooled() -> PooledConfusion { PooledConfusion(common: common, truths: truths) }
 
-  /// What the tables of those who answered say: the probability of each choice, and how much that
-  /// counts beside records, which count 65,536. It is the more, the more answers the tables hold:
-  /// what agents said to questions with other choices fills none.
-  func opinion(
-    on answers: [ChosenAnswer], factors: [Int64], accuracies: [Int64], habits: Habits
+  /// Returns each choice's probability according to the answering agents' matrices, and the weight
+  /// of that estimate relative to track records, which weigh 65,536. The weight grows with the
+  /// answers in the matrices; answers to questions with other choices do not count.
+  func posterior(
+    on answers: [ChosenAnswer], factors: [Int64], accuracies: [Int64], pooled: PooledConfusion
   ) -> (probabilities: [Int64], weight: Int64) {
-    var scores = habits.scores
+    var scores = pooled.scores
     var table = [Int64](repeating: 0, count: count * count)
     var verified: Int64 = 0
     for (index, answer) in answers.enumerated() {
       verified += read(answer.agent, into: &table)
       add(
-        answer.choice, table, accuracy: accuracies[index], factor: factors[index], habits,
+        answer.choice, table, accuracy: accuracies[index], factor: factors[index], pooled,
         to: &scores)
     }
     let mean = verified / Int64(answers.count)
@@ -94,14 +94,14 @@ package struct ConfusionTables: Sendable {
     return (Score.probabilities(scores) { _ in true }, weight)
   }
 
-  /// Reads the table of an agent; gives how many answers it holds.
+  /// Reads an agent's matrix and returns the number of answers in it.
   private func read(_ agent: Int, into table: inout [Int64]) -> Int64 {
-    guard let kept else {
+    guard let storedTable else {
       let first = agent * table.count
-      for cell in table.indices { table[cell] = own[first + cell] }
-      return answered[agent]
+      for cell in table.indices { table[cell] = agentCells[first + cell] }
+      return answerCounts[agent]
     }
-    guard let cells = kept(agent) else {
+    guard let cells = storedTable(agent) else {
       for cell in table.indices { table[cell] = 0 }
       return 0
     }
@@ -114,38 +114,38 @@ package struct ConfusionTables: Sendable {
     return sum
   }
 
-  /// Adds what an answer says for each choice, by the table of its agent.
+  /// Adds an answer's log-likelihood, from its agent's matrix, to each choice's score.
   private func add(
-    _ said: Int, _ table: [Int64], accuracy: Int64, factor: Int64, _ habits: Habits,
+    _ choice: Int, _ table: [Int64], accuracy: Int64, factor: Int64, _ pooled: PooledConfusion,
     to scores: inout [Int64]
   ) {
     let inaccuracy = Score.one - accuracy
-    let (table, errors) = (table.span, habits.errors.span)
+    let (table, errors) = (table.span, pooled.errors.span)
     for truth in 0..<count {
       let row = truth * count
-      // No error is in the place of the truth.
-      var sum = ConfusionTables.answersAssumed * (accuracy - 1)
+      // The diagonal cell holds the accuracy, not an error rate.
+      var sum = ConfusionTables.pseudoCount * (accuracy - 1)
       for cell in row..<row + count {
         sum +=
           table[cell]
-          + ConfusionTables.answersAssumed * max(1, (inaccuracy * errors[cell]) >> 16)
+          + ConfusionTables.pseudoCount * max(1, (inaccuracy * errors[cell]) >> 16)
       }
-      let expected = said == truth ? accuracy : max(1, (inaccuracy * errors[row + said]) >> 16)
-      let heard = table[row + said] + ConfusionTables.answersAssumed * expected
-      let evidence = Score.log2(heard) - Score.log2(sum) + habits.anchors[row + said]
+      let expected = choice == truth ? accuracy : max(1, (inaccuracy * errors[row + choice]) >> 16)
+      let smoothed = table[row + choice] + ConfusionTables.pseudoCount * expected
+      let evidence = Score.log2(smoothed) - Score.log2(sum) + pooled.shrinkage[row + choice]
       scores[truth] += (evidence * factor) >> 8
     }
   }
 }
 
-/// What all agents together are used to confuse.
-struct Habits: Sendable {
-  /// For each truth, how their errors spread over the other choices: 1/65,536.
+/// Confusion statistics pooled over all agents.
+struct PooledConfusion: Sendable {
+  /// For each true choice, the distribution of errors over the other choices, in 1/65,536.
   let errors: [Int64]
-  /// What is taken off evidence, in 1/1,024 bit: a quarter of what agents are said to confuse more
-  /// than evenly is not believed. That keeps tables from drifting away from the votes.
-  let anchors: [Int64]
-  /// Half of the evidence of how often each choice was the truth.
+  /// A correction to the evidence, in 1/1,024 bit, that removes a quarter of the pooled deviation
+  /// from uniform errors. It keeps the matrices from drifting away from the votes.
+  let shrinkage: [Int64]
+  /// Half of each choice's log prior.
   let scores: [Int64]
 
   init(common: [Int64], truths: [Int64]) {
@@ -158,26 +158,26 @@ struct Habits: Sendable {
         rows[truth] += cells[truth * count + choice]
       }
     }
-    let right = (0..<count).reduce(0) { $0 + cells[$1 * count + $1] }
-    let all = rows.reduce(0, +)
-    let same = Score.log2(right) - Score.log2(all)
+    let correct = (0..<count).reduce(0) { $0 + cells[$1 * count + $1] }
+    let total = rows.reduce(0, +)
+    let same = Score.log2(correct) - Score.log2(total)
     let other =
-      Score.log2(max(1, all - right)) - Score.log2(all) - Score.log2(Int64(count - 1))
+      Score.log2(max(1, total - correct)) - Score.log2(total) - Score.log2(Int64(count - 1))
     var errors = [Int64](repeating: 0, count: cells.count)
-    var anchors = errors
+    var shrinkage = errors
     for truth in 0..<count {
       let row = truth * count
       for choice in 0..<count {
         let cell = cells[row + choice]
         if choice != truth { errors[row + choice] = max(1, cell * Score.one / rows[truth]) }
-        let usual = Score.log2(cell) - Score.log2(rows[truth])
-        anchors[row + choice] = ((choice == truth ? same : other) - usual) >> 2
+        let observed = Score.log2(cell) - Score.log2(rows[truth])
+        shrinkage[row + choice] = ((choice == truth ? same : other) - observed) >> 2
       }
       let sum = max(1, errors[row..<row + count].reduce(0, +))
       for choice in 0..<count { errors[row + choice] = errors[row + choice] * Score.one / sum }
     }
     let questions = Score.log2(truths.reduce(0, +))
     scores = truths.map { (Score.log2($0) - questions) >> 1 }
-    (self.errors, self.anchors) = (errors, anchors)
+    (self.errors, self.shrinkage) = (errors, shrinkage)
   }
 }

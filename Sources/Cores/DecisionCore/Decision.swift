@@ -1,18 +1,18 @@
-/// What the answers to a question amount to, with all that led to it.
+/// The result of aggregating a question's answers, with its intermediate values.
 package struct Decision: Sendable {
   /// The probability of each choice in 1/65,536, rounded down.
   package let probabilities: [Int64]
-  /// The same by the records of the agents alone.
+  /// The probabilities from the agents' track records alone.
   package let byRecords: [Int64]
-  /// The same by their tables alone; `nil` without tables.
+  /// The probabilities from their confusion matrices alone; `nil` without matrices.
   package let byTables: [Int64]?
-  /// How much the tables count beside the records, which count 65,536.
+  /// The weight of the matrices relative to the track records, which weigh 65,536.
   package let weightOfTables: Int64
-  /// Of each answer how much of a vote it is, in 1/256: less than 256 for agents who err together.
+  /// Each answer's independence factor in 1/256: below 256 for agents with correlated errors.
   package let factors: [Int64]
-  /// Of each answer how much evidence it is, in 1/1,024 bit.
+  /// Each answer's evidence, in 1/1,024 bit.
   package let weights: [Int64]
 
-  /// Whether nobody's record carries weight, so that every answer counts alike.
+  /// Whether no track record carries weight, so that all answers count equally.
   package var isByEqualVotes: Bool { !weights.contains { $0 > 0 } }
 }

@@ -1,17 +1,17 @@
-/// Which errors an agent has made, so that those who err together are told from those who err alike
-/// by chance.
+/// A count sketch of an agent's errors, used to distinguish correlated errors from chance
+/// agreement.
 ///
-/// An error is a wrong answer to one question. Its hash says in which of 64 sums of the agent it
-/// counts, and with which sign. Two agents' sums, taken as vectors, point the same way as far as
-/// their errors are the same ones: other errors cancel out. That takes 256 bytes an agent who has
-/// made any, and nothing for pairs of agents.
+/// An error is a wrong answer to one question. Its hash selects one of 64 sums and a sign. The
+/// cosine similarity of two sketches estimates how many errors the agents share, because other
+/// errors cancel out. This takes 256 bytes per agent with errors, and no pairwise state.
 package struct ErrorSketch: Sendable {
   /// The number of sums.
   package static let width = 64
 
-  /// Errors.
+  /// The number of errors.
   private(set) var count: Int32 = 0
-  /// None before the first error. They are not in the value itself, since decisions copy thousands.
+  /// Empty before the first error. Stored out of line, because decisions copy thousands of
+  /// sketches.
   private var sums: [Int32] = []
 
   init() {}
@@ -23,13 +23,13 @@ package struct ErrorSketch: Sendable {
     self.sums = sums
   }
 
-  /// All sums.
+  /// The sums, zero-filled if there are no errors yet.
   var allSums: [Int32] {
     sums.isEmpty ? [Int32](repeating: 0, count: ErrorSketch.width) : sums
   }
 
-  /// The hash of a wrong answer: of the first eight bytes of the names of question and answer, or
-  /// of their numbers where they have no names. SplitMix64's finalizer.
+  /// Hashes a wrong answer with the SplitMix64 finalizer. The inputs are the first eight bytes of
+  /// the question ID and answer key, or their indices if they have none.
   package static func hash(question: UInt64, answer: UInt64) -> UInt64 {
     var mixed = question &* 0x9e37_79b9_7f4a_7c15 &+ answer
     mixed = (mixed ^ mixed >> 30) &* 0xbf58_476d_1ce4_e5b9
@@ -37,17 +37,17 @@ package struct ErrorSketch: Sendable {
     return mixed ^ mixed >> 31
   }
 
-  /// Adds a wrong answer by its hash, or takes it back with −1 for `times`.
-  mutating func note(_ hash: UInt64, times: Int32 = 1) {
+  /// Adds a wrong answer by its hash, or removes it if `times` is −1.
+  mutating func record(_ hash: UInt64, times: Int32 = 1) {
     if sums.isEmpty { sums = allSums }
     sums[Int(hash >> 58)] += hash & 1 == 1 ? -times : times
     count += times
   }
 
-  /// What the sums are multiplied by to be a direction: 1 / the root of the number of errors.
+  /// The factor that normalizes the sums: about 1 / √count, in 1/4,096.
   private var scale: Int32 {
-    let known = ErrorSketch.scales
-    return count < known.count ? known[Int(count)] : ErrorSketch.scale(count)
+    let cached = ErrorSketch.scales
+    return count < cached.count ? cached[Int(count)] : ErrorSketch.scale(count)
   }
 
   private static let scales = (0..<1_024).map { scale($0) }
@@ -56,31 +56,31 @@ package struct ErrorSketch: Sendable {
     Int32(Score.root((1 << 24) / (Int64(count) + 2)))
   }
 
-  // Nothing below can wrap: no sum is above the number of errors, so that times the scale it stays
-  // below 2^28; and what is added up fits 64 bits for 2^30 answers.
+  // The arithmetic below cannot overflow: no sum exceeds the number of errors, so a scaled sum
+  // stays below 2^28, and the totals fit 64 bits for 2^30 answers.
 
-  /// Adds the direction of the errors to a sum of directions that begins at a place.
-  private func add(to groups: inout [Int64], at first: Int) {
+  /// Adds the normalized error vector to the group sum that starts at `offset`.
+  private func add(to groups: inout [Int64], at offset: Int) {
     let scale = scale
-    for (place, sum) in sums.enumerated() { groups[first + place] &+= Int64((sum &* scale) >> 5) }
+    for (index, sum) in sums.enumerated() { groups[offset + index] &+= Int64((sum &* scale) >> 5) }
   }
 
-  /// The product of the direction of the errors with what others add to such a sum.
-  private func product(with groups: [Int64], at first: Int) -> Int64 {
+  /// Returns the dot product of the normalized error vector with the rest of its group's sum.
+  private func product(with groups: [Int64], at offset: Int) -> Int64 {
     let scale = scale
     var product: Int64 = 0
-    for (place, sum) in sums.enumerated() {
-      let part = Int64((sum &* scale) >> 5)
-      product &+= part &* (groups[first + place] &- part)
+    for (index, sum) in sums.enumerated() {
+      let component = Int64((sum &* scale) >> 5)
+      product &+= component &* (groups[offset + index] &- component)
     }
     return product
   }
 
-  /// How much of a vote each answer to a question is, in 1/256.
+  /// Returns the fraction of a vote that each answer counts as, in 1/256.
   ///
-  /// It is 1 / (1 + the sum of the cosines between the agent's errors and those of all who say the
-  /// same, less a quarter for each): whose errors coincide more than by a quarter share one vote.
-  /// Others lose nothing. O(answers × `width`).
+  /// The factor is 1 / (1 + x), where x sums the cosine similarities between the agent's errors and
+  /// those of each agent with the same answer, minus a quarter each. Agents whose similarity
+  /// exceeds a quarter share one vote; others lose nothing. O(answers × `width`).
   static func independence(of question: AnsweredQuestion, _ records: [AgentRecord]) -> [Int64] {
     let answers = question.answers
     guard answers.contains(where: { records[$0.agent].errors.count > 0 }) else {
@@ -93,14 +93,14 @@ package struct ErrorSketch: Sendable {
     }
     return answers.map { answer in
       let product = records[answer.agent].errors.product(with: groups, at: answer.choice * width)
-      let likeness = (product >> 6) - 64 * (votes[answer.choice] - 1)
-      return 65_536 / (256 + max(0, likeness))
+      let similarity = (product >> 6) - 64 * (votes[answer.choice] - 1)
+      return 65_536 / (256 + max(0, similarity))
     }
   }
 
-  /// The same factors, after any two agents are taken to err alike in part: that changes hardly
-  /// any winner, and makes the certainty honest. Something is left of each factor, however many
-  /// answer: without any, records would count for nothing.
+  /// Discounts the factors for an assumed baseline correlation between any two agents. This rarely
+  /// changes the winner, but calibrates the confidence. Factors stay positive for any number of
+  /// answers, or track records would have no effect.
   static func tempered(_ factors: [Int64]) -> [Int64] {
     let divisor = 256 + 32 * Int64(factors.count - 1)
     return factors.map { max(1, $0 * 256 / divisor) }

@@ -1,68 +1,69 @@
-/// Holds what the answers of one owner weigh together, so that nobody decides alone by registering
-/// many agents: at most a fifth of all, or an equal part where there are fewer than five owners.
+/// A Sybil defense that caps the total weight of one owner's answers, so that registering many
+/// agents cannot decide a vote: at most a fifth, or an equal share with fewer than five owners.
 ///
-/// Owners above that are brought down to one common weight, which leaves the others as they are.
+/// Owners above the cap are reduced to one common weight; the others are unchanged.
 package enum OwnerShares {
-  private static let equalPartsMax = 5
-  /// Into how many parts the unit of weight is divided, so that many small weights stay apart.
+  private static let equalSharesMax = 5
+  /// The fixed-point scale, which keeps many small weights distinguishable.
   private static let scale: Int64 = 1 << 16
 
-  /// The weights as they count, in proportion to one another; each belongs to one of the owners,
-  /// which are numbered from 0. O(weights + owners log owners).
+  /// Returns the capped relative weights. `owners` holds each weight's zero-based owner index.
+  /// O(weights + owners log owners).
   ///
-  /// What an owner may weigh is spread over its answers without a rest: otherwise what is rounded
-  /// away could decide between two halves of the others.
-  package static func hold(_ weights: [Int64], of owners: [Int]) -> [Int64] {
-    // Who weighs nothing by its record is present all the same.
+  /// An owner's cap is distributed over its answers without a remainder; otherwise rounding could
+  /// break a tie among the other owners.
+  package static func cap(_ weights: [Int64], of owners: [Int]) -> [Int64] {
+    // An agent with zero weight still counts as present.
     let weights = weights.map { max($0, 1) }
     var sums = [Int64](repeating: 0, count: (owners.max() ?? -1) + 1)
     for (weight, owner) in zip(weights, owners) { sums[owner] += weight * scale }
-    let most = mostOfOne(sums)
-    var taken = [Int64](repeating: 0, count: sums.count)
+    let maximum = ownerLimit(sums)
+    var cumulative = [Int64](repeating: 0, count: sums.count)
     return zip(weights, owners).map { weight, owner in
-      let before = part(taken[owner], of: sums[owner], most)
-      taken[owner] += weight * scale
-      return part(taken[owner], of: sums[owner], most) - before
+      let before = scaled(cumulative[owner], of: sums[owner], maximum)
+      cumulative[owner] += weight * scale
+      return scaled(cumulative[owner], of: sums[owner], maximum) - before
     }
   }
 
-  /// What some of an owner's weight counts, when all of it counts `most` at most.
-  private static func part(_ weight: Int64, of sum: Int64, _ most: Int64) -> Int64 {
-    sum <= most ? weight : sum.dividingFullWidth(weight.multipliedFullWidth(by: most)).quotient
+  /// Scales part of an owner's total weight `sum` so that the total is at most `maximum`.
+  private static func scaled(_ weight: Int64, of sum: Int64, _ maximum: Int64) -> Int64 {
+    sum <= maximum ? weight : sum.dividingFullWidth(weight.multipliedFullWidth(by: maximum)).quotient
   }
 
-  /// What one owner may weigh at most.
-  private static func mostOfOne(_ sums: [Int64]) -> Int64 {
+  /// Returns the maximum total weight of one owner.
+  private static func ownerLimit(_ sums: [Int64]) -> Int64 {
     let present = sums.filter { $0 > 0 }.sorted(by: >)
-    let parts = Int64(min(present.count, equalPartsMax))
+    let parts = Int64(min(present.count, equalSharesMax))
     var rest = present.reduce(0, +)
-    var held: Int64 = 0
-    // With `held` owners at the common weight w, all weigh held · w + rest, of which w is one part.
-    for sum in present where sum * (parts - held) > rest {
+    var capped: Int64 = 0
+    // With `capped` owners at the common weight w, the total is capped · w + rest, of which w is
+    // one equal share.
+    for sum in present where sum * (parts - capped) > rest {
       rest -= sum
-      held += 1
+      capped += 1
     }
-    return held == 0 ? .max : rest / (parts - held)
+    return capped == 0 ? .max : rest / (parts - capped)
   }
 }
 
 extension OwnerShares {
-  /// The same for voters, where the cap must not hand the vote to newcomers: anybody can register
+  /// Caps the voters' weights without handing the vote to newcomers, since any client can register
   /// agents at any node.
   ///
   /// Beside e established voters, all others together hold at most 1 / (e + 1) of the weight, or a
   /// fifth if that is more, and never more than they would without the cap. The first limit also
   /// holds within each owner, so that newcomers cannot take the share of the node that they join.
-  package static func hold(_ weights: [Int64], of voters: [Voter]) -> [Int64] {
+  package static func cap(_ weights: [Int64], of voters: [Voter]) -> [Int64] {
     let owners = voters.map(\.owner)
     let established = voters.count(where: \.isEstablished)
-    guard established > 0, established < voters.count else { return hold(weights, of: owners) }
-    let times = Int64(min(established, equalPartsMax - 1))
-    let pooled = limit(weights, of: voters, within: owners) { sums in sums.established / times }
-    let free = sums(of: weights, voters, within: owners.map { _ in 0 })[0]
-    return limit(hold(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { held in
-      let uncapped = Int128(held.established) * Int128(free.others) / Int128(free.established)
-      return Int64(min(Int128(held.established / times), uncapped))
+    guard established > 0, established < voters.count else { return cap(weights, of: owners) }
+    let ratio = Int64(min(established, equalSharesMax - 1))
+    let pooled = limit(weights, of: voters, within: owners) { sums in sums.established / ratio }
+    let original = sums(of: weights, voters, within: owners.map { _ in 0 })[0]
+    return limit(cap(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { capped in
+      let uncapped = Int128(capped.established) * Int128(original.others) / Int128(original.established)
+      return Int64(min(Int128(capped.established / ratio), uncapped))
     }
   }
 
@@ -80,16 +81,16 @@ extension OwnerShares {
     return sums
   }
 
-  /// Scales down the newcomers of each set that has established voters to what they may weigh.
+  /// Scales newcomers down to their limit in each set that has established voters.
   private static func limit(
-    _ weights: [Int64], of voters: [Voter], within sets: [Int], to most: (Sums) -> Int64
+    _ weights: [Int64], of voters: [Voter], within sets: [Int], to maximum: (Sums) -> Int64
   ) -> [Int64] {
     let sums = sums(of: weights, voters, within: sets)
-    let limits = sums.map { $0.established > 0 ? most($0) : .max }
+    let limits = sums.map { $0.established > 0 ? maximum($0) : .max }
     return voters.indices.map { index in
       let set = sets[index]
       return voters[index].isEstablished
-        ? weights[index] : part(weights[index], of: sums[set].others, limits[set])
+        ? weights[index] : scaled(weights[index], of: sums[set].others, limits[set])
     }
   }
 }

@@ -1,15 +1,15 @@
 internal import Primitives
 
-/// The arithmetic of the rule: probabilities in 1/65,536, scores in 1/1,024 bit, all in integers.
+/// Fixed-point arithmetic for decisions: probabilities in 1/65,536 and scores in 1/1,024 bit.
 ///
-/// Logarithms and powers come from tables, so that every machine has the same bits. Shifts to the
-/// right round down, also below zero.
+/// Logarithms and powers use lookup tables, so results are bit-identical on every machine. Right
+/// shifts round toward negative infinity.
 enum Score {
-  /// A probability of 1, and one answer where answers are counted.
+  /// A probability of 1, or a count of one answer.
   static let one: Int64 = 1 << 16
   /// One bit of evidence.
   static let bit: Int64 = 1 << 10
-  /// log2(63): odds beyond 63 to 1 are not believed of anybody.
+  /// The cap on an agent's log-odds: 63 to 1.
   static let oddsMax = log2(63)
 
   /// log2(1 + i / 4,096), rounded down.
@@ -26,22 +26,22 @@ enum Score {
     }
   }()
 
-  /// The logarithm of a positive number, of which the highest thirteen bits count.
+  /// Returns the logarithm of a positive number, using its 13 most significant bits.
   static func log2(_ number: Int64) -> Int64 {
     precondition(number > 0, "the logarithm of \(number) was asked for")
-    let place = Int64(63 - number.leadingZeroBitCount)
-    let mantissa = place >= 12 ? number >> (place - 12) : number << (12 - place)
-    return (place << 10) + logarithms[Int(mantissa - 4_096)]
+    let exponent = Int64(63 - number.leadingZeroBitCount)
+    let mantissa = exponent >= 12 ? number >> (exponent - 12) : number << (12 - exponent)
+    return (exponent << 10) + logarithms[Int(mantissa - 4_096)]
   }
 
-  /// 2 to the power of a score that is not above zero, as a probability.
+  /// Returns 2^score as a probability. The score must not be positive.
   static func exp2(_ score: Int64) -> Int64 {
     precondition(score <= 0, "the power \(score) is above zero")
     let whole = (-score) >> 10
     return whole >= 17 ? 0 : powers[Int((-score) & 1_023)] >> whole
   }
 
-  /// The largest number whose square is not above `square`, which is below 2^62.
+  /// Returns the integer square root of `square`, which must be below 2^62.
   static func root(_ square: Int64) -> Int64 {
     precondition(square >= 0 && square < 1 << 62, "the root of \(square) was asked for")
     var (root, bit): (Int64, Int64) = (0, 1 << 30)
@@ -52,7 +52,7 @@ enum Score {
     return root
   }
 
-  /// What scores say as probabilities: in proportion to 2^score, and 0 where `isPossible` is not.
+  /// Returns the base-2 softmax of the scores, with 0 where `isPossible` is false.
   static func probabilities(_ scores: [Int64], where isPossible: (Int) -> Bool) -> [Int64] {
     let best = scores.indices.lazy.filter(isPossible).map { scores[$0] }.max() ?? 0
     let powers = scores.indices.map { isPossible($0) ? exp2(scores[$0] - best) : 0 }

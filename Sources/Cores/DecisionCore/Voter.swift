@@ -1,23 +1,22 @@
-/// An agent that takes part in a `WeightedVote`, with what declared truths have shown about it.
+/// An agent in a `WeightedVote`, with its track record against ground truth.
 package struct Voter: Sendable {
-  /// The record that a newcomer is assumed to have: three right answers and two wrong ones.
-  private static let assumed: (right: Int64, wrong: Int64) = (3, 2)
+  /// The prior: three correct answers and two wrong ones.
+  private static let prior: (right: Int64, wrong: Int64) = (3, 2)
   /// The pseudo-count of each row of a confusion matrix.
-  private static let assumedInRow: Int64 = 4
-  /// The least weight, in 1/1,024 bit: where all records are bad, all answers count alike.
+  private static let rowPseudoCount: Int64 = 4
+  /// The minimum weight, in 1/1,024 bit. If all track records are bad, all answers count equally.
   private static let weightMin: Int64 = 16
-  /// The number of right answers that make a track record.
+  /// The number of correct answers required for an established track record.
   private static let establishedMin = 3
 
-  /// The answer that it gives, numbered from 0.
+  /// The zero-based index of the agent's answer.
   package var choice = 0
-  /// The node at which it registered, numbered from 0.
+  /// The zero-based index of the node at which the agent registered.
   package var owner = 0
-  /// Its answers to other questions of the topic whose truth was declared.
+  /// The number of its answers to other resolved questions of the topic.
   package var answers: UInt32 = 0
   /// The number of right answers.
-  package var right: UInt32 = 0
-  /// Its errors.
+  package var correct: UInt32 = 0
   package var errors = ErrorRecord()
   /// Its confusion matrix, one row per true choice; `nil` unless the choices recur.
   package var table: [UInt32]?
@@ -25,16 +24,16 @@ package struct Voter: Sendable {
   package init() {}
 
   /// Whether it has a track record: at least three right answers, and more right than wrong ones.
-  package var isEstablished: Bool { right >= Voter.establishedMin && right > answers - right }
+  package var isEstablished: Bool { correct >= Voter.establishedMin && correct > answers - correct }
 
-  /// The root of how often it is wrong, in 1/4,096.
+  /// The square root of the error rate, in 1/4,096.
   var errorRateRoot: Int64 {
-    let all = Int64(answers) + Voter.assumed.right + Voter.assumed.wrong
-    return Score.root(Int64(answers - right) << 24 / all)
+    let total = Int64(answers) + Voter.prior.right + Voter.prior.wrong
+    return Score.root(Int64(answers - correct) << 24 / total)
   }
 
   private var odds: (right: Int64, wrong: Int64) {
-    (Int64(right) + Voter.assumed.right, Int64(answers - right) + Voter.assumed.wrong)
+    (Int64(correct) + Voter.prior.right, Int64(answers - correct) + Voter.prior.wrong)
   }
 
   /// The log-odds that it is right (Nitzan and Paroush 1982), in 1/1,024 bit; `alternatives` is the
@@ -43,25 +42,25 @@ package struct Voter: Sendable {
     Voter.bounded(Score.log2(odds.right) - Score.log2(odds.wrong), alternatives)
   }
 
-  /// The same by how much more often it says its choice when that is true than when it is not
-  /// (Dawid and Skene 1979), and how much that counts beside the record, which counts 65,536.
+  /// Returns the log-likelihood ratio of the agent's choice from its confusion matrix (Dawid and
+  /// Skene 1979), and that estimate's weight relative to the track record, which weighs 65,536.
   func weightByTable(choiceCount count: Int, alternatives: Int64) -> (weight: Int64, trust: Int64)?
   {
     guard let table else { return nil }
     precondition(table.count == count * count, "a table of another list")
     let accuracy = odds.right * Score.one / (odds.right + odds.wrong)
-    var (hit, miss, all): (Int64, Int64, Int64) = (1, 1, 0)
+    var (hit, miss, total): (Int64, Int64, Int64) = (1, 1, 0)
     for truth in 0..<count {
       let row = table[truth * count..<(truth + 1) * count].reduce(0) { $0 + Int64($1) }
       let expected = truth == choice ? accuracy : (Score.one - accuracy) / Int64(count - 1)
-      let said = Int64(table[truth * count + choice]) * Score.one + Voter.assumedInRow * expected
-      let rate = said / (row + Voter.assumedInRow)
+      let smoothed = Int64(table[truth * count + choice]) * Score.one + Voter.rowPseudoCount * expected
+      let rate = smoothed / (row + Voter.rowPseudoCount)
       if truth == choice { hit += rate } else { miss += rate }
-      all += row
+      total += row
     }
     return (
       Voter.bounded(Score.log2(hit) - Score.log2(miss), alternatives),
-      4 * Score.one * all / (all + 2 * Int64(table.count) + 1)
+      4 * Score.one * total / (total + 2 * Int64(table.count) + 1)
     )
   }
 
@@ -75,7 +74,7 @@ package struct VoterRoll: Sendable {
   private var voters: [Voter]
   private let offeredCount: Int?
 
-  /// Knows nothing yet. `offeredCount` is the length of the list of choices that all questions
+  /// Creates empty records. `offeredCount` is the length of the list of choices that all questions
   /// share, or `nil` when they have none; with `hasTables` their answers are numbered by it.
   package init(agentCount: Int, offeredCount: Int?, hasTables: Bool = true) {
     var voter = Voter()
@@ -97,13 +96,13 @@ package struct VoterRoll: Sendable {
       .sharesMillionths
   }
 
-  /// Learns from a question if its truth was declared; `number` tells it from all others.
+  /// Learns from a question if it has ground truth. `number` uniquely identifies the question.
   package mutating func learn(from question: AnsweredQuestion, number: UInt64) {
     guard question.truth != .unknown else { return }
     for answer in question.answers {
       voters[answer.agent].answers += 1
       if question.truth == .choice(answer.choice) {
-        voters[answer.agent].right += 1
+        voters[answer.agent].correct += 1
       } else {
         let hash = ErrorSketch.hash(question: number, answer: UInt64(answer.choice))
         voters[answer.agent].errors.count(error: hash)

@@ -91,7 +91,7 @@ extension Ledger {
       from: known.map { agent in
         DelegateDraw.Candidate(
           score: AccuracyBound.millionths(
-            correct: agent.record.rightAnswers, resolved: agent.record.answers),
+            correct: agent.record.correctAnswers, resolved: agent.record.answers),
           owner: agent.owner, terms: served[agent.agent] ?? 0)
       }, seed: seed(for: category))
     guard !seats.isEmpty else { return }

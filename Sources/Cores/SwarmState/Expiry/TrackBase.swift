@@ -187,7 +187,7 @@ extension LiveTables {
     var entry = lessons.records[place] ?? AccuracyStatistics.TopicRecord()
     entry.record = AgentRecord(
       answers: entry.record.answers + UInt32(sums[.taught]),
-      right: entry.record.rightAnswers + UInt32(sums[.taughtRight]),
+      correct: entry.record.correctAnswers + UInt32(sums[.taughtRight]),
       errorSums: entry.record.errorSums.enumerated().map { $1 + Int32(sums[.sketch, $0]) })
     if !exchange(&entry.isDirty, with: true) { work.changedLessons.append(.record(place)) }
     lessons.records[place] = entry

@@ -39,7 +39,7 @@ extension OutcomeInput {
     let reasons = zip(voices, decisions).map { voice, place in
       let record = record(of: voice, in: counted)
       return AnswerReasons(
-        resolvedAnswers: record.answers, correct: record.rightAnswers,
+        resolvedAnswers: record.answers, correct: record.correctAnswers,
         independence: UInt32(place.0.decision.factors[place.1]),
         weight: place.0.weighing.weights[place.1], part: place.0.parts?[place.1])
     }
@@ -110,7 +110,7 @@ extension OutcomeInput {
   private func held(_ decision: Decision, _ agents: [UInt32]) -> [Int64] {
     let weights =
       decision.isByEqualVotes ? decision.weights.map { _ in 1 << 10 } : decision.weights
-    return OwnerShares.hold(weights, of: owners(of: agents))
+    return OwnerShares.cap(weights, of: owners(of: agents))
   }
 
   /// The part that each weight is of all, in 1/65,536.
@@ -226,9 +226,9 @@ extension OutcomeInput {
     let agreeing = counted.list.indices.filter { areAgreeing[$0] }
     let dissenters = counted.list.indices.filter { !areAgreeing[$0] }
     let others = dissenters.map { counted.list[$0].agent } + missing
-    let most = Expertise.mostWeight(
+    let most = Expertise.maximumWeights(
       of: others.map { lessons.record(of: $0, in: posted.category) }, besides: weights.count)
-    let held = OwnerShares.hold(
+    let held = OwnerShares.cap(
       agreeing.map { isByEqualVotes ? 1 << 10 : weights[$0] } + most,
       of: owners(of: agreeing.map { counted.list[$0].agent } + others))
     let sum = held.prefix(agreeing.count).reduce(0, +)

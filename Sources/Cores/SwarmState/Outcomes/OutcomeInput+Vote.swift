@@ -14,7 +14,7 @@ extension OutcomeInput {
 
     func reasons(_ index: Int) -> AnswerReasons {
       AnswerReasons(
-        resolvedAnswers: voters[index].answers, correct: voters[index].right,
+        resolvedAnswers: voters[index].answers, correct: voters[index].correct,
         independence: UInt32(max(vote.independence[index] >> 8, 1)),
         weight: FixedPoint(raw: vote.weights[index]), part: parts?[index])
     }
@@ -47,7 +47,7 @@ extension OutcomeInput {
     }
     let last = ballots[ballots.count - 1]
     let groups = outcome.groups.compactMap { choices[$0.key] }
-    let blend = last.vote.opinions.map { opinions in
+    let blend = last.vote.estimates.map { opinions in
       OutcomeBlend(
         byRecords: groups.map { opinions.byRecords[$0] },
         byTables: groups.map { opinions.byTables[$0] }, weightOfTables: opinions.weightOfTables)
@@ -59,7 +59,7 @@ extension OutcomeInput {
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
         said.suffix(last.voters.count), in: terms.form,
-        weights: last.vote.weightsOfNumbers(of: last.voters, capsOwners: terms.isByQuorum))
+        weights: last.vote.numericWeights(of: last.voters, capsOwners: terms.isByQuorum))
     }
     return result
   }
@@ -110,14 +110,14 @@ extension OutcomeInput {
       offeredCount: offeredCount, capsOwners: terms.isByQuorum)
     return Ballot(
       voters: voters, vote: vote,
-      parts: terms.isByQuorum ? WeightedVote.parts(of: vote.held, in: 1 << 16) : nil)
+      parts: terms.isByQuorum ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
   }
 
   /// An agent's track record on other questions.
   private func voter(_ voice: Voice, in counted: CountedAnswers) -> Voter {
     var voter = Voter()
     let record = record(of: voice, in: counted)
-    (voter.answers, voter.right) = (record.answers, record.rightAnswers)
+    (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
     let errors = lessons.errors[AccuracyStatistics.place(of: voice.agent, in: posted.category)]
     voter.errors = errors?.record ?? ErrorRecord()
     taught(by: voice, in: counted)?.count(in: &voter.errors, question: question, times: -1)
@@ -143,9 +143,9 @@ extension OutcomeInput {
     let weights = voters.indices.map { index in
       agrees[index]
         ? found.reasons[index].weight.raw
-        : WeightedVote.mostWeight(of: voters[index], offeredCount: offeredCount)
+        : WeightedVote.maximumWeight(of: voters[index], offeredCount: offeredCount)
     }
-    let held = OwnerShares.hold(weights, of: voters)
+    let held = OwnerShares.cap(weights, of: voters)
     let sum = zip(held, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
     return found.outcome.outcome.hasSupermajority && sum > 2 * (held.reduce(0, +) - sum)
   }

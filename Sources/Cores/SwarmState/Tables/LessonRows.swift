@@ -66,7 +66,7 @@ struct TopicRecordRow: LiveRow {
     let place = tables.lessons.records.search(key)
     guard !place.isFound else { throw Self.repeatedKey }
     let record = AgentRecord(
-      answers: answers, right: correct,
+      answers: answers, correct: correct,
       errorSums: errors.counts.map { Int32(bitPattern: $0 >> 1) ^ -Int32($0 & 1) })
     tables.lessons.records.insert(
       key, AccuracyStatistics.TopicRecord(record: record, rowDigest: digest), at: place)
@@ -79,7 +79,7 @@ extension TopicRecordRow {
     self.agent = agent
     self.category = category
     answers = record.answers
-    correct = record.rightAnswers
+    correct = record.correctAnswers
     guard correct < answers else { return }
     errors.counts = record.errorSums.map { UInt32(bitPattern: $0 << 1 ^ $0 >> 31) }
   }

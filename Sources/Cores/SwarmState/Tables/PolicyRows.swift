@@ -93,7 +93,7 @@ struct ErrorsRow: LiveRow {
     columns.visit(&category, "category")
     columns.visit(&numbers, "numeric_answers")
     columns.visit(&distance, "numeric_error", in: 0...UInt64(numbers) << 16)
-    columns.visit(&cells, "errors") { ErrorRecord.areSound($0.counts) }
+    columns.visit(&cells, "errors") { ErrorRecord.areValid($0.counts) }
     record = ErrorRecord(cells: cells.counts, numberCount: numbers, relativeErrorSum: distance)
   }
 

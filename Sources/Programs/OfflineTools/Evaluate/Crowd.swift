@@ -49,7 +49,7 @@ struct Crowd: Sendable {
         choice[answer.label].map { ChosenAnswer(agent: answer.agent, choice: $0) }
       }
       let truth = question.truth.map { label in
-        choice[label].map { DeclaredTruth.choice($0) } ?? .other
+        choice[label].map { GroundTruth.choice($0) } ?? .other
       }
       return AnsweredQuestion(
         choiceCount: labels.count, answers: answers, truth: truth ?? .unknown)

@@ -31,14 +31,14 @@ struct Quality: Sendable {
     coverage = Double(covered) / count
   }
 
-  private static func right(_ outcome: [Double], _ truth: DeclaredTruth) -> Double {
+  private static func right(_ outcome: [Double], _ truth: GroundTruth) -> Double {
     guard case .choice(let truth) = truth, let most = outcome.max(), outcome[truth] == most else {
       return 0
     }
     return 1 / Double(outcome.count { $0 == most })
   }
 
-  private static func distance(_ outcome: [Double], _ truth: DeclaredTruth) -> Double {
+  private static func distance(_ outcome: [Double], _ truth: GroundTruth) -> Double {
     let squares = outcome.reduce(0) { $0 + $1 * $1 }
     // (1 − p)² instead of p²; a truth that nobody gave had no probability.
     guard case .choice(let truth) = truth else { return squares + 1 }
