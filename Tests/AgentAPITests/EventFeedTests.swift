@@ -119,7 +119,7 @@ import Testing
     ]
     blocks.append(
       kinds.enumerated().map {
-        FinalEvent(height: height, place: UInt32($0), milliseconds: height, kind: $1)
+        FinalEvent(height: height, index: UInt32($0), milliseconds: height, kind: $1)
       })
   }
 
@@ -174,7 +174,7 @@ import Testing
       try client.follow(at: sites[index % 2].service)
     }
     for site in sites { site.node.pass(milliseconds: 20_000) }
-    let ends = blocks.joined().map { "h\($0.height)-\($0.place)" }
+    let ends = blocks.joined().map { "h\($0.height)-\($0.index)" }
     for client in clients {
       for lane in 0..<2 {
         let name = bundles[lane].first?.value.header.lane.digest.hexadecimal ?? "none"

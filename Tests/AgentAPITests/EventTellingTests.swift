@@ -32,7 +32,7 @@ struct EventTellingTests {
         question,
         ReachedOutcome(
           winner: " \"Canberra\"\u{202E} ", shareMillionths: 930_000, marginMillionths: 900_000,
-          answersCounted: 5, isCarried: true)), "consensus:reached",
+          answersCounted: 5, hasSupermajority: true)), "consensus:reached",
       #""question":"\#(question)","winner":"\"Canberra\"\#u{202E}","share":0.930000,"#
         + #""margin":0.900000,"answersCounted":5,"carried":true"#
     ),
@@ -51,7 +51,7 @@ struct EventTellingTests {
     (
       .record(
         agent,
-        ChangedRecord(question: question, isRight: false, correct: 3, resolvedAnswers: 5)),
+        ChangedRecord(question: question, isCorrect: false, correct: 3, resolvedAnswers: 5)),
       "reputation:updated",
       #""agent":"\#(agent)","question":"\#(question)","right":false,"correct":3,"#
         + #""resolvedAnswers":5"#
@@ -63,7 +63,7 @@ struct EventTellingTests {
     let (kind, type, said) = Self.kinds[place]
     let event = service.shared.tell(
       FinalEvent(
-        height: 81_234, place: UInt32(place), milliseconds: 1_900_000_000_000, kind: kind))
+        height: 81_234, index: UInt32(place), milliseconds: 1_900_000_000_000, kind: kind))
     #expect(event.type == type)
     let text = String(decoding: event.json, as: UTF8.self)
     let head =

@@ -35,7 +35,7 @@ extension Make {
 }
 
 extension Consultation {
-  /// A consultation after its first drafts; 0 is a pass.
+  /// Creates a consultation after its first drafts; a value of 0 is a pass.
   fileprivate init(_ values: [UInt64], _ rule: PanelRule = .vote, rounds: UInt8 = 0) {
     var request = Make.request()
     (request.procedure.rule, request.procedure.rounds) = (rule, rounds)
@@ -51,7 +51,7 @@ extension Consultation {
       })
   }
 
-  /// Each ballot has its scores by the drafts' values; an empty one is a pass.
+  /// Casts ballots that map draft values to scores; an empty ballot is a pass.
   fileprivate mutating func vote(_ ballots: [[UInt64: UInt8]]) {
     finish(
       zip(step.members, ballots).map { voter, scores in
@@ -84,12 +84,12 @@ struct ConsultationTests {
     #expect(Consultation([7, 7, 7], .rank).step.phase == .ranking)
   }
 
-  @Test func `too few drafts fail it, and two that differ go by order`() {
+  @Test func `too few drafts fail, and member order decides between two`() {
     #expect(Consultation([7, 0, 0]).end != nil && Consultation([7, 0, 0]).winner == nil)
     #expect(Consultation([0, 8, 7]).result == "8 by order")
   }
 
-  @Test func `ballots are counted pair by pair`() {
+  @Test func `ballots are counted pairwise`() {
     var ranked = Consultation([1, 2, 3, 4])
     ranked.vote([[2: 8, 3: 5, 4: 5], [1: 6, 3: 9, 4: 2], [1: 7, 2: 7, 4: 3], [:]])
     #expect(ranked.ranking == [625_000, 875_000, 625_000, 83_333] && ranked.result == "2 by rank")
@@ -158,7 +158,7 @@ struct ConsultationTests {
   }
 
   @Test(arguments: 1...60 as ClosedRange<UInt64>)
-  func `every state replays from its record, and a damaged record never traps`(seed: UInt64) throws
+  func `every state replays from its record, and a corrupt record never traps`(seed: UInt64) throws
   {
     var random = Xoshiro256(seed: seed)
     let count = seed == 2 ? 31 : 1 + random.next(below: 6)

@@ -6,7 +6,7 @@ import Records
 import SwarmState
 import Testing
 
-/// How the ledger ends questions that have a policy, and what it stores and pays.
+/// Tests of settling questions that have a policy: stored decisions, stakes and rewards.
 @Suite struct DecisionTests {
   private static let form = AnswerFormat(.short).lenient
   private static let question = Make.question(1)
@@ -14,9 +14,9 @@ import Testing
 
   private var history: History
 
-  /// Agent 9 asks and judges; agents 1 to 5 answer.
+  /// Agent 9 asks and resolves; agents 1 to 5 answer.
   init() throws {
-    history = try History(rules: QuestionPolicy.rules)
+    history = try History(version: QuestionPolicy.rules)
     let agents = (UInt64(1)...5).map { Make.register($0) }
     _ = try history.run(at: 2_000, [Make.register(9, .all)] + agents)
   }
@@ -34,7 +34,7 @@ import Testing
         minimumAnswers: 2, choices: []))
   }
 
-  /// An answer of each agent in turn.
+  /// Returns one answer per value, from agents 1, 2 and so on.
   private func answers(_ values: String..., to number: UInt64 = 1, stakes: [UInt64] = [])
     -> [SwarmOperation]
   {
@@ -52,7 +52,7 @@ import Testing
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
   }
 
-  private var life: QuestionLifecycle? { history.ledger.question(Self.question) }
+  private var lifecycle: QuestionLifecycle? { history.ledger.question(Self.question) }
 
   private func decision() throws -> StoredDecision {
     let rows = history.stored.entries.map(\.value).filter {
@@ -61,7 +61,7 @@ import Testing
     return try StoredDecision(Ledger.decisionPart(try #require(rows.first)))
   }
 
-  /// What agents have gained, in whole units.
+  /// Returns each agent's net gain in whole units.
   private func gains(of agents: UInt64...) -> [Int64?] {
     agents.map { agent in
       history.ledger.account(Make.agent(agent)).map {
@@ -70,21 +70,21 @@ import Testing
     }
   }
 
-  /// What is stored leads to the same state, whichever way a start takes.
+  /// Expects both startup paths to restore the same state from the stored rows.
   private func expectRestorable() throws {
-    let (ledger, known) = (history.ledger, history.ledger.summary.questions)
+    let (ledger, expected) = (history.ledger, history.ledger.summary.questions)
     #expect(ledger.brokenInvariant == nil)
     for other in [try history.restored(), try history.reopened()] {
       #expect(other.root == ledger.root && other.nextDue == ledger.nextDue)
-      #expect(other.brokenInvariant == nil && other.wantedRowCount == ledger.wantedRowCount)
-      let courses = other.summary.questions
-      #expect(courses[Self.question] == life)
-      #expect(courses.hasDecision(on: Self.question) == known.hasDecision(on: Self.question))
+      #expect(other.brokenInvariant == nil && other.restoreRowCount == ledger.restoreRowCount)
+      let lifecycles = other.summary.questions
+      #expect(lifecycles[Self.question] == lifecycle)
+      #expect(lifecycles.hasDecision(on: Self.question) == expected.hasDecision(on: Self.question))
       #expect(
-        courses.refusals(of: Self.question).map(\.key)
-          == known.refusals(of: Self.question).map(\.key))
+        lifecycles.refusals(of: Self.question).map(\.key)
+          == expected.refusals(of: Self.question).map(\.key))
     }
-    #expect(try history.reopening().rowCount == ledger.wantedRowCount)
+    #expect(try history.reopening().rowCount == ledger.restoreRowCount)
   }
 
   // MARK: Stakes
@@ -102,51 +102,51 @@ import Testing
     #expect(count(history.lastChanges.rows) == 1 && history.lastChanges.rows.count <= 2 + 4 + 1)
     #expect(gains(of: 2) == [0])
 
-    history.ledger.rest()
-    let rows = history.stored.entries.map(\.value).filter { Ledger.tablesAtRest.contains($0.table) }
+    history.ledger.evictAnswers()
+    let rows = history.stored.entries.map(\.value).filter { Ledger.evictableTables.contains($0.table) }
     for missing in rows {
       var ledger = history.ledger
       #expect(throws: RestoreError.self) {
-        try ledger.wake(Self.question, with: rows.filter { $0 != missing })
+        try ledger.loadAnswers(Self.question, with: rows.filter { $0 != missing })
       }
     }
   }
 
-  @Test mutating func `a truth has one result whether answers stayed in memory or were abridged`()
+  @Test mutating func `ground truth has the same result with resident or abridged answers`()
     throws
   {
-    let given = answers("Paris", "Lyon", "It is Paris.", "Nice", stakes: [0, 3, 0, 1])
+    let submitted = answers("Paris", "Lyon", "It is Paris.", "Nice", stakes: [0, 3, 0, 1])
     _ = try history.run(at: 3_000, [ask(1, QuestionPolicy()) { $0.rewardMillionths = 9_000_000 }])
-    // Executed in another order than that of their stamps.
-    _ = try history.run(at: 5_000, Array(given[2...]))
-    _ = try history.run(at: 6_000, lane: 1, stamped: 4_000, Array(given[..<2]))
+    // Execution order differs from stamp order.
+    _ = try history.run(at: 5_000, Array(submitted[2...]))
+    _ = try history.run(at: 6_000, lane: 1, stamped: 4_000, Array(submitted[..<2]))
     try runUntilDue()
     let rows = history.stored.entries.map {
-      LiveTables.abridged($0.value, under: history.ledger.rules) ?? $0.value
+      LiveTables.abridged($0.value, under: history.ledger.activeVersions) ?? $0.value
     }
     #expect(rows.count { $0.isAbridged } == 4)
     var (other, changes) = (try History.restored(rows, of: History.chain), LedgerChanges())
-    try other.wake(Self.question, with: rows.filter { Ledger.tablesAtRest.contains($0.table) })
+    try other.loadAnswers(Self.question, with: rows.filter { Ledger.evictableTables.contains($0.table) })
     let bundle = history.bundle(
       lane: 0, at: 90_000, [Make.resolve(1, by: 9, "Paris", form: Self.form)])
     let block = history.block(at: 90_001, [bundle])
     #expect(try other.execute(block, into: &changes) == history.run(block))
-    #expect(life?.phase == .verified)
+    #expect(lifecycle?.phase == .verified)
   }
 
   // MARK: Decisions
 
-  @Test mutating func `later truths do not change a stored decision`() throws {
+  @Test mutating func `later ground truth does not change a stored decision`() throws {
     _ = try history.run(at: 3_000, [ask()] + answers("Paris", "It is Paris.", "Lyon"))
     _ = try history.run(at: 3_100, (2...5).flatMap { [ask($0)] + answers("a", "b", "c", to: $0) })
     try runUntilDue()
-    #expect(life?.phase == .closed)
+    #expect(lifecycle?.phase == .closed)
     let stored = try decision()
     #expect(stored.figures.winner == Self.form.key(of: "Paris"))
     #expect(stored.figures.groups.map(\.shareMillionths) == [666_666, 333_333])
     _ = try history.run(at: 11_000, (2...5).map { Make.resolve($0, by: 9, "c", form: Self.form) })
-    let today = history.ledger.tables.reading(of: Self.question)?.decide().outcome.winner
-    #expect(today == Self.form.key(of: "Lyon"))
+    let currentWinner = history.ledger.tables.reading(of: Self.question)?.decide().outcome.winner
+    #expect(currentWinner == Self.form.key(of: "Lyon"))
     _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Lyon", form: Self.form)])
     #expect(try decision().figures == stored.figures)
     #expect(try decision().firstWeights == stored.firstWeights)
@@ -158,10 +158,10 @@ import Testing
   ])
   mutating func `a debate that ends unanimous is a consensus`(first: [String]) throws {
     let agents = UInt64(1)...UInt64(first.count)
-    let given = zip(agents, first).map { Make.answer(1, by: $0, $1, form: Self.form) }
-    _ = try history.run(at: 3_000, [ask { $0.rounds = 1 }] + given)
+    let submitted = zip(agents, first).map { Make.answer(1, by: $0, $1, form: Self.form) }
+    _ = try history.run(at: 3_000, [ask { $0.rounds = 1 }] + submitted)
     try runUntilDue()
-    #expect(life?.phase == .debating)
+    #expect(lifecycle?.phase == .debating)
     let votes = agents.dropFirst().map { agent in
       SwarmOperation.speak(
         DebateMessage(
@@ -170,32 +170,32 @@ import Testing
     }
     #expect(try history.run(at: 11_000, votes).allSatisfy { $0 == .accepted })
     try runUntilDue()
-    #expect(life?.phase == .consensus && life?.winner == Self.form.key(of: "a"))
+    #expect(lifecycle?.phase == .consensus && lifecycle?.winner == Self.form.key(of: "a"))
     #expect(try decision().firstWeights.allSatisfy { $0.lastWord?.group == 0 })
     try expectRestorable()
   }
 
-  @Test mutating func `a refused answer is known as such until its question is over`() throws {
-    let given = answers("Paris", "Paris", "Lyon", stakes: [1, 1, 1_001])
-    #expect(try history.run(at: 3_000, [ask()] + given).last == .insufficientStake)
+  @Test mutating func `a rejected answer is tracked until its question is settled`() throws {
+    let submitted = answers("Paris", "Paris", "Lyon", stakes: [1, 1, 1_001])
+    #expect(try history.run(at: 3_000, [ask()] + submitted).last == .insufficientStake)
     let refused = history.ledger.summary.questions.refusals(of: Self.question)
     #expect(refused.map(\.key) == [Make.agent(3)])
     try expectRestorable()
     try runUntilDue()
-    #expect(try decision().figures.answersCounted == 2 && life?.phase == .consensus)
+    #expect(try decision().figures.answersCounted == 2 && lifecycle?.phase == .consensus)
     #expect(history.ledger.summary.questions.refusals(of: Self.question).isEmpty)
     try expectRestorable()
   }
 
   // MARK: Ending early
 
-  @Test mutating func `a question ends with exactly as many answers as its asker wanted`() throws {
+  @Test mutating func `a question closes after exactly the requested number of answers`() throws {
     _ = try history.run(at: 3_000, [ask(1, QuestionPolicy(closeAfterAnswers: 3))])
-    let given = answers("Paris", "I don't know", "Paris", "Paris", "Lyon")
-    _ = try history.run(at: 4_000, Array(given[..<3]))
-    #expect(life?.phase == .open)
-    #expect(try history.run(at: 4_100, Array(given[3...])) == [.accepted, .closed])
-    #expect(try life?.phase == .consensus && decision().figures.answersCounted == 3)
+    let submitted = answers("Paris", "I don't know", "Paris", "Paris", "Lyon")
+    _ = try history.run(at: 4_000, Array(submitted[..<3]))
+    #expect(lifecycle?.phase == .open)
+    #expect(try history.run(at: 4_100, Array(submitted[3...])) == [.accepted, .closed])
+    #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 3)
     #expect(history.ledger.nextDue == nil)
     try expectRestorable()
   }
@@ -204,37 +204,37 @@ import Testing
   mutating func `the asker and the operator close a question, and no debate follows`(
     closer: UInt64?
   ) throws {
-    let given = answers("Paris", "Lyon", "Paris", "Paris")
-    _ = try history.run(at: 3_000, [ask { $0.rounds = 2 }] + given[..<2])
+    let submitted = answers("Paris", "Lyon", "Paris", "Paris")
+    _ = try history.run(at: 3_000, [ask { $0.rounds = 2 }] + submitted[..<2])
     #expect(
       try history.run(at: 4_000, [close(by: 1), close(by: closer)]) == [.notAllowed, .accepted])
     try expectRestorable()
     // An answer that another node acknowledged before the closing still counts.
-    #expect(try history.run(at: 4_100, lane: 1, stamped: 3_990, [given[2]]) == [.accepted])
-    #expect(try history.run(at: 4_200, lane: 2, [given[3]]) == [.closed])
+    #expect(try history.run(at: 4_100, lane: 1, stamped: 3_990, [submitted[2]]) == [.accepted])
+    #expect(try history.run(at: 4_200, lane: 2, [submitted[3]]) == [.closed])
     #expect(try #require(history.ledger.nextDue) < 5_000)
     try runUntilDue()
-    #expect(try life?.phase == .closed && decision().figures.answersCounted == 3)
+    #expect(try lifecycle?.phase == .closed && decision().figures.answersCounted == 3)
     #expect(try history.run(at: 6_000, [close(by: closer)]) == [.accepted])
     try expectRestorable()
   }
 
-  @Test mutating func `another node recovers a sealed answer by naming its seal`() throws {
+  @Test mutating func `another node reveals an answer by citing its commitment`() throws {
     _ = try history.run(
       at: 3_000, [ask(1, QuestionPolicy(closeAfterAnswers: 2)) { $0.mode = .bft }])
-    var hidden = answers("Paris", "Paris").compactMap { operation -> AnswerReveal? in
+    var reveals = answers("Paris", "Paris").compactMap { operation -> AnswerReveal? in
       guard case .answer(let posting) = operation else { return nil }
       return AnswerReveal(posting, salt: AnswerSalt(high: 1, low: posting.agent.low))
     }
-    let seals = history.bundle(lane: 1, at: 4_000, hidden.map { .seal($0.sealed) })
-    _ = try history.run(history.block(at: 4_000, [seals]))
-    #expect(life?.phase == .opening)
-    hidden[0].sealStamp = seals.stamp(ofOperation: 1)
-    #expect(try history.run(at: 5_000, lane: 2, hidden.map { .open($0) }) == [.exists, .exists])
-    for index in hidden.indices { hidden[index].sealStamp = seals.stamp(ofOperation: index) }
+    let commitments = history.bundle(lane: 1, at: 4_000, reveals.map { .seal($0.sealed) })
+    _ = try history.run(history.block(at: 4_000, [commitments]))
+    #expect(lifecycle?.phase == .opening)
+    reveals[0].sealStamp = commitments.stamp(ofOperation: 1)
+    #expect(try history.run(at: 5_000, lane: 2, reveals.map { .open($0) }) == [.exists, .exists])
+    for index in reveals.indices { reveals[index].sealStamp = commitments.stamp(ofOperation: index) }
     #expect(
-      try history.run(at: 5_100, lane: 2, hidden.map { .open($0) }) == [.accepted, .accepted])
-    #expect(try life?.phase == .consensus && decision().figures.answersCounted == 2)
+      try history.run(at: 5_100, lane: 2, reveals.map { .open($0) }) == [.accepted, .accepted])
+    #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 2)
     try expectRestorable()
   }
 
@@ -242,11 +242,11 @@ import Testing
 
   @Test(
     arguments: [([0, 0, 0], [45, 45, 0]), ([0, 7, 500], [10, 80, 0])] as [([UInt64], [Int64])])
-  mutating func `right answers share the whole reward, also without a stake`(
+  mutating func `correct answers share the whole reward, even without a stake`(
     stakes: [UInt64], gained: [Int64]
   ) throws {
-    let given = answers("Paris", "It is Lutetia.", "Lyon", stakes: stakes)
-    _ = try history.run(at: 3_000, [ask { $0.rewardMillionths = 90_000_000 }] + given)
+    let submitted = answers("Paris", "It is Lutetia.", "Lyon", stakes: stakes)
+    _ = try history.run(at: 3_000, [ask { $0.rewardMillionths = 90_000_000 }] + submitted)
     let truth = Resolution(
       question: Self.question, resolver: Make.agent(9), form: Self.form, value: "Paris",
       aliases: ["Lutetia"])
@@ -256,15 +256,15 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating func `a wrong answer forfeits a part of its stake once the truth is declared`(
+  mutating func `a wrong answer forfeits part of its stake once ground truth is declared`(
     isDeclared: Bool
   ) throws {
-    let given = answers("Paris", "Lyon", "I don't know", stakes: [100, 100, 100])
-    _ = try history.run(at: 3_000, [ask(1, QuestionPolicy(forfeitMillionths: 250_000))] + given)
+    let submitted = answers("Paris", "Lyon", "I don't know", stakes: [100, 100, 100])
+    _ = try history.run(at: 3_000, [ask(1, QuestionPolicy(forfeitMillionths: 250_000))] + submitted)
     try runUntilDue()
     #expect(gains(of: 1, 2, 3) == [-25, -25, -25])
     try expectRestorable()
-    history.ledger.rest()
+    history.ledger.evictAnswers()
     if isDeclared {
       _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Paris", form: Self.form)])
     } else {

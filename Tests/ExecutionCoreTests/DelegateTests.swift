@@ -5,13 +5,13 @@ import Primitives
 import Records
 import Testing
 
-/// Questions of the mode `dpor`: from the records that truths make to the answer that decides.
+/// Tests of `dpor` questions, from building track records to the deciding answer.
 @Suite struct DelegateTests {
   private static let form = AnswerFormat(.short)
 
-  /// Begins with agents, each at one of the four nodes, and a judge that asks.
-  private func begun(owners: [Int], rules: UInt16 = AnswerFormat.protocolVersion) throws -> History {
-    var history = try History(rules: rules)
+  /// Returns a history with agents at the nodes in `owners`, and one agent that asks and resolves.
+  private func makeHistory(owners: [Int], version: UInt16 = AnswerFormat.protocolVersion) throws -> History {
+    var history = try History(version: version)
     for node in 0..<4 where owners.contains(node) {
       let agents = owners.indices.filter { owners[$0] == node }
       _ = try history.run(
@@ -25,7 +25,7 @@ import Testing
     return history
   }
 
-  /// Asks some questions, has agents answer all of them and declares the truth: "yes".
+  /// Asks `questions`, has `agents` answer each, and declares the ground truth "yes".
   private func verify(
     _ questions: Range<UInt64>, in history: inout History, category: QuestionCategory = .factual,
     by agents: ClosedRange<UInt64>, isRight: (_ question: UInt64, _ agent: UInt64) -> Bool
@@ -68,60 +68,60 @@ import Testing
     history.ledger.summary.delegates(in: .factual)
   }
 
-  /// Executes blocks without anything until others are the delegates, at most a hundred.
-  private func wait(_ history: inout History, step: UInt64 = 1_000) throws {
+  /// Executes up to 100 empty blocks, until the delegates change.
+  private func advanceTerm(_ history: inout History, step: UInt64 = 1_000) throws {
     let before = history.ledger.summary.version
     for _ in 0..<100 where history.ledger.summary.version == before {
       _ = try history.run(history.block(at: history.ledger.timestamp + step))
     }
   }
 
-  @Test func `fifty verified answers make delegates, and one of them decides`() throws {
-    var history = try begun(owners: [0, 0, 0, 0, 0, 0, 0, 0])
+  @Test func `fifty verified answers qualify delegates, who can decide a question early`() throws {
+    var history = try makeHistory(owners: [0, 0, 0, 0, 0, 0, 0, 0])
     try verify(0..<49, in: &history, by: 1...8) { _, _ in true }
     #expect(delegates(of: history).isEmpty)
     #expect(try history.run(at: history.ledger.timestamp + 1, [ask(100)]) == [.accepted])
     try verify(49..<50, in: &history, by: 1...8) { _, _ in true }
-    let named = delegates(of: history)
-    #expect(named.count == 7 && named == named.sorted())
+    let elected = delegates(of: history)
+    #expect(elected.count == 7 && elected == elected.sorted())
 
-    let other = try #require((1...8).first { !named.contains(Make.agent($0)) })
+    let other = try #require((1...8).first { !elected.contains(Make.agent($0)) })
     let time = history.ledger.timestamp
-    #expect(try history.run(at: time + 1, [ask(101, named)]) == [.accepted])
+    #expect(try history.run(at: time + 1, [ask(101, elected)]) == [.accepted])
     #expect(
       try history.run(at: time + 2, [Make.answer(101, by: other, "no", form: Self.form)])
         == [.notAllowed])
     var needed = 0
-    for delegate in named where history.ledger.question(Make.question(101))?.phase == .open {
+    for delegate in elected where history.ledger.question(Make.question(101))?.phase == .open {
       needed += 1
       let answer = Make.answer(101, by: delegate.low, "yes", stake: 1, form: Self.form)
       #expect(try history.run(at: history.ledger.timestamp + 1, [answer]) == [.accepted])
     }
-    let life = try #require(history.ledger.question(Make.question(101)))
-    #expect(life.phase == .consensus && life.winner == Self.form.key(of: "yes"))
-    // As the last one is worth less than half of the others together, whatever it would have said.
+    let lifecycle = try #require(history.ledger.question(Make.question(101)))
+    #expect(lifecycle.phase == .consensus && lifecycle.winner == Self.form.key(of: "yes"))
+    // The last delegate weighs less than half of the others combined, so its answer cannot matter.
     #expect(needed == 6)
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `a question names the delegates of its time, and a node cannot choose others`() throws
+  @Test func `a question must name the current or previous delegates`() throws
   {
-    var history = try begun(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1])
+    var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1])
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
     #expect(first.count == 7)
-    let mine = (1...7).map { Make.agent($0) }
+    let forged = (1...7).map { Make.agent($0) }
     let unknown = (1...7).map { Make.agent(2_000 + $0) }
-    #expect(mine != first)
+    #expect(forged != first)
     let time = history.ledger.timestamp
     #expect(
-      try history.run(at: time + 1, [ask(101, mine), ask(102, unknown), ask(103), ask(104, first)])
+      try history.run(at: time + 1, [ask(101, forged), ask(102, unknown), ask(103), ask(104, first)])
         == [.wrongDelegates, .wrongDelegates, .accepted, .accepted])
 
-    try wait(&history)
+    try advanceTerm(&history)
     let second = delegates(of: history)
     #expect(second != first)
-    try wait(&history)
+    try advanceTerm(&history)
     let third = delegates(of: history)
     #expect(third != second && third != first)
     #expect(
@@ -132,10 +132,10 @@ import Testing
   }
 
   @Test func `a term outlasts a backlog that may name its delegates`() throws {
-    var history = try begun(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], rules: Tick.rules)
+    var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.rules)
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
-    for _ in 0..<3 { try wait(&history) }
+    for _ in 0..<3 { try advanceTerm(&history) }
     #expect(try history.run(at: history.ledger.timestamp + 1, [ask(101, first)]) == [.accepted])
     #expect(first.count == 7 && delegates(of: history) == first)
     try history.tick(at: history.ledger.timestamp + 1)
@@ -143,12 +143,12 @@ import Testing
   }
 
   @Test func `a restored ledger draws the same delegates`() throws {
-    var history = try begun(owners: [3, 2, 1, 0, 0, 1, 2, 3, 3, 2, 1, 0])
+    var history = try makeHistory(owners: [3, 2, 1, 0, 0, 1, 2, 3, 3, 2, 1, 0])
     try verify(0..<55, in: &history, by: 1...12) { $0 % ($1 + 3) != 1 }
     for _ in 0..<2 {
       var restored = [try history.restored(), try history.reopened()]
       let count = history.blocks.count
-      try wait(&history)
+      try advanceTerm(&history)
       for index in restored.indices {
         for block in history.blocks[count...] {
           var changes = LedgerChanges()
@@ -161,21 +161,21 @@ import Testing
   }
 
   @Test func `a term lasts a minute, however many blocks there are`() throws {
-    var history = try begun(owners: [0, 0, 0, 0, 1, 1, 1, 1, 2, 2])
+    var history = try makeHistory(owners: [0, 0, 0, 0, 1, 1, 1, 1, 2, 2])
     try verify(0..<50, in: &history, by: 1...10) { _, _ in true }
     let first = delegates(of: history)
-    try wait(&history, step: 1)
-    try wait(&history, step: 1)
+    try advanceTerm(&history, step: 1)
+    try advanceTerm(&history, step: 1)
     #expect(delegates(of: history) == first)
     _ = try history.run(history.block(at: history.ledger.timestamp + 60_000))
     #expect(delegates(of: history) != first)
   }
 
-  @Test func `padded records and many agents of one owner do not take the seats`() throws {
-    // The first node has 20 perfect agents, each other one two that err now and then.
+  @Test func `padded track records and Sybil agents do not capture the seats`() throws {
+    // The first node has 20 perfect agents; each other node has two that are sometimes wrong.
     let owners = [Int](repeating: 0, count: 20) + [1, 1, 2, 2, 3, 3]
-    var history = try begun(owners: owners)
-    // Who declares a truth learns nothing from it, and other categories say nothing here.
+    var history = try makeHistory(owners: owners)
+    // A resolver gains no track record from its own resolutions, and other categories do not count.
     _ = try history.run(
       at: history.ledger.timestamp + 1, [Make.register(500, [.ask, .answer, .resolve])])
     for question in 1_000..<1_060 as Range<UInt64> {
@@ -191,11 +191,11 @@ import Testing
     }
     try verify(0..<50, in: &history, by: 1...26) { $1 <= 20 || $0 % 5 != 0 }
     for _ in 0..<5 {
-      let named = delegates(of: history)
-      #expect(named.count >= 7 && !named.contains(Make.agent(500)))
-      let perfect = named.count { $0.low <= 20 }
-      #expect(perfect <= (named.count + 3) / 4, "\(perfect) of \(named.count)")
-      try wait(&history)
+      let elected = delegates(of: history)
+      #expect(elected.count >= 7 && !elected.contains(Make.agent(500)))
+      let perfect = elected.count { $0.low <= 20 }
+      #expect(perfect <= (elected.count + 3) / 4, "\(perfect) of \(elected.count)")
+      try advanceTerm(&history)
     }
   }
 }

@@ -4,19 +4,19 @@ import Primitives
 import Records
 import Testing
 
-/// Validators that sign two bundles for one place of their lane.
+/// Tests of validators that equivocate by signing two bundles with the same lane and number.
 @Suite struct ForkTests {
   private static let cluster = ClusterID(digest: Digest(words: 8, 8, 8, 8))
 
-  /// Two bundles of a key's lane in one place.
+  /// Returns a proof of two conflicting bundles in the lane of `key`.
   private static func fork(
-    _ key: SigningKey, life: UInt64 = 1, saying texts: [String] = ["yes", "no"]
+    _ key: SigningKey, incarnation: UInt64 = 1, payloads texts: [String] = ["yes", "no"]
   ) throws -> EquivocationProof {
     let headers = texts.map { text in
       let operations = [Array(text.utf8)]
       return SignedHeader(
         signing: BundleHeader(
-          node: NodeID(key: key.publicKey), epoch: Identifier(high: 1, low: life),
+          node: NodeID(key: key.publicKey), epoch: Identifier(high: 1, low: incarnation),
           swarm: History.swarm, number: 1, firstSequence: 1, operationCount: 1,
           firstTime: HybridTime(raw: 5), context: [],
           operationsRoot: SignedBundle.operationsRoot(of: operations), previous: .zero,
@@ -25,7 +25,7 @@ import Testing
     return try #require(EquivocationProof(checking: headers[0], against: headers[1]))
   }
 
-  /// Executes a block of nothing but transactions.
+  /// Executes a block that contains only validator transactions.
   private static func run(
     _ ledger: inout Ledger, _ transactions: [ValidatorTransaction], _ changes: inout LedgerChanges
   ) throws -> [ResultCode] {
@@ -35,33 +35,33 @@ import Testing
     return try ledger.execute(block, into: &changes).transactionResults
   }
 
-  @Test func `a fork takes a validator's bond and place, once for each lane`() throws {
+  @Test func `a fork slashes and jails a validator only once`() throws {
     let chain = ChainID(cluster: ForkTests.cluster, swarm: History.swarm)
     var changes = LedgerChanges()
     var ledger = Ledger(
       chain: chain, epoch: 0, validators: History.validators, timestamp: 1_000, into: &changes)
-    let liar = History.keys[2]
-    let stranger = SigningKey(seed: Digest(words: 9, 9, 9, 9))
-    let proof = try ForkTests.fork(liar)
-    let elsewhere = ClusterID(digest: Digest(words: 7, 7, 7, 7))
+    let equivocator = History.keys[2]
+    let nonValidator = SigningKey(seed: Digest(words: 9, 9, 9, 9))
+    let proof = try ForkTests.fork(equivocator)
+    let otherCluster = ClusterID(digest: Digest(words: 7, 7, 7, 7))
     let results = try ForkTests.run(
       &ledger,
       [
-        .fork(try ForkTests.fork(stranger), of: ForkTests.cluster), .fork(proof, of: elsewhere),
+        .fork(try ForkTests.fork(nonValidator), of: ForkTests.cluster), .fork(proof, of: otherCluster),
         .fork(proof, of: ForkTests.cluster), .fork(proof, of: ForkTests.cluster),
-        .fork(try ForkTests.fork(liar, saying: ["one", "two"]), of: ForkTests.cluster),
+        .fork(try ForkTests.fork(equivocator, payloads: ["one", "two"]), of: ForkTests.cluster),
       ], &changes)
     #expect(results == [.invalid, .invalid, .accepted, .exists, .exists])
-    let entry = try #require(ledger.validator(NodeID(key: liar.publicKey)))
+    let entry = try #require(ledger.validator(NodeID(key: equivocator.publicKey)))
     #expect(entry.status == .jailed && entry.bond == 0)
     #expect(ledger.treasury == ExecutionLimits.bondMillionths)
     #expect(ledger.forkedLanes == [proof.lane])
     #expect(ledger.brokenInvariant == nil)
-    #expect(ledger.jailed == [NodeID(key: liar.publicKey)])
-    // Another lane is another lie, but there is nothing left to take.
-    let again = try ForkTests.fork(liar, life: 2)
+    #expect(ledger.jailed == [NodeID(key: equivocator.publicKey)])
+    // A fork of another lane is a new offence, but no bond is left to slash.
+    let secondProof = try ForkTests.fork(equivocator, incarnation: 2)
     #expect(
-      try ForkTests.run(&ledger, [.fork(again, of: ForkTests.cluster)], &changes) == [.exists])
+      try ForkTests.run(&ledger, [.fork(secondProof, of: ForkTests.cluster)], &changes) == [.exists])
     #expect(ledger.treasury == ExecutionLimits.bondMillionths)
     var newest = SortedMap<Digest, Row>()
     for row in changes.rows {

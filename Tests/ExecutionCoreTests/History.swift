@@ -6,7 +6,7 @@ import Primitives
 import Records
 import Wire
 
-/// Builds signed bundles of several lanes and the blocks that take them in.
+/// A ledger fixture that builds signed bundles in several lanes and executes them in blocks.
 struct History {
   static let chain = ChainID(digest: Digest(words: 1, 2, 3, 4))
   static let keys = (1...4).map { SigningKey(seed: Digest(words: 5, 5, 5, UInt64($0))) }
@@ -18,34 +18,33 @@ struct History {
   var ledger: Ledger
   var changes = LedgerChanges()
   var stored = SortedMap<Digest, Row>()
-  /// What the last block changed.
   private(set) var lastChanges = LedgerChanges()
   private var last: [SignedBundle?] = Array(repeating: nil, count: 4)
   private(set) var blocks: [BlockToExecute] = []
-  /// What whoever follows the ledger was told.
+  /// All events that the ledger has emitted.
   private(set) var events: [FinalEvent] = []
-  /// How often a true answer came to a question at rest.
-  private(set) var woken = 0
+  /// The number of times that a resolution loaded evicted answers.
+  private(set) var loadCount = 0
 
-  init(rules: UInt16 = ProtocolVersion.initial) throws {
+  init(version: UInt16 = ProtocolVersion.initial) throws {
     swarm = History.swarm
     epoch = 0
     ledger = Ledger(
       chain: History.chain, epoch: 0, validators: History.validators, timestamp: 1_000,
-      rules: rules, into: &changes)
-    keep()
+      protocolVersion: version, into: &changes)
+    storeChanges()
   }
 
-  /// Another chain, which begins with the state of one that has ended.
+  /// Creates a successor chain from the final state of `old`.
   init(after old: History) throws {
     swarm = SwarmID(identifier: Identifier(high: 8, low: 8))
     epoch = 1
     let rows =
       old.stored.entries.compactMap { LedgerSuccession.row($0.value) }
-      + LedgerSuccession(after: old.ledger, to: History.validators).foundingRows
+      + LedgerSuccession(after: old.ledger, to: History.validators).genesisRows
     ledger = try History.restored(rows, of: History.chain)
     changes.rows = rows
-    keep()
+    storeChanges()
   }
 
   static var validators: ValidatorSet {
@@ -93,16 +92,16 @@ struct History {
       bundles: bundles)
   }
 
-  /// Executes a block and keeps the rows it writes.
+  /// Executes a block and stores the rows it writes.
   mutating func run(_ block: BlockToExecute) throws -> ExecutedBlock {
-    woken += ledger.questionsWanted(by: block.bundles).count
+    loadCount += ledger.questionsNeeded(by: block.bundles).count
     _ = try ledger.load(for: block) { [stored] table, question in
       stored.entries.map(\.value).filter { $0.table == table && $0[0] == .bytes(question.bytes) }
     }
     let result = try ledger.execute(block, into: &changes)
     blocks.append(block)
     events += result.events
-    keep()
+    storeChanges()
     return result
   }
 
@@ -114,13 +113,13 @@ struct History {
     return try run(block(at: timestamp, [bundle])).results.map(\.code)
   }
 
-  /// Executes a block with a tick of each of some validators.
+  /// Executes a block with one tick from each of `lanes`.
   mutating func tick(at timestamp: UInt64, lanes: Range<Int> = 0..<3) throws {
     let bundles = lanes.map { bundle(lane: $0, at: timestamp, [.tick(Tick())]) }
     _ = try run(block(at: timestamp, bundles))
   }
 
-  private mutating func keep() {
+  private mutating func storeChanges() {
     for row in changes.rows {
       guard let schema = Ledger.schemas.first(where: { $0.number == row.table }) else { continue }
       stored[row.trieKey(schema)] = row.isRemoval ? nil : row
@@ -129,36 +128,37 @@ struct History {
     changes = LedgerChanges()
   }
 
-  /// The ledger that the stored rows make.
+  /// Returns a ledger rebuilt from all stored rows.
   func restored() throws -> Ledger {
     try History.restored(stored.entries.map(\.value), of: History.chain)
   }
 
-  /// The ledger that a start makes of its tree and the rows that stay in memory.
+  /// Returns a ledger restored as at startup, from its tree and its resident rows.
   func reopened() throws -> Ledger { try reopening().finish() }
 
-  /// What a start has read beside the tree, with `old` in the place of the row with its key.
-  func reopening(with old: (key: Digest, row: Row)? = nil) throws -> StateRestoring {
-    var restoring = StateRestoring(chain: History.chain, tree: ledger.trie)
+  /// Returns the restore state after startup has read the resident rows, with `old` replacing the
+  /// row of its key.
+  func reopening(with old: (key: Digest, row: Row)? = nil) throws -> StateRestorer {
+    var restoring = StateRestorer(chain: History.chain, tree: ledger.trie)
     let rows = stored.entries.map { $0.key == old?.key ? old?.row ?? $0.value : $0.value }
-    for row in rows where !StateRestoring.tablesLeft.contains(row.table) { try restoring.add(row) }
-    let waiting = restoring.waiting.map { ColumnValue.bytes($0.bytes) }
+    for row in rows where !StateRestorer.evictableTables.contains(row.table) { try restoring.add(row) }
+    let waiting = restoring.openQuestions.map { ColumnValue.bytes($0.bytes) }
     for row in rows
-    where Ledger.tablesAtRest.contains(row.table) && waiting.contains(row.values[0]) {
+    where Ledger.evictableTables.contains(row.table) && waiting.contains(row.values[0]) {
       try restoring.add(row)
     }
     return restoring
   }
 
-  /// The ledger that rows make.
+  /// Returns a ledger rebuilt from `rows`.
   static func restored(_ rows: [Row], of chain: ChainID) throws -> Ledger {
-    var restoring = StateRestoring(chain: chain)
+    var restoring = StateRestorer(chain: chain)
     for row in rows { try restoring.add(row) }
     return try restoring.finish()
   }
 }
 
-/// Operations by number.
+/// Factories for operations on numbered agents and questions.
 enum Make {
   static func agent(_ number: UInt64) -> AgentID { AgentID(high: 0xA, low: number) }
   static func question(_ number: UInt64) -> QuestionID { QuestionID(high: 0xB, low: number) }
@@ -197,9 +197,9 @@ enum Make {
   }
 
   static func resolve(
-    _ number: UInt64, by judge: UInt64, _ value: String, form: AnswerFormat? = nil
+    _ number: UInt64, by resolver: UInt64, _ value: String, form: AnswerFormat? = nil
   ) -> SwarmOperation {
     .resolve(
-      Resolution(question: question(number), resolver: agent(judge), form: form, value: value))
+      Resolution(question: question(number), resolver: agent(resolver), form: form, value: value))
   }
 }

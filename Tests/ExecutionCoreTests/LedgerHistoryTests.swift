@@ -4,28 +4,28 @@ import Primitives
 import Records
 import Testing
 
-/// The memory of the last heights, against ledgers that stopped at each of them.
+/// Tests of the retained recent heights against a ledger snapshot at each height.
 @Suite struct LedgerHistoryTests {
   /// A ledger as it was after a block, with its rows.
-  private struct Stop {
+  private struct Snapshot {
     let ledger: Ledger
     let stored: SortedMap<Digest, Row>
   }
 
-  /// A random chain, its memory, and a stop after each block, the beginning included.
-  private struct Run {
+  /// A random chain with its `LedgerHistory`, and a snapshot at genesis and after each block.
+  private struct Harness {
     var random: Xoshiro256
     var history: History
-    var memory: LedgerHistory
-    var stops: [Stop]
-    var asked = 0
+    var recent: LedgerHistory
+    var snapshots: [Snapshot]
+    var lookups = 0
     private var time: UInt64 = 2_000
 
     init(seed: UInt64) throws {
       random = Xoshiro256(seed: seed)
       history = try History()
-      memory = LedgerHistory(at: history.ledger)
-      stops = [Stop(ledger: history.ledger, stored: history.stored)]
+      recent = LedgerHistory(at: history.ledger)
+      snapshots = [Snapshot(ledger: history.ledger, stored: history.stored)]
     }
 
     mutating func step(isEmpty: Bool = false) throws {
@@ -39,16 +39,16 @@ import Testing
       }
       let before = history.stored
       let executed = try history.run(history.block(at: time, bundles))
-      memory.note(executed, history.lastChanges, of: history.ledger) { table, key in
-        asked += 1
+      recent.record(executed, history.lastChanges, of: history.ledger) { table, key in
+        lookups += 1
         let row = before[Row.trieKey(table: table, key)]
         #expect(row != nil, "a row that did not exist is asked for")
         return row
       }
-      stops.append(Stop(ledger: history.ledger, stored: history.stored))
+      snapshots.append(Snapshot(ledger: history.ledger, stored: history.stored))
     }
 
-    /// A key of some row that any height has, or one that none has.
+    /// Returns the key of a random stored row, or occasionally an absent key.
     mutating func key() -> (table: UInt16, columns: [ColumnValue]) {
       let rows = history.stored.entries
       if random.next() % 8 == 0 {
@@ -62,145 +62,145 @@ import Testing
     func prove(
       _ key: (table: UInt16, columns: [ColumnValue]), at height: UInt64
     ) throws -> FinalRowPath? {
-      try memory.prove(
+      try recent.prove(
         table: key.table, key: key.columns, atHeight: height, in: history.ledger
       ) { history.stored[Row.trieKey(table: key.table, key.columns)] }
     }
 
-    /// Compares a proof of the past with one of the ledger that stopped there.
+    /// Compares a historical proof with the proof from the snapshot at `height`.
     mutating func check(height: UInt64) throws {
       let key = key()
-      let stop = stops[Int(height)]
+      let snapshot = snapshots[Int(height)]
       let trieKey = Row.trieKey(table: key.table, key.columns)
       let path = try #require(try prove(key, at: height))
-      #expect(path.values == stop.stored[trieKey]?.values)
-      #expect(try path.path == stop.ledger.trie.proof(of: trieKey))
-      try path.check(under: stop.ledger.rowsRoot, tables: Ledger.schemas)
+      #expect(path.values == snapshot.stored[trieKey]?.values)
+      #expect(try path.path == snapshot.ledger.trie.proof(of: trieKey))
+      try path.check(under: snapshot.ledger.rowsRoot, tables: Ledger.schemas)
     }
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `every remembered height proves what a ledger that stopped there proves`(
+  func `proofs at every retained height match the snapshot at that height`(
     seed: UInt64
   ) throws {
-    var run = try Run(seed: seed)
+    var harness = try Harness(seed: seed)
     for _ in 0..<30 {
-      try run.step()
+      try harness.step()
       for _ in 0..<6 {
-        try run.check(height: run.random.next() % (run.history.ledger.height + 1))
+        try harness.check(height: harness.random.next() % (harness.history.ledger.height + 1))
       }
     }
-    for (height, stop) in run.stops.enumerated() {
+    for (height, snapshot) in harness.snapshots.enumerated() {
       let height = UInt64(height)
-      let heads = run.memory.laneHeads(atHeight: height, in: run.history.ledger)
-      #expect(heads == stop.ledger.laneHeads)
-      #expect(run.memory.roots(at: height)?.rows == stop.ledger.rowsRoot)
-      #expect(run.memory.roots(at: height)?.lanes == stop.ledger.lanesRoot)
+      let heads = harness.recent.laneHeads(atHeight: height, in: harness.history.ledger)
+      #expect(heads == snapshot.ledger.laneHeads)
+      #expect(harness.recent.roots(at: height)?.rows == snapshot.ledger.rowsRoot)
+      #expect(harness.recent.roots(at: height)?.lanes == snapshot.ledger.lanesRoot)
     }
   }
 
-  @Test func `the oldest heights are forgotten, and no height is made up`() throws {
-    var run = try Run(seed: 99)
+  @Test func `the oldest heights are trimmed, and heights out of range return nil`() throws {
+    var harness = try Harness(seed: 99)
     let extra = 9
-    var forgotten = LedgerHistory.Forgotten()
+    var trimmed = LedgerHistory.Discarded()
     for _ in 0..<(LedgerHistory.heightsMax + extra) {
-      try run.step(isEmpty: run.random.next() % 2 == 0)
-      run.memory.trim(into: &forgotten)
+      try harness.step(isEmpty: harness.random.next() % 2 == 0)
+      harness.recent.trim(into: &trimmed)
     }
-    #expect(run.memory.first == UInt64(extra))
-    let last = run.history.ledger.height
+    #expect(harness.recent.first == UInt64(extra))
+    let last = harness.history.ledger.height
     for _ in 0..<100 {
-      try run.check(height: UInt64(extra) + run.random.next() % (last - UInt64(extra) + 1))
+      try harness.check(height: UInt64(extra) + harness.random.next() % (last - UInt64(extra) + 1))
     }
     for height in [0, UInt64(extra) - 1, last + 1, .max] {
-      #expect(try run.prove(run.key(), at: height) == nil)
-      #expect(run.memory.laneHeads(atHeight: height, in: run.history.ledger) == nil)
-      #expect(run.memory.roots(at: height) == nil)
+      #expect(try harness.prove(harness.key(), at: height) == nil)
+      #expect(harness.recent.laneHeads(atHeight: height, in: harness.history.ledger) == nil)
+      #expect(harness.recent.roots(at: height) == nil)
     }
-    run.memory.forget(at: run.history.ledger)
-    #expect(run.memory.rowCount == 0)
-    #expect(run.memory.first == last)
-    try run.check(height: last)
+    harness.recent.reset(at: harness.history.ledger)
+    #expect(harness.recent.rowCount == 0)
+    #expect(harness.recent.first == last)
+    try harness.check(height: last)
   }
 
-  @Test func `heights are forgotten too when their rows have too many bytes`() throws {
-    var run = try Run(seed: 17)
-    for _ in 0..<30 { try run.step() }
-    let bytes = run.memory.byteCount
-    let rows = run.memory.rowCount
-    var forgotten = LedgerHistory.Forgotten()
-    run.memory.trim(toBytes: bytes, into: &forgotten)
-    #expect(run.memory.first == 0)
-    run.memory.trim(toBytes: bytes / 2, into: &forgotten)
-    #expect(forgotten.rowCount > 0 && forgotten.rowCount + run.memory.rowCount == rows)
-    #expect(run.memory.byteCount <= bytes / 2)
-    let last = run.history.ledger.height
-    #expect(run.memory.first > 0 && run.memory.first < last - 1)
-    for height in run.memory.first...last { try run.check(height: height) }
-    run.memory.trim(toBytes: 0, into: &forgotten)
-    #expect(run.memory.first == last - 1)
-    run.memory.forget(at: run.history.ledger)
-    #expect(run.memory.byteCount == 0)
+  @Test func `heights are also trimmed at the byte limit`() throws {
+    var harness = try Harness(seed: 17)
+    for _ in 0..<30 { try harness.step() }
+    let bytes = harness.recent.byteCount
+    let rows = harness.recent.rowCount
+    var trimmed = LedgerHistory.Discarded()
+    harness.recent.trim(toBytes: bytes, into: &trimmed)
+    #expect(harness.recent.first == 0)
+    harness.recent.trim(toBytes: bytes / 2, into: &trimmed)
+    #expect(trimmed.rowCount > 0 && trimmed.rowCount + harness.recent.rowCount == rows)
+    #expect(harness.recent.byteCount <= bytes / 2)
+    let last = harness.history.ledger.height
+    #expect(harness.recent.first > 0 && harness.recent.first < last - 1)
+    for height in harness.recent.first...last { try harness.check(height: height) }
+    harness.recent.trim(toBytes: 0, into: &trimmed)
+    #expect(harness.recent.first == last - 1)
+    harness.recent.reset(at: harness.history.ledger)
+    #expect(harness.recent.byteCount == 0)
   }
 
-  @Test func `rows that a kept block wrote are not looked up again`() throws {
-    var run = try Run(seed: 5)
-    for _ in 0..<20 { try run.step() }
-    let rows = run.history.stored.count
-    #expect(run.asked < rows, "\(run.asked) look-ups")
-    let asked = run.asked
-    try run.step(isEmpty: true)
-    #expect(run.asked == asked)
+  @Test func `rows that a retained block wrote are not looked up again`() throws {
+    var harness = try Harness(seed: 5)
+    for _ in 0..<20 { try harness.step() }
+    let rows = harness.history.stored.count
+    #expect(harness.lookups < rows, "\(harness.lookups) look-ups")
+    let lookups = harness.lookups
+    try harness.step(isEmpty: true)
+    #expect(harness.lookups == lookups)
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `a ledger at rest goes back over blocks without content and no further`(
+  func `an idle ledger rebuilds its history back over empty blocks only`(
     seed: UInt64
   ) throws {
-    var run = try Run(seed: seed)
-    for _ in 0..<10 { try run.step() }
-    // What is due by time changes rows too: first let everything become due.
-    for _ in 0..<200 where run.history.ledger.nextDue != nil { try run.step(isEmpty: true) }
-    let rest = run.history.ledger.height
-    for _ in 0..<5 { try run.step(isEmpty: true) }
-    let last = run.history.ledger.height
-    run.memory.forget(at: run.history.ledger)
+    var harness = try Harness(seed: seed)
+    for _ in 0..<10 { try harness.step() }
+    // Deadlines also change rows, so let them all pass first.
+    for _ in 0..<200 where harness.history.ledger.nextDue != nil { try harness.step(isEmpty: true) }
+    let idleHeight = harness.history.ledger.height
+    for _ in 0..<5 { try harness.step(isEmpty: true) }
+    let last = harness.history.ledger.height
+    harness.recent.reset(at: harness.history.ledger)
     var height = last
     while height > 0 {
-      let ledger = run.stops[Int(height) - 1].ledger
+      let ledger = harness.snapshots[Int(height) - 1].ledger
       let roots = LedgerHistory.Roots(
         height: ledger.height, rows: ledger.rowsRoot, lanes: ledger.lanesRoot)
       guard
-        try run.memory.resume(roots, timestamp: ledger.timestamp, in: run.history.ledger)
+        try harness.recent.extendBackward(roots, timestamp: ledger.timestamp, in: harness.history.ledger)
       else { break }
       height -= 1
     }
-    #expect(run.memory.first <= rest)
-    #expect(run.memory.first > 0)
+    #expect(harness.recent.first <= idleHeight)
+    #expect(harness.recent.first > 0)
     for _ in 0..<50 {
-      try run.check(height: run.memory.first + run.random.next() % (last - run.memory.first + 1))
+      try harness.check(height: harness.recent.first + harness.random.next() % (last - harness.recent.first + 1))
     }
   }
 
-  @Test func `a stored row that is not the ledger's is no proof`() throws {
-    var run = try Run(seed: 3)
-    try run.step()
-    run.memory.forget(at: run.history.ledger)
+  @Test func `proving fails if the stored row does not match the ledger`() throws {
+    var harness = try Harness(seed: 3)
+    try harness.step()
+    harness.recent.reset(at: harness.history.ledger)
     let row = try #require(
-      run.history.stored.entries.map(\.value).first { $0.table == Ledger.validatorSchema.number })
+      harness.history.stored.entries.map(\.value).first { $0.table == Ledger.validatorSchema.number })
     var values = row.values
     values[2] = .integer(7)
     let forged = Row(Ledger.validatorSchema, values)
     #expect(throws: HistoryError.self) {
-      try run.memory.prove(
-        table: row.table, key: Array(values.prefix(1)), atHeight: run.history.ledger.height,
-        in: run.history.ledger
+      try harness.recent.prove(
+        table: row.table, key: Array(values.prefix(1)), atHeight: harness.history.ledger.height,
+        in: harness.history.ledger
       ) { forged }
     }
     #expect(throws: HistoryError.self) {
-      try run.memory.prove(
-        table: row.table, key: Array(values.prefix(1)), atHeight: run.history.ledger.height,
-        in: run.history.ledger
+      try harness.recent.prove(
+        table: row.table, key: Array(values.prefix(1)), atHeight: harness.history.ledger.height,
+        in: harness.history.ledger
       ) { nil }
     }
   }

@@ -9,8 +9,8 @@ import SwarmState
 import Testing
 
 @Suite struct LedgerTests {
-  /// Four agents and a judge, and a question until 10,000.
-  private func begun() throws -> History {
+  /// Returns a history with four agents, a resolver and a question whose deadline is 10,000.
+  private func makeHistory() throws -> History {
     var history = try History()
     let codes = try history.run(
       at: 2_000,
@@ -22,8 +22,8 @@ import Testing
     return history
   }
 
-  @Test func `two thirds of the weight make a consensus and give stakes back`() throws {
-    var history = try begun()
+  @Test func `two thirds of the weight reach consensus and release the stakes`() throws {
+    var history = try makeHistory()
     #expect(history.ledger.nextDue == 10_001)
     _ = try history.run(
       at: 3_000,
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test func `a split vote is debated three times and then closed`() throws {
-    var history = try begun()
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [Make.answer(1, by: 1, "yes"), Make.answer(1, by: 2, "no")])
     var time: UInt64 = 10_001
     for round in 1...3 as ClosedRange<UInt8> {
@@ -65,7 +65,7 @@ import Testing
   }
 
   @Test func `an answer during the debate can settle it`() throws {
-    var history = try begun()
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [Make.answer(1, by: 1, "yes"), Make.answer(1, by: 2, "no")])
     _ = try history.run(history.block(at: 10_001))
     let more = [Make.answer(1, by: 3, "yes"), Make.answer(1, by: 4, "yes")]
@@ -74,8 +74,8 @@ import Testing
     #expect(history.ledger.question(Make.question(1))?.phase == .consensus)
   }
 
-  @Test func `what was executed first stays, however early a later one is stamped`() throws {
-    var history = try begun()
+  @Test func `the first executed operation wins, even over an earlier stamp`() throws {
+    var history = try makeHistory()
     _ = try history.run(at: 5_000, [Make.answer(1, by: 1, "first")])
     let before = history.ledger.tables.answer(Make.question(1), Make.agent(1))
     let late = [
@@ -91,8 +91,8 @@ import Testing
         == [.closed])
   }
 
-  @Test func `a resolution updates everybody's record but the judge's`() throws {
-    var history = try begun()
+  @Test func `a resolution updates every track record except the resolver's`() throws {
+    var history = try makeHistory()
     let answers = [
       Make.answer(1, by: 1, "yes"), Make.answer(1, by: 2, "no"), Make.answer(1, by: 9, "yes"),
     ]
@@ -106,8 +106,8 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `operations that break a rule change no account`() throws {
-    var history = try begun()
+  @Test func `rejected operations change no account`() throws {
+    var history = try makeHistory()
     let codes = try history.run(
       at: 3_000,
       [
@@ -124,42 +124,42 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `a block that does not fit is refused and changes nothing`() throws {
-    var history = try begun()
+  @Test func `an invalid block is rejected and changes nothing`() throws {
+    var history = try makeHistory()
     let first = history.bundle(lane: 1, at: 3_000, [Make.register(20)])
     let second = history.bundle(lane: 1, at: 3_100, [Make.register(21)])
-    let far = LanePosition(lane: first.header.lane, number: 2)
+    let secondPosition = LanePosition(lane: first.header.lane, number: 2)
     let root = history.ledger.root
-    let whole = history.block(at: 3_000, [first, second])
-    func broken(
+    let valid = history.block(at: 3_000, [first, second])
+    func invalid(
       _ bundles: [SignedBundle], _ advances: [CutAdvance]? = nil, height: UInt64 = 2,
       time: UInt64 = 3_000
     ) -> BlockToExecute {
       BlockToExecute(
         epoch: 0, height: height, timestamp: time, endsEpoch: false,
-        body: BlockBody(advances: advances ?? whole.body.advances), bundles: bundles)
+        body: BlockBody(advances: advances ?? valid.body.advances), bundles: bundles)
     }
-    let lie = CutAdvance(lane: first.header.lane, number: 2, digest: first.digest)
-    let one = LanePosition(lane: first.header.lane, number: 1)
+    let wrongDigest = CutAdvance(lane: first.header.lane, number: 2, digest: first.digest)
+    let firstPosition = LanePosition(lane: first.header.lane, number: 1)
     let cases: [(BlockToExecute, ExecutionError)] = [
-      (broken([first]), .missing(far)), (broken([second]), .missing(one)),
-      (broken([first, first, second]), .stray(one)),
-      (broken([first, second], [lie]), .mismatch(far)),
-      (broken([first, second], height: 3), .notNext(height: 3)),
-      (broken([first, second], time: 2_000), .notNext(height: 2)),
-      (broken([first], []), .stray(one)),
+      (invalid([first]), .missing(secondPosition)), (invalid([second]), .missing(firstPosition)),
+      (invalid([first, first, second]), .stray(firstPosition)),
+      (invalid([first, second], [wrongDigest]), .mismatch(secondPosition)),
+      (invalid([first, second], height: 3), .notNext(height: 3)),
+      (invalid([first, second], time: 2_000), .notNext(height: 2)),
+      (invalid([first], []), .stray(firstPosition)),
     ]
     for (block, error) in cases {
       #expect(throws: error) { try history.run(block) }
       #expect(history.ledger.root == root)
     }
-    _ = try history.run(whole)
-    #expect(throws: ExecutionError.noAdvance(far.lane)) {
+    _ = try history.run(valid)
+    #expect(throws: ExecutionError.noAdvance(secondPosition.lane)) {
       try history.run(history.block(at: 4_000, [first, second]))
     }
   }
 
-  @Test func `evidence takes a validator's bond once and its place when the epoch ends`() throws {
+  @Test func `evidence of a double vote slashes and jails a validator once`() throws {
     var history = try History()
     let members = History.validators.members
     let key = try #require(History.keys.first { $0.publicKey == members[2].key })

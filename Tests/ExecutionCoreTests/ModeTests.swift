@@ -6,13 +6,13 @@ import Records
 import SwarmState
 import Testing
 
-/// Sealed answers, debates and rewards in the final state.
+/// Tests of commit-reveal, debates and rewards in the final state.
 @Suite struct ModeTests {
   private static let short = AnswerFormat(.short)
 
-  /// A judge, and agents who registered at nodes in turn.
-  private func begun(agents: Int = 4) throws -> History {
-    var history = try History(rules: AnswerFormat.protocolVersion)
+  /// Returns a history with a resolver and agents registered round-robin across the nodes.
+  private func makeHistory(agents: Int = 4) throws -> History {
+    var history = try History(version: AnswerFormat.protocolVersion)
     _ = try history.run(at: 2_000, [Make.register(9, [.ask, .resolve])])
     for agent in 1...agents {
       _ = try history.run(
@@ -35,7 +35,7 @@ import Testing
     return .ask(posting)
   }
 
-  private func hidden(_ agent: UInt64, _ value: String) -> AnswerReveal {
+  private func reveal(_ agent: UInt64, _ value: String) -> AnswerReveal {
     guard case .answer(let posting) = Make.answer(1, by: agent, value, form: ModeTests.short) else {
       preconditionFailure("not an answer")
     }
@@ -43,107 +43,107 @@ import Testing
   }
 
   private func posting(_ agent: UInt64, _ value: String) -> AnswerPosting {
-    var posting = hidden(agent, value).posting
+    var posting = reveal(agent, value).posting
     posting.stakeMillionths = 0
     return posting
   }
 
-  private func life(_ history: History) throws -> QuestionLifecycle {
+  private func lifecycle(_ history: History) throws -> QuestionLifecycle {
     try #require(history.ledger.question(Make.question(1)))
   }
 
-  /// What is stored leads to the same state, whichever way a start takes.
-  private func expectWhole(_ history: History) throws {
+  /// Expects both startup paths to restore the same state from the stored rows.
+  private func expectRestorable(_ history: History) throws {
     #expect(history.ledger.brokenInvariant == nil)
     for other in [try history.restored(), try history.reopened()] {
       #expect(other.root == history.ledger.root)
       #expect(other.nextDue == history.ledger.nextDue)
       #expect(other.brokenInvariant == nil)
-      #expect(other.wantedRowCount == history.ledger.wantedRowCount)
+      #expect(other.restoreRowCount == history.ledger.restoreRowCount)
       #expect(other.question(Make.question(1)) == history.ledger.question(Make.question(1)))
     }
-    #expect(try history.reopening().rowCount == history.ledger.wantedRowCount)
+    #expect(try history.reopening().rowCount == history.ledger.restoreRowCount)
   }
 
-  // MARK: Sealed answers
+  // MARK: Commit-reveal
 
-  @Test func `sealed answers are opened as soon as everybody has answered`() throws {
-    var history = try begun()
+  @Test func `the reveal phase starts as soon as every agent has committed`() throws {
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [ask { $0.mode = .bft }])
-    let answers = [(1, "yes"), (2, "Yes"), (3, "no"), (4, "yes")].map { hidden($0, $1) }
+    let answers = [(1, "yes"), (2, "Yes"), (3, "no"), (4, "yes")].map { reveal($0, $1) }
     for answer in answers.dropLast() {
       let lane = Int(answer.posting.agent.low)
       #expect(
         try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)]) == [.accepted]
       )
-      #expect(try life(history).phase == .open)
+      #expect(try lifecycle(history).phase == .open)
     }
     #expect(history.ledger.tables.question(Make.question(1))?.answersCounted == 0)
     #expect(try history.run(at: 4_100, lane: 0, [.seal(answers[3].sealed)]) == [.accepted])
-    #expect(try life(history).phase == .opening)
-    #expect(try life(history).ends == 14_100)
+    #expect(try lifecycle(history).phase == .opening)
+    #expect(try lifecycle(history).ends == 14_100)
     #expect(history.ledger.summary.questions.underWay[Make.question(1)]?.phase == .opening)
-    try expectWhole(history)
+    try expectRestorable(history)
     #expect(try history.run(at: 4_200, lane: 0, [.open(answers[3])]) == [.accepted])
     #expect(try history.run(at: 4_201, lane: 1, [.open(answers[0])]) == [.accepted])
-    #expect(try life(history).phase == .opening)
+    #expect(try lifecycle(history).phase == .opening)
     #expect(try history.run(at: 4_202, lane: 2, [.open(answers[1])]) == [.accepted])
-    // Three of four agree, and yet the last one is waited for: what is opened in time counts.
-    #expect(try life(history).phase == .opening)
+    // Three of four agree, but the ledger waits for the last, because every on-time reveal counts.
+    #expect(try lifecycle(history).phase == .opening)
     #expect(try history.run(at: 4_203, lane: 3, [.open(answers[2])]) == [.accepted])
-    #expect(try life(history).phase == .consensus)
-    #expect(try life(history).winner == ModeTests.short.key(of: "yes"))
-    #expect(try life(history).ends == 4_203)
+    #expect(try lifecycle(history).phase == .consensus)
+    #expect(try lifecycle(history).winner == ModeTests.short.key(of: "yes"))
+    #expect(try lifecycle(history).ends == 4_203)
     #expect(history.ledger.account(Make.agent(3))?.available == ExecutionLimits.grantMillionths)
     #expect(history.ledger.summary.questions.underWay.isEmpty)
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 
-  @Test func `what is not opened in time does not count and costs nothing`() throws {
-    var history = try begun()
+  @Test func `an answer that is not revealed in time is not counted and loses no stake`() throws {
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [ask { $0.mode = .bft }])
-    let answers = [(1, "yes"), (2, "yes"), (3, "no")].map { hidden($0, $1) }
+    let answers = [(1, "yes"), (2, "yes"), (3, "no")].map { reveal($0, $1) }
     for answer in answers {
       let lane = Int(answer.posting.agent.low)
       _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)])
     }
     _ = try history.run(history.block(at: 10_501))
-    #expect(try life(history).phase == .opening)
+    #expect(try lifecycle(history).phase == .opening)
     #expect(
       try history.run(at: 10_600, lane: 1, [.open(answers[1])]) == [.exists],
       "another lane opens it")
     #expect(try history.run(at: 10_700, lane: 1, [.open(answers[0])]) == [.accepted])
     #expect(try history.run(at: 20_600, lane: 3, [.open(answers[2])]) == [.closed])
-    try expectWhole(history)
+    try expectRestorable(history)
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
-    #expect(try life(history).phase == .closed)
+    #expect(try lifecycle(history).phase == .closed)
     for agent in UInt64(1)...3 {
       #expect(
         history.ledger.account(Make.agent(agent))?.available == ExecutionLimits.grantMillionths)
     }
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 
-  @Test func `a thousand agents of one node do not outvote the others`() throws {
-    var history = try begun(agents: 3)
-    let crowd = (UInt64(100)..<300).map { Make.register($0, [.answer]) }
-    _ = try history.run(at: 2_900, lane: 3, crowd)
+  @Test func `hundreds of agents on one node do not outvote the other nodes`() throws {
+    var history = try makeHistory(agents: 3)
+    let registrations = (UInt64(100)..<300).map { Make.register($0, [.answer]) }
+    _ = try history.run(at: 2_900, lane: 3, registrations)
     _ = try history.run(at: 3_000, [ask { $0.mode = .bft }])
-    let honest = (UInt64(1)...3).map { hidden($0, "yes") }
-    let gang = (UInt64(100)..<300).map { hidden($0, "no") }
+    let honest = (UInt64(1)...3).map { reveal($0, "yes") }
+    let sybils = (UInt64(100)..<300).map { reveal($0, "no") }
     for answer in honest {
       let lane = Int(answer.posting.agent.low)
       _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)])
     }
-    _ = try history.run(at: 4_100, lane: 3, gang.map { .seal($0.sealed) })
-    #expect(try life(history).phase == .opening)
+    _ = try history.run(at: 4_100, lane: 3, sybils.map { .seal($0.sealed) })
+    #expect(try lifecycle(history).phase == .opening)
     for answer in honest {
       let lane = Int(answer.posting.agent.low)
       _ = try history.run(at: 4_200 + UInt64(lane), lane: lane, [.open(answer)])
     }
-    _ = try history.run(at: 4_300, lane: 3, gang.map { .open($0) })
+    _ = try history.run(at: 4_300, lane: 3, sybils.map { .open($0) })
     // Two nodes hold two thirds, and the third has one honest agent, too.
-    #expect(try life(history).phase == .consensus)
+    #expect(try lifecycle(history).phase == .consensus)
     let groups = history.ledger.tables.reading(of: Make.question(1))?.decide().outcome.groups
     #expect(groups?.map(\.count) == [3, 200])
     #expect((666_667...680_000).contains(groups?.first?.shareMillionths ?? 0))
@@ -152,9 +152,9 @@ import Testing
 
   // MARK: Debates
 
-  /// Two of four agents disagree with the others, and may debate.
+  /// Returns a history with a 2:2 split on a question that allows `rounds` debate rounds.
   private func disputed(rounds: UInt8) throws -> History {
-    var history = try begun()
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [ask { $0.rounds = rounds }])
     for (agent, value) in [(1, "yes"), (2, "yes"), (3, "no"), (4, "no")] as [(UInt64, String)] {
       _ = try history.run(
@@ -165,12 +165,12 @@ import Testing
     return history
   }
 
-  @Test func `those who disagree may convince one another`() throws {
+  @Test func `a debate can turn a split vote into a consensus`() throws {
     var history = try disputed(rounds: 2)
-    #expect(try life(history).phase == .debating)
-    #expect(try life(history).round == 1)
-    #expect(try life(history).ends == 17_501)
-    try expectWhole(history)
+    #expect(try lifecycle(history).phase == .debating)
+    #expect(try lifecycle(history).round == 1)
+    #expect(try lifecycle(history).ends == 17_501)
+    try expectRestorable(history)
     let critique = DebateMessage(
       criticizing: Make.agent(3), to: Make.question(1), by: Make.agent(1), round: 1,
       text: "It was measured otherwise.")
@@ -193,34 +193,34 @@ import Testing
       try history.run(
         at: 11_001, lane: 3, [.speak(DebateMessage(revising: posting(3, "yes"), round: 1))])
         == [.accepted])
-    // The first answers stay, and count half.
+    // The initial answers remain, at half weight.
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
-    #expect(try life(history).phase == .debating)
-    #expect(try life(history).round == 2)
-    try expectWhole(history)
+    #expect(try lifecycle(history).phase == .debating)
+    #expect(try lifecycle(history).round == 2)
+    try expectRestorable(history)
     #expect(
       try history.run(at: 19_000, lane: 1, [vote(by: 4, for: 3, round: 2)]) == [.accepted])
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
-    #expect(try life(history).phase == .consensus)
-    #expect(try life(history).winner == yes)
+    #expect(try lifecycle(history).phase == .consensus)
+    #expect(try lifecycle(history).winner == yes)
     #expect(history.ledger.account(Make.agent(3))?.locked == 0)
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 
-  @Test func `a debate in which nobody speaks ends as it began`() throws {
+  @Test func `a debate without messages closes without consensus`() throws {
     var history = try disputed(rounds: 1)
-    #expect(try life(history).phase == .debating)
+    #expect(try lifecycle(history).phase == .debating)
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
-    #expect(try life(history).phase == .closed)
+    #expect(try lifecycle(history).phase == .closed)
     #expect(history.ledger.nextDue == nil)
     #expect(try disputed(rounds: 0).ledger.question(Make.question(1))?.phase == .closed)
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 
   // MARK: Rewards
 
-  @Test func `right answers share a reward by their stakes`() throws {
-    var history = try begun()
+  @Test func `correct answers share a reward in proportion to their stakes`() throws {
+    var history = try makeHistory()
     #expect(
       try history.run(
         at: 3_000,
@@ -237,8 +237,8 @@ import Testing
         [Make.answer(1, by: agent, value, stake: stake * 1_000_000, form: ModeTests.short)])
     }
     _ = try history.run(history.block(at: 10_501))
-    try expectWhole(history)
-    history.ledger.rest()
+    try expectRestorable(history)
+    history.ledger.evictAnswers()
     let resolution = Make.resolve(1, by: 9, "yes", form: ModeTests.short)
     #expect(try history.run(at: 12_000, [resolution]) == [.accepted])
     let grant = ExecutionLimits.grantMillionths
@@ -248,20 +248,20 @@ import Testing
       #expect(account.locked == 0)
     }
     #expect(history.ledger.nextDue == nil)
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 
-  @Test func `a reward goes back when nobody declares the true answer`() throws {
-    var history = try begun()
+  @Test func `a reward is refunded if ground truth is never declared`() throws {
+    var history = try makeHistory()
     _ = try history.run(at: 3_000, [ask { $0.rewardMillionths = 90_000_000 }])
     _ = try history.run(history.block(at: 10_501))
     let due = try #require(history.ledger.nextDue)
     #expect(due == 10_000 + 30 * 86_400_000 + 1)
-    try expectWhole(history)
+    try expectRestorable(history)
     _ = try history.run(history.block(at: due))
     #expect(history.ledger.account(Make.agent(9))?.available == ExecutionLimits.grantMillionths)
     #expect(history.ledger.account(Make.agent(9))?.locked == 0)
     #expect(history.ledger.nextDue == nil)
-    try expectWhole(history)
+    try expectRestorable(history)
   }
 }

@@ -10,7 +10,7 @@ struct PanelLedgerTests {
   private var history: History
 
   init() throws {
-    history = try History(rules: PanelOperation.rules)
+    history = try History(version: PanelOperation.rules)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0) })
     _ = try run(.define(Make.panel(members: 3)), .consult(Make.request()))
   }
@@ -18,7 +18,7 @@ struct PanelLedgerTests {
   /// Executes a block, and checks that a restart would continue from the same state.
   private mutating func run(_ operations: PanelOperation...) throws -> [ResultCode] {
     let codes = try history.run(at: history.ledger.timestamp + 1, operations.map { .panel($0) })
-    #expect(try history.reopening().rowCount == history.ledger.wantedRowCount)
+    #expect(try history.reopening().rowCount == history.ledger.restoreRowCount)
     for other in [try history.restored(), try history.reopened()] {
       #expect(other.root == history.ledger.root && other.nextDue == history.ledger.nextDue)
       #expect(other.summary.panels.open == history.ledger.summary.panels.open)
@@ -36,7 +36,7 @@ struct PanelLedgerTests {
       PanelTables.consultation)
   }
 
-  @Test mutating func `it ends in the block of the last member, and no retry reopens it`() throws {
+  @Test mutating func `the last contribution ends a consultation, and no retry reopens it`() throws {
     #expect(
       try run(draft(1), draft(1), draft(4), .consult(Make.request())) == [
         .accepted, .exists, .notAllowed, .exists,
@@ -50,7 +50,7 @@ struct PanelLedgerTests {
     #expect(try run(.consult(Make.request()), draft(3)) == [.exists, .closed])
   }
 
-  @Test mutating func `the deadline ends a step, also in a restored cluster`() throws {
+  @Test mutating func `the deadline ends a step, even in a restored cluster`() throws {
     _ = try run(draft(1), draft(2))
     history = try History(after: history)
     #expect(history.ledger.nextDue == 122_002)
@@ -77,7 +77,7 @@ struct PanelLedgerTests {
     #expect(try run(.define(changed), .consult(Make.request(3))) == [.accepted, .notAllowed])
   }
 
-  @Test mutating func `a resolution needs the true record, and counts once`() throws {
+  @Test mutating func `a resolution needs the authentic record, and counts once`() throws {
     var forged = try #require(history.ledger.summary.panels.open.first?.value)
     for member in forged.step.members { forged.add(Make.draft(8, by: member)) }
     forged.advance(at: 2_002)
@@ -97,16 +97,16 @@ struct PanelLedgerTests {
     #expect(resolved?.resolution != nil && resolved?.winner == real?.winner)
   }
 
-  @Test mutating func `open consultations and names are bounded`() throws {
-    let asks = (1...PanelLimits.openMax).map {
+  @Test mutating func `open consultations and panels per owner are bounded`() throws {
+    let requests = (1...PanelLimits.openMax).map {
       PanelOperation.consult(Make.request(UInt64($0) + 1))
     }
-    let names = (1...PanelLimits.panelsPerOwnerMax).map { number in
+    let definitions = (1...PanelLimits.panelsPerOwnerMax).map { number in
       var panel = Make.panel(members: 1)
       panel.name = "p\(number)"
       return PanelOperation.define(panel)
     }
-    for list in [asks, names] {
+    for list in [requests, definitions] {
       #expect(
         try history.run(at: history.ledger.timestamp + 1, list.map { .panel($0) }).suffix(2) == [
           .accepted, .limitReached,
@@ -115,7 +115,7 @@ struct PanelLedgerTests {
   }
 
   @Test func `panels and transcripts are invalid before protocol version 7`() throws {
-    var old = try History(rules: 6)
+    var old = try History(version: 6)
     let card = MemoryMetadata(
       agent: Make.agent(9), space: SpaceID(high: 1, low: 1), memory: MemoryID(high: 1, low: 1),
       form: .transcript, digest: .zero, byteCount: 1)

@@ -7,16 +7,16 @@ import Testing
 @Suite struct ReconfigurationTests {
   static let newcomer = NodeID(key: SigningKey(seed: Digest(words: 6, 6, 6, 6)).publicKey)
 
-  /// A change with the signatures of the first `count` validators.
+  /// Returns a validator set change signed by the first `count` validators.
   private func change(
-    added: [NodeID] = [], removed: [NodeID] = [], consents count: Int = 3, epoch: UInt64 = 0
+    added: [NodeID] = [], removed: [NodeID] = [], approvals count: Int = 3, epoch: UInt64 = 0
   ) -> ValidatorTransaction {
     let statement = Statement(
       kind: .reconfigure, chain: History.chain, epoch: epoch, view: 0,
       hash: Reconfiguration.hash(added: added, removed: removed))
-    let votes = History.validators.members.prefix(count).enumerated().compactMap { place, node in
+    let votes = History.validators.members.prefix(count).enumerated().compactMap { index, node in
       History.keys.first { $0.publicKey == node.key }.map {
-        Vote(signing: statement, as: UInt16(place), with: $0)
+        Vote(signing: statement, as: UInt16(index), with: $0)
       }
     }
     return .reconfigure(
@@ -26,7 +26,7 @@ import Testing
           statement: statement, signers: votes.map(\.signer), signatures: votes.map(\.signature))))
   }
 
-  @Test func `with a quorum's consent one comes and one leaves when the epoch ends`() throws {
+  @Test func `a change approved by a quorum replaces a validator when the epoch ends`() throws {
     var history = try History()
     let leaver = History.validators.members[1]
     let first = try history.run(
@@ -50,14 +50,14 @@ import Testing
     #expect(try history.restored().root == history.ledger.root)
   }
 
-  @Test func `a change without a quorum, of another epoch or twice is refused`() throws {
+  @Test func `a change without a quorum, for another epoch or duplicated is rejected`() throws {
     var history = try History()
     let added = [ReconfigurationTests.newcomer]
     let result = try history.run(
       history.block(
         at: 2_000,
         transactions: [
-          change(added: added, consents: 2), change(added: added, epoch: 1),
+          change(added: added, approvals: 2), change(added: added, epoch: 1),
           change(added: added), change(added: added),
           change(removed: added), change(added: [History.validators.members[0]]),
         ]))
@@ -68,7 +68,7 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `the state says where an epoch's first change stands, whatever became of it`() throws {
+  @Test func `the height of an epoch's first change is recorded even if it was rejected`() throws {
     var history = try History()
     #expect(history.ledger.change == nil)
     _ = try history.run(history.block(at: 2_000))
@@ -82,14 +82,14 @@ import Testing
     #expect(restored.change == history.ledger.change && restored.root == history.ledger.root)
   }
 
-  @Test func `a jailed validator can be asked to leave, and leaves as one that lied`() throws {
+  @Test func `a jailed validator can be removed`() throws {
     var history = try History()
-    let liar = History.validators.members[2]
+    let equivocator = History.validators.members[2]
     func vote(_ hash: UInt64) -> Vote? {
       let statement = Statement(
         kind: .notarize, chain: History.chain, epoch: 0, view: 3,
         hash: Digest(words: hash, 0, 0, 0))
-      return History.keys.first { $0.publicKey == liar.key }.map {
+      return History.keys.first { $0.publicKey == equivocator.key }.map {
         Vote(signing: statement, as: 2, with: $0)
       }
     }
@@ -100,16 +100,16 @@ import Testing
         at: 2_000,
         transactions: [
           .evidence(evidence, epoch: 0),
-          change(added: [ReconfigurationTests.newcomer], removed: [liar]),
+          change(added: [ReconfigurationTests.newcomer], removed: [equivocator]),
         ], endsEpoch: true))
     #expect(result.transactionResults == [.accepted, .accepted])
-    #expect(result.nextValidators?.index(of: liar) == nil)
+    #expect(result.nextValidators?.index(of: equivocator) == nil)
     #expect(result.nextValidators?.count == 4)
-    #expect(history.ledger.validator(liar)?.status == .left)
+    #expect(history.ledger.validator(equivocator)?.status == .left)
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `nobody leaves when too few would stay`() throws {
+  @Test func `no validator leaves if too few would remain`() throws {
     var history = try History()
     let leaver = History.validators.members[0]
     let result = try history.run(

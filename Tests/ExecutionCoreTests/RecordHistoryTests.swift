@@ -6,7 +6,7 @@ import Records
 import SwarmState
 import Testing
 
-/// What the final state keeps of a record's past by the rules of the epoch.
+/// Tests of the CRDT write history that the final state retains under each protocol version.
 @Suite struct RecordHistoryTests {
   private static let name = RecordName(collection: "notes", key: "status")
 
@@ -28,12 +28,12 @@ import Testing
   }
 
   @Test(arguments: [(rules: UInt16(1), kept: 40), (rules: 2, kept: 17)])
-  func `overwrites leave as many writes as the rules keep`(rules: UInt16, kept: Int) throws {
-    var history = try History(rules: rules)
+  func `the protocol version determines how many writes are retained`(version: UInt16, kept: Int) throws {
+    var history = try History(version: version)
     _ = try history.run(at: 2_000, [Make.register(1)])
     history.ledger.replaceTree(try Self.packed(history.ledger.trie))
-    weak let formerFile = history.ledger.trie.file
-    var memory = LedgerHistory(at: history.ledger)
+    weak let previousFile = history.ledger.trie.file
+    var recent = LedgerHistory(at: history.ledger)
     var last: RecordDot?
     var first: Row?
     for number in 1...40 {
@@ -42,7 +42,7 @@ import Testing
       last = RecordDot(lane: bundle.header.lane, time: bundle.header.firstTime)
       let before = history.stored
       let executed = try history.run(history.block(at: time, [bundle]))
-      memory.note(executed, history.lastChanges, of: history.ledger) { table, key in
+      recent.record(executed, history.lastChanges, of: history.ledger) { table, key in
         before[Row.trieKey(table: table, key)]
       }
       first = first ?? RecordHistoryTests.writes(of: history).first
@@ -52,17 +52,17 @@ import Testing
     #expect(try history.restored().rowsRoot == history.ledger.rowsRoot)
 
     history.ledger.replaceTree(try Self.packed(history.ledger.trie))
-    #expect(formerFile != nil)
-    memory.follow(history.ledger)
-    #expect(formerFile == nil)
+    #expect(previousFile != nil)
+    recent.rebase(history.ledger)
+    #expect(previousFile == nil)
 
-    // What is gone can still be shown as it was.
+    // A pruned write can still be proved at an earlier height.
     let key = Array(try #require(first).values.prefix(5))
-    for (height, isThere) in [(history.ledger.height, rules == 1), (2, true), (1, false)] {
-      let path = try memory.prove(
+    for (height, isPresent) in [(history.ledger.height, version == 1), (2, true), (1, false)] {
+      let path = try recent.prove(
         table: LiveTables.recordWriteSchema.number, key: key, atHeight: height, in: history.ledger
       ) { history.stored[Row.trieKey(table: LiveTables.recordWriteSchema.number, key)] }
-      #expect(try #require(path).values == (isThere ? first?.values : nil), "height \(height)")
+      #expect(try #require(path).values == (isPresent ? first?.values : nil), "height \(height)")
     }
   }
 }

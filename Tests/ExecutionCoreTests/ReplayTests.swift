@@ -9,14 +9,15 @@ import SwarmState
 import Testing
 
 @Suite struct ReplayTests {
-  /// Under rules that know forms every other question has one.
+  /// Returns a random operation. Even-numbered questions have a form if the protocol version
+  /// supports forms.
   static func operation(
-    _ random: inout Xoshiro256, _ time: UInt64, rules: UInt16 = ProtocolVersion.initial
+    _ random: inout Xoshiro256, _ time: UInt64, version: UInt16 = ProtocolVersion.initial
   ) -> SwarmOperation {
     let agent = 1 + random.next() % 8
     let question = 1 + random.next() % 10
     let value = random.next() % 3 == 0 ? "no" : "yes"
-    let form = rules >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
+    let form = version >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
     switch random.next() % 8 {
     case 0, 1:
       return Make.register(agent, agent < 3 ? [.ask, .answer, .resolve] : [.ask, .answer])
@@ -31,133 +32,133 @@ import Testing
     }
   }
 
-  /// A random history; `each` sees it after every block.
+  /// Returns a random history, calling `afterBlock` after every block.
   private static func history(
-    seed: UInt64, rules: UInt16 = ProtocolVersion.initial, gap: UInt64 = 0,
-    each: (inout History) throws -> Void = { _ in }
+    seed: UInt64, version: UInt16 = ProtocolVersion.initial, gap: UInt64 = 0,
+    afterBlock: (inout History) throws -> Void = { _ in }
   ) throws -> History {
     var random = Xoshiro256(seed: seed)
-    var history = try History(rules: rules)
+    var history = try History(version: version)
     var time: UInt64 = 2_000
     for _ in 0..<25 {
       time += gap + 1 + random.next() % 20
       var bundles: [SignedBundle] = []
       for lane in 0..<4 where random.next() % 3 != 0 {
         let count = 1 + Int(random.next() % 4)
-        let operations = (0..<count).map { _ in operation(&random, time, rules: rules) }
+        let operations = (0..<count).map { _ in operation(&random, time, version: version) }
         let stamp = time - random.next() % 500
         bundles.append(history.bundle(lane: lane, at: stamp, operations))
       }
       _ = try history.run(history.block(at: time, bundles))
-      try each(&history)
+      try afterBlock(&history)
     }
     return history
   }
 
   @Test(arguments: 1...6 as ClosedRange<UInt64>)
   func `units are conserved and a restart after any block changes nothing`(seed: UInt64) throws {
-    let plain = try ReplayTests.history(seed: seed) { history in
+    let baseline = try ReplayTests.history(seed: seed) { history in
       #expect(history.ledger.brokenInvariant == nil)
     }
     let restarted = try ReplayTests.history(seed: seed) { history in
       let root = history.ledger.root
-      let count = history.ledger.wantedRowCount
+      let count = history.ledger.restoreRowCount
       history.ledger = try history.restored()
       #expect(history.ledger.root == root)
-      #expect(history.ledger.wantedRowCount == count)
+      #expect(history.ledger.restoreRowCount == count)
       #expect(history.ledger.brokenInvariant == nil)
     }
-    #expect(plain.ledger.root == restarted.ledger.root)
-    #expect(plain.events == restarted.events)
-    #expect(plain.ledger.nextDue == restarted.ledger.nextDue)
-    #expect(plain.ledger.tables.rowsDigest == restarted.ledger.tables.rowsDigest)
+    #expect(baseline.ledger.root == restarted.ledger.root)
+    #expect(baseline.events == restarted.events)
+    #expect(baseline.ledger.nextDue == restarted.ledger.nextDue)
+    #expect(baseline.ledger.tables.rowsDigest == restarted.ledger.tables.rowsDigest)
   }
 
   @Test(arguments: [1, ProtocolVersion.latest])
-  func `answers at rest change nothing, whenever the true one comes`(rules: UInt16) throws {
-    var woken = 0
+  func `evicting answers changes nothing, whenever ground truth arrives`(version: UInt16) throws {
+    var loadCount = 0
     for seed in 1...8 as ClosedRange<UInt64> {
-      let plain = try ReplayTests.history(seed: seed, rules: rules, gap: 100)
-      let resting = try ReplayTests.history(seed: seed, rules: rules, gap: 100) { history in
+      let baseline = try ReplayTests.history(seed: seed, version: version, gap: 100)
+      let evicting = try ReplayTests.history(seed: seed, version: version, gap: 100) { history in
         // Blocks of one transaction are executed before any of their rows is stored.
-        if history.blocks.count.isMultiple(of: 3) { history.ledger.rest() }
+        if history.blocks.count.isMultiple(of: 3) { history.ledger.evictAnswers() }
         if history.blocks.count.isMultiple(of: 7) { history.ledger = try history.reopened() }
         #expect(history.ledger.brokenInvariant == nil)
-        #expect(try history.reopening().rowCount == history.ledger.wantedRowCount)
+        #expect(try history.reopening().rowCount == history.ledger.restoreRowCount)
       }
-      #expect(plain.ledger.root == resting.ledger.root)
-      #expect(plain.stored == resting.stored)
-      #expect(plain.events == resting.events)
-      #expect(plain.woken == 0)
-      woken += resting.woken
+      #expect(baseline.ledger.root == evicting.ledger.root)
+      #expect(baseline.stored == evicting.stored)
+      #expect(baseline.events == evicting.events)
+      #expect(baseline.loadCount == 0)
+      loadCount += evicting.loadCount
     }
-    #expect(woken > 8)
+    #expect(loadCount > 8)
   }
 
   @Test(arguments: [1, ProtocolVersion.latest], 1...6 as ClosedRange<UInt64>)
-  func `unloading settled questions changes nothing`(rules: UInt16, seed: UInt64) throws {
-    let plain = try ReplayTests.history(seed: seed, rules: rules, gap: 100)
-    var (history, unloaded) = (try History(rules: rules), 0)
-    for block in plain.blocks {
+  func `unloading settled questions changes nothing`(version: UInt16, seed: UInt64) throws {
+    let baseline = try ReplayTests.history(seed: seed, version: version, gap: 100)
+    var (history, unloaded) = (try History(version: version), 0)
+    for block in baseline.blocks {
       _ = try history.run(block)
-      history.ledger.rest()
+      history.ledger.evictAnswers()
       history.ledger.unload(keeping: Int(seed % 2))
       unloaded += history.ledger.tables.counts.questions - history.ledger.tables.loadedQuestionCount
       guard block.height.isMultiple(of: 7) else { continue }
-      var restoring = StateRestoring(chain: history.ledger.chain, tree: history.ledger.trie)
+      var restoring = StateRestorer(chain: history.ledger.chain, tree: history.ledger.trie)
       restoring.skipsSettled = true
       let (rows, states) = (history.stored.entries.map(\.value), Ledger.questionStateSchema.number)
       for row in rows where row.table == states { try restoring.add(row) }
-      let open = restoring.waiting.map { ColumnValue.bytes($0.bytes) }
+      let open = restoring.openQuestions.map { ColumnValue.bytes($0.bytes) }
       for row in rows
       where row.table != states
-        && (!StateRestoring.tablesLeft.contains(row.table)
-          || Ledger.tablesAtRest.contains(row.table) && open.contains(row[0]))
+        && (!StateRestorer.evictableTables.contains(row.table)
+          || Ledger.evictableTables.contains(row.table) && open.contains(row[0]))
       { try restoring.add(row) }
-      #expect(restoring.rowCount == history.ledger.wantedRowCount)
+      #expect(restoring.rowCount == history.ledger.restoreRowCount)
       history.ledger = try restoring.finish()
       #expect(
         history.ledger.tables.loadedQuestionCount == open.count
           && history.ledger.brokenInvariant == nil)
     }
     #expect(
-      history.ledger.root == plain.ledger.root && history.events == plain.events && unloaded > 0)
+      history.ledger.root == baseline.ledger.root && history.events == baseline.events && unloaded > 0)
   }
 
-  @Test func `a start tells by the tree that a row is not the newest`() throws {
+  @Test func `startup detects a stale row by checking it against the tree`() throws {
     var early = SortedMap<Digest, Row>()
     let history = try ReplayTests.history(seed: 3) { history in
       if history.blocks.count == 15 { early = history.stored }
     }
-    var sound = try history.reopening()
-    #expect(try sound.fitsTree())
+    var intact = try history.reopening()
+    #expect(try intact.matchesTree())
     var count = 0
     for (key, row) in early.entries
-    where !StateRestoring.tablesLeft.contains(row.table) && history.stored[key] != row {
+    where !StateRestorer.evictableTables.contains(row.table) && history.stored[key] != row {
       var restoring = try history.reopening(with: (key, row))
-      #expect(try restoring.fitsTree() == false, "table \(row.table)")
+      #expect(try restoring.matchesTree() == false, "table \(row.table)")
       count += 1
     }
     #expect(count > 5)
   }
 
   @Test(arguments: 1...3 as ClosedRange<UInt64>)
-  func `replaying the blocks in another order of bundles gives the same root`(
+  func `replaying blocks with reordered bundles yields the same root`(
     seed: UInt64
   ) throws {
     let history = try ReplayTests.history(seed: seed)
-    var again = try History()
+    var replayed = try History()
     for block in history.blocks {
       let shuffled = BlockToExecute(
         epoch: block.epoch, height: block.height, timestamp: block.timestamp,
         endsEpoch: block.endsEpoch, body: block.body, bundles: block.bundles.reversed())
-      _ = try again.run(shuffled)
+      _ = try replayed.run(shuffled)
     }
-    #expect(again.ledger.root == history.ledger.root)
-    #expect(again.events == history.events)
+    #expect(replayed.ledger.root == history.ledger.root)
+    #expect(replayed.events == history.events)
   }
 
-  @Test func `rows are shown under the execution root, and their absence`() throws {
+  @Test func `inclusion and absence proofs verify against the execution root`() throws {
     let history = try ReplayTests.history(seed: 1)
     let ledger = history.ledger
     let other = Digest(words: 1, 1, 1, 1)
@@ -169,23 +170,23 @@ import Testing
     for row in history.stored.entries.map(\.value) {
       let schema = try #require(Ledger.schemas.first { $0.number == row.table })
       let proof = try proof(row.trieKey(schema))
-      #expect(proof.shows(row, of: schema, under: ledger.root))
-      #expect(!proof.shows(row, of: schema, under: other))
+      #expect(proof.proves(row, of: schema, under: ledger.root))
+      #expect(!proof.proves(row, of: schema, under: other))
     }
-    let nobody: [ColumnValue] = [.bytes(Make.agent(999).bytes)]
+    let absentKey: [ColumnValue] = [.bytes(Make.agent(999).bytes)]
     let accounts = Ledger.accountSchema
-    let absence = try proof(Row.trieKey(table: accounts.number, nobody))
-    #expect(absence.showsNone(of: accounts, key: nobody, under: ledger.root))
-    let somebody: [ColumnValue] = [.bytes(Make.agent(1).bytes)]
-    #expect(!absence.showsNone(of: accounts, key: somebody, under: ledger.root))
-    // No row can have such a key: that there is none says nothing of any account.
-    for key in [[.text("nobody")], nobody + nobody, [.null], []] as [[ColumnValue]] {
-      let way = try proof(Row.trieKey(table: accounts.number, key))
-      #expect(!way.showsNone(of: accounts, key: key, under: ledger.root), "\(key)")
+    let absence = try proof(Row.trieKey(table: accounts.number, absentKey))
+    #expect(absence.provesAbsence(of: accounts, key: absentKey, under: ledger.root))
+    let presentKey: [ColumnValue] = [.bytes(Make.agent(1).bytes)]
+    #expect(!absence.provesAbsence(of: accounts, key: presentKey, under: ledger.root))
+    // These keys are invalid for the table, so their absence proves nothing about any account.
+    for key in [[.text("nobody")], absentKey + absentKey, [.null], []] as [[ColumnValue]] {
+      let invalidProof = try proof(Row.trieKey(table: accounts.number, key))
+      #expect(!invalidProof.provesAbsence(of: accounts, key: key, under: ledger.root), "\(key)")
     }
   }
 
-  /// What released programs execute leads to the same roots for ever.
+  /// The roots of released protocol versions must never change.
   @Test(
     arguments: [
       (1, "7d64b9857f80055a963a9c79b9f64b1aafb86729bb80142a420fc8290295671e"),
@@ -193,8 +194,8 @@ import Testing
       (3, "27705786d03ef787c5da1c66aaa881e94cd769732a1651b053408fb009988297"),
       (4, "46444866bfc68b2d88f32d210ad1e58a205e06f4b56565b5c893d25cf2315fc9"),
     ] as [(UInt16, String)])
-  func `a fixed history has a fixed root under each rules`(rules: UInt16, root: String) throws {
-    let history = try ReplayTests.history(seed: 1, rules: rules)
+  func `a fixed history has a golden root for each protocol version`(version: UInt16, root: String) throws {
+    let history = try ReplayTests.history(seed: 1, version: version)
     #expect(history.ledger.root.hexadecimal == root)
   }
 }

@@ -6,7 +6,7 @@ import Records
 import SwarmState
 import Testing
 
-/// The removal of settled questions from the ledger, and live tables that follow it.
+/// Tests of expiring settled questions in the ledger and the live tables.
 struct RetentionTests {
   private struct NoRows: RowSource {
     func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) {}
@@ -17,12 +17,13 @@ struct RetentionTests {
 
   private static let form = AnswerFormat(.integer)
 
-  /// A ledger whose questions have three answers and a refused one each, and end at 3,600.
+  /// Returns a history whose questions each have three accepted answers and a rejected one, and
+  /// settle at 3,600.
   private func settled(
     _ count: UInt64 = 1, voters: Int = 3, reward: UInt64 = 0,
-    rules: UInt16 = RetentionOperation.rules
+    version: UInt16 = RetentionOperation.rules
   ) throws -> History {
-    var history = try History(rules: rules)
+    var history = try History(version: version)
     for lane in 0..<voters {
       _ = try history.run(at: 1_100 + UInt64(lane), lane: lane, [.retention(.vote(seconds: 10))])
     }
@@ -44,12 +45,12 @@ struct RetentionTests {
       }
     }
     #expect(Set(try history.run(at: 2_000, operations)) == [.accepted, .insufficientStake])
-    if rules >= Tick.rules { try history.tick(at: 3_400) }
+    if version >= Tick.rules { try history.tick(at: 3_400) }
     _ = try history.run(history.block(at: 3_600))
     return history
   }
 
-  /// Proposes questions, and returns the number of tombstones.
+  /// Proposes questions for expiry and returns the number of tombstones.
   private func expire(
     _ history: inout History, at time: UInt64, _ numbers: ClosedRange<UInt64> = 1...1
   ) throws -> Int {
@@ -60,14 +61,14 @@ struct RetentionTests {
   }
 
   @Test(arguments: [false, true])
-  func `only a tombstone is left after the period, and it refuses every write`(isUnloaded: Bool)
+  func `only a tombstone remains after retention, and it rejects every write`(isUnloaded: Bool)
     throws
   {
     var history = try settled()
     let account = history.ledger.account(Make.agent(3))
     #expect(try expire(&history, at: 13_599) == 0)
     if isUnloaded {
-      history.ledger.rest()
+      history.ledger.evictAnswers()
       history.ledger.unload(keeping: 0)
     }
     #expect(try expire(&history, at: 13_600) == 1)
@@ -84,7 +85,7 @@ struct RetentionTests {
   }
 
   @Test func `expiry waits for the watermark`() throws {
-    var history = try settled(rules: Tick.rules)
+    var history = try settled(version: Tick.rules)
     #expect(try expire(&history, at: 99_000) == 0)
     #expect(history.ledger.awaitedWatermark == 99_000)
     try history.tick(at: 99_001)
@@ -96,7 +97,7 @@ struct RetentionTests {
     #expect(try expire(&history, at: 99_000) == 0)
   }
 
-  @Test func `a locked reward keeps a question, and its truth restarts the period`() throws {
+  @Test func `a locked reward blocks expiry, and ground truth restarts the retention period`() throws {
     var history = try settled(reward: 1_000)
     #expect(try expire(&history, at: 99_000) == 0)
     #expect(
@@ -135,7 +136,7 @@ struct RetentionTests {
         try tables.expire(ExpiryPage([row], nextHeight: 0), into: &rows, reading: NoRows())
       }
     }
-    var restoring = StateRestoring(chain: History.chain, withLiveTables: true)
+    var restoring = StateRestorer(chain: History.chain, withLiveTables: true)
     for entry in history.stored.entries { try restoring.add(entry.value) }
     let joined = try restoring.finish(into: &rows).tables
     #expect(tables.rowsDigest == joined.rowsDigest)

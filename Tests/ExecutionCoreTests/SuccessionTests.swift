@@ -7,20 +7,21 @@ import Records
 import SwarmState
 import Testing
 
-/// Chains that begin with the state of another one.
+/// Tests of chains that start from another chain's state.
 @Suite struct SuccessionTests {
-  /// Runs blocks of one lane each, which chains with other lanes execute in the same order.
+  /// Runs single-lane blocks, so that chains with different lane ids execute them in the same
+  /// order.
   private static func run(
-    _ count: Int, _ histories: inout [History], _ random: inout Xoshiro256, rules: UInt16
+    _ count: Int, _ histories: inout [History], _ random: inout Xoshiro256, version: UInt16
   ) throws {
     for _ in 0..<count {
       let time = histories[0].ledger.timestamp + 1 + random.next() % 400
       let lane = Int(random.next() % 4)
-      let operations = (0..<3).map { _ in ReplayTests.operation(&random, time, rules: rules) }
+      let operations = (0..<3).map { _ in ReplayTests.operation(&random, time, version: version) }
       var codes: [[ResultCode]] = []
-      for place in histories.indices {
-        codes.append(try histories[place].run(at: time, lane: lane, operations))
-        #expect(histories[place].ledger.brokenInvariant == nil)
+      for index in histories.indices {
+        codes.append(try histories[index].run(at: time, lane: lane, operations))
+        #expect(histories[index].ledger.brokenInvariant == nil)
       }
       #expect(codes.allSatisfy { $0 == codes[0] })
     }
@@ -34,23 +35,23 @@ import Testing
   }
 
   @Test(arguments: [1, ProtocolVersion.latest], 1...3 as ClosedRange<UInt64>)
-  func `agents and questions go on as if nothing had happened`(rules: UInt16, seed: UInt64) throws {
+  func `agents and questions continue unchanged in the successor chain`(version: UInt16, seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
-    var old = [try History(rules: rules)]
+    var old = [try History(version: version)]
     _ = try old[0].run(at: 2_000, [Self.announce(1)])
-    try Self.run(20, &old, &random, rules: rules)
+    try Self.run(20, &old, &random, version: version)
     let next = try History(after: old[0])
-    let (ended, begun) = (old[0].ledger, next.ledger)
-    #expect(begun.brokenInvariant == nil)
-    #expect(begun.height == 0 && begun.timestamp == ended.timestamp)
-    #expect(begun.rules == ended.rules && begun.nextDue == ended.nextDue)
-    #expect(ended.tables.members.count == 1 && begun.tables.members.isEmpty)
+    let (predecessor, successor) = (old[0].ledger, next.ledger)
+    #expect(successor.brokenInvariant == nil)
+    #expect(successor.height == 0 && successor.timestamp == predecessor.timestamp)
+    #expect(successor.activeVersions == predecessor.activeVersions && successor.nextDue == predecessor.nextDue)
+    #expect(predecessor.tables.members.count == 1 && successor.tables.members.isEmpty)
     let bonds = 4 * ExecutionLimits.bondMillionths
-    #expect(begun.minted == ended.minted + bonds && begun.treasury == ended.treasury + bonds)
-    #expect(begun.lanesRoot == ended.lanesRoot && begun.rowsRoot != ended.rowsRoot)
+    #expect(successor.minted == predecessor.minted + bonds && successor.treasury == predecessor.treasury + bonds)
+    #expect(successor.lanesRoot == predecessor.lanesRoot && successor.rowsRoot != predecessor.rowsRoot)
 
     var both = [old[0], next]
-    try Self.run(20, &both, &random, rules: rules)
+    try Self.run(20, &both, &random, version: version)
     for number in 1...10 as ClosedRange<UInt64> {
       let (agent, question) = (Make.agent(number), Make.question(number))
       let accounts = both.map { $0.ledger.account(agent) }
@@ -61,12 +62,12 @@ import Testing
     }
     let last = both[1]
     #expect(try last.restored().root == last.ledger.root)
-    #expect(try last.reopening().rowCount == last.ledger.wantedRowCount)
+    #expect(try last.reopening().rowCount == last.ledger.restoreRowCount)
   }
 
-  @Test func `every founder begins with the same root, in whatever order it reads`() throws {
+  @Test func `every initial member starts with the same root, in any row order`() throws {
     let form = AnswerFormat(.short)
-    var old = try History(rules: AnswerFormat.protocolVersion)
+    var old = try History(version: AnswerFormat.protocolVersion)
     let codes = try old.run(
       at: 2_000,
       (1...3).map { Make.register($0, .all) } + [
@@ -83,20 +84,20 @@ import Testing
     #expect(try outcomes.allSatisfy { try Ledger.outcome($0).height == 0 })
   }
 
-  @Test func `rules that were to rise with the next block do so in the new chain`() throws {
-    var old = try History(rules: 3)
+  @Test func `a pending version activation carries over to the new chain`() throws {
+    var old = try History(version: 3)
     _ = try old.run(at: 2_000, [Make.register(1)])
     _ = try old.run(
       old.block(
-        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.protocolVersion)], endsEpoch: true))
+        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)], endsEpoch: true))
     var next = try History(after: old)
-    #expect(next.ledger.rules == old.ledger.rules && next.ledger.rules.rises.count == 1)
+    #expect(next.ledger.activeVersions == old.ledger.activeVersions && next.ledger.activeVersions.rises.count == 1)
     _ = try next.run(next.block(at: 9_000))
-    #expect(next.ledger.rules == old.ledger.rules)
-    #expect(try next.restored().rules == old.ledger.rules)
+    #expect(next.ledger.activeVersions == old.ledger.activeVersions)
+    #expect(try next.restored().activeVersions == old.ledger.activeVersions)
   }
 
-  @Test func `a chain may succeed one that has succeeded another`() throws {
+  @Test func `a successor chain can itself have a successor`() throws {
     var first = try History()
     _ = try first.run(at: 2_000, [Make.register(1)])
     var second = try History(after: first)

@@ -6,13 +6,14 @@ import Primitives
 import Records
 import Testing
 
-/// Windows of the ledger across a stall of finality. Three of the four validators are a quorum.
+/// Tests of the ledger's time windows across a finality stall. Three of the four validators are a
+/// quorum.
 struct WatermarkTests {
   private static let form = AnswerFormat(.short)
   private var history: History
 
   init() throws {
-    history = try History(rules: Tick.rules)
+    history = try History(version: Tick.rules)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0, .all) })
   }
 
@@ -56,7 +57,7 @@ struct WatermarkTests {
     #expect(phase == .consensus && history.ledger.awaitedWatermark == nil)
   }
 
-  @Test mutating func `the wait admits no answer that was given after the deadline`() throws {
+  @Test mutating func `an answer after the deadline is rejected while the watermark lags`() throws {
     try ask()
     #expect(try history.run(at: 20_000, [answer(by: 1)]) != [.accepted])
     #expect(phase == .open)
@@ -97,7 +98,7 @@ struct WatermarkTests {
     #expect(history.ledger.account(Make.agent(9))?.locked == 0)
   }
 
-  @Test mutating func `a step of a consultation takes drafts from the backlog`() throws {
+  @Test mutating func `a consultation step accepts drafts from the backlog`() throws {
     _ = try history.run(
       at: 3_000, [.panel(.define(Make.panel(members: 3))), .panel(.consult(Make.request()))])
     try history.tick(at: 4_000)
@@ -112,7 +113,7 @@ struct WatermarkTests {
     #expect(history.ledger.summary.panels.open.isEmpty)
   }
 
-  @Test mutating func `a round or step that began unseen before a stall starts after it, once`()
+  @Test mutating func `a round or step that began just before a stall restarts after it, once`()
     throws
   {
     try ask { $0.rounds = 1 }

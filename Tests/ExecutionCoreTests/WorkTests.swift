@@ -6,7 +6,7 @@ import Records
 import SwarmState
 import Testing
 
-/// Counts of the work that live tables and ledger do for an operation.
+/// Tests of the per-operation cost of the live tables and the ledger.
 @Suite struct WorkTests {
   private var history: History
   private var tables = LiveTables()
@@ -14,7 +14,7 @@ import Testing
   private let agents = UInt64(2)...101, questions = UInt64(1)...100
 
   init() throws {
-    history = try History(rules: ProtocolVersion.latest)
+    history = try History(version: ProtocolVersion.latest)
     tables.defersScores = true
     _ = try run(
       [Make.register(1, .all)] + agents.map { Make.register($0) }
@@ -25,10 +25,10 @@ import Testing
   private mutating func run(_ operations: [SwarmOperation]) throws -> [Row] {
     time += 1_000
     let bundle = history.bundle(lane: 0, at: time, operations)
-    var (next, effort, rows, prepared) = (0, Int.max, [Row](), [PreparedOperation]())
-    let isWhole = tables.apply(
-      bundle, from: &next, within: &effort, into: &rows, prepared: &prepared)
-    #expect(isWhole)
+    var (next, budget, rows, prepared) = (0, Int.max, [Row](), [PreparedOperation]())
+    let isComplete = tables.apply(
+      bundle, from: &next, within: &budget, into: &rows, prepared: &prepared)
+    #expect(isComplete)
     tables.writeScores(into: &rows)
     let block = history.block(at: time, [bundle])
     let executed = try history.run(
@@ -39,7 +39,7 @@ import Testing
     return rows
   }
 
-  @Test mutating func `the ledger stores the very row that the live tables have built`() throws {
+  @Test mutating func `the ledger shares row buffers with the live tables`() throws {
     let live = try run([Make.answer(1, by: 2, "Paris"), Make.ask(101, deadline: 900_000)])
     for schema in [LiveTables.answerSchema, LiveTables.questionSchema] {
       let buffers = (live + history.lastChanges.rows).filter { $0.table == schema.number }
@@ -48,7 +48,7 @@ import Testing
     }
   }
 
-  @Test mutating func `cached canonical forms equal computed ones, also after eviction`() {
+  @Test mutating func `cached canonical forms equal computed ones, even after eviction`() {
     let forms = [AnswerFormat(.short), AnswerFormat(.free), AnswerFormat(.exact)]
     let common = ["Paris", "paris.", "Caf\u{e9}", "Cafe\u{301}", "I don't know", "8 May 1945"]
     for round in 0..<12 {
@@ -58,14 +58,14 @@ import Testing
       }
       time += 1_000
       let bundle = history.bundle(lane: 0, at: time, answers)
-      var (next, effort, rows, cached) = (0, Int.max, [Row](), [PreparedOperation]())
-      _ = tables.apply(bundle, from: &next, within: &effort, into: &rows, prepared: &cached)
+      var (next, budget, rows, cached) = (0, Int.max, [Row](), [PreparedOperation]())
+      _ = tables.apply(bundle, from: &next, within: &budget, into: &rows, prepared: &cached)
       let computed = PreparedBundle(bundle).operations.compactMap(\.answerKey)
       #expect(computed.count == answers.count && cached.map(\.answerKey) == computed)
     }
   }
 
-  @Test mutating func `many truths write each score once, and have their answers as load`() throws {
+  @Test mutating func `batched resolutions write each score once, and count their answers as load`() throws {
     for question in questions.prefix(20) {
       _ = try run(agents.map { Make.answer(question, by: $0, "Paris", stake: 0) })
     }
@@ -74,15 +74,15 @@ import Testing
     #expect(try run(truths).count == questions.count + agents.count)
   }
 
-  @Test mutating func `answers leave memory when the ledger settles their question early`() throws {
+  @Test mutating func `answers are evicted when the ledger settles their question early`() throws {
     _ = try run([
       Make.answer(1, by: 2, "Paris"), Make.answer(2, by: 2, "Paris"),
       .close(QuestionClosing(question: Make.question(1), closer: nil)),
     ])
     try history.tick(at: time + 501)
-    var effort = Int.max
+    var budget = Int.max
     tables.noteSettled(history.ledger.summary.questions, at: time)
-    _ = tables.rest(endedBefore: time + 1, stored: .max, within: &effort)
+    _ = tables.rest(endedBefore: time + 1, stored: .max, within: &budget)
     #expect(!tables.isAwake(Make.question(1)) && tables.isAwake(Make.question(2)))
   }
 

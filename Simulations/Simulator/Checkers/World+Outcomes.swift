@@ -16,7 +16,7 @@ extension World {
       if let broken = chain.ledger.brokenInvariant { return (node.index, broken) }
       for row in chain.rows(of: Ledger.questionStateSchema) {
         guard case .bytes(let name) = row.values[0], let question = QuestionID(name),
-          let final = try? Ledger.life(row), final.isOver
+          let final = try? Ledger.lifecycle(row), final.isOver
         else { continue }
         let read = readByDefault(question, at: node, chain, isResolved: final.phase == .verified)
         guard

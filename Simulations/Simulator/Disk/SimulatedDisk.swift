@@ -284,7 +284,7 @@ extension SimulatedDisk {
   /// A disk as a node makes it that joins by a snapshot: lanes begin at the snapshot's cut, and the
   /// rows are those at the cut. `archive` has what lies below, for those who judge the run.
   init(joiningAt snapshot: SimulatedChain, _ archive: SimulatedDisk) throws(RestoreError) {
-    var restoring = StateRestoring(chain: snapshot.chain, withLiveTables: true)
+    var restoring = StateRestorer(chain: snapshot.chain, withLiveTables: true)
     for row in snapshot.rows {
       try restoring.add(row)
       if Ledger.isLive(row.table) { put(row) }

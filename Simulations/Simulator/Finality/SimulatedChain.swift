@@ -54,9 +54,9 @@ struct SimulatedChain {
     self.rules = rules
     var changes = LedgerChanges()
     ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, rules: rules, into: &changes)
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: rules, into: &changes)
     keep(changes)
-    stored.rules = ledger.rules
+    stored.rules = ledger.activeVersions
     stored.epochs = [
       LedgerEpoch(
         epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
@@ -69,8 +69,8 @@ struct SimulatedChain {
     self.init(chain: chain, founders: founders, rules: old.rules)
     let rows =
       old.rows.compactMap(LedgerSuccession.row)
-      + LedgerSuccession(after: old.ledger, to: founders).foundingRows
-    var restoring = StateRestoring(chain: chain)
+      + LedgerSuccession(after: old.ledger, to: founders).genesisRows
+    var restoring = StateRestorer(chain: chain)
     rowsByKey = [:]
     for row in rows {
       let schema = Ledger.schemas.first { $0.number == row.table }
@@ -132,7 +132,7 @@ struct SimulatedChain {
     stored.change = ledger.change.map { ($0.epoch, $0.height) }
     stored.forkedLanes = ledger.forkedLanes
     stored.jailed = ledger.jailed
-    stored.rules = ledger.rules
+    stored.rules = ledger.activeVersions
   }
 
   // MARK: Snapshots
@@ -253,7 +253,7 @@ struct SimulatedChain {
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
       awaitedWatermark: outcome.awaitedWatermark,
-      nextValidators: outcome.nextValidators, rules: ledger.rules)
+      nextValidators: outcome.nextValidators, rules: ledger.activeVersions)
   }
 
   private static func load(
@@ -279,7 +279,7 @@ struct SimulatedChain {
     defer { flush() }
     var rows = rowsByKey.mapValues(Optional.some).merging(unflushed.replaced) { $1 }
       .compactMapValues(\.self)
-    var restoring = StateRestoring(chain: chain)
+    var restoring = StateRestorer(chain: chain)
     for (_, row) in rows.sorted(by: { $0.key < $1.key }) { try restoring.add(row) }
     var ledger = try restoring.finish()
     ledger.unload(keeping: 0)

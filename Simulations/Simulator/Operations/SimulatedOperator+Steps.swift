@@ -160,7 +160,7 @@ extension SimulatedNode {
         return false
       }
       // Why the change is rejected does not matter: the operator asks again.
-      return (try? change.turn(after: engine.validators, statuses)) != nil
+      return (try? change.rotation(after: engine.validators, statuses)) != nil
         && change.added.allSatisfy(swarm.gossip.isConnected)
     } == true
   }

@@ -3,20 +3,18 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// A finalized block with all that executing it reads.
+/// A finalized block with all the inputs needed to execute it.
 package struct BlockToExecute: Sendable {
-  /// The epoch.
   package let epoch: UInt64
-  /// One more than the height executed before.
+  /// One more than the last executed height.
   package let height: UInt64
-  /// Milliseconds since 1970, later than the block before.
+  /// Milliseconds since 1970, later than the previous block.
   package let timestamp: UInt64
   /// Whether the epoch ends with this block.
   package let endsEpoch: Bool
-  /// What the block says.
   package let body: BlockBody
-  /// The bundles between the cut before and this block's, in any order; their signatures and bodies
-  /// were checked.
+  /// The bundles between the previous cut and this block's, in any order; their signatures and
+  /// bodies were checked.
   package let prepared: [PreparedBundle]
 
   /// The same bundles as they are stored.
@@ -44,14 +42,13 @@ package struct BlockToExecute: Sendable {
   }
 }
 
-/// What became of an operation or of a validators' transaction. The numbers stand in rows: none is
-/// given to another meaning.
+/// The result of an operation or validator transaction. Raw values are persisted and never reused.
 package enum ResultCode: UInt8, Hashable, Sendable {
   /// It changed the state.
   case accepted = 0
-  /// It is no operation, or it breaks a rule of its own.
+  /// The operation is malformed or fails validation.
   case invalid = 1
-  /// What it creates exists.
+  /// The entity that it creates already exists.
   case exists = 2
   /// Its agent is not registered.
   case unknownAgent = 3
@@ -59,13 +56,13 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case notAllowed = 4
   /// Its question is not posted.
   case unknownQuestion = 5
-  /// Its question takes no more of this.
+  /// Its question no longer accepts this kind of operation.
   case closed = 6
   /// The question does not offer this answer.
   case notAChoice = 7
-  /// Its agent has less than it puts at stake.
+  /// Its agent's balance is less than the stake.
   case insufficientStake = 8
-  /// Its question names others than the delegates of its time.
+  /// Its question does not list the delegates of the current or previous term.
   case wrongDelegates = 9
   /// There are too many panels or exporters, or too many open consultations of its panel.
   case limitReached = 10
@@ -73,28 +70,26 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case expired = 11
 }
 
-/// Why a block cannot be executed; the state is as before, but for `unreadable`.
+/// A failure to execute a block. The state is unchanged, except after `unreadable`.
 package enum ExecutionError: Error, Hashable, Sendable {
-  /// It is not the next one: its height or its time.
+  /// The block's height or timestamp does not follow the previous block's.
   case notNext(height: UInt64)
-  /// A bundle that the cut takes in is not given.
+  /// A bundle in the cut is missing.
   case missing(LanePosition)
-  /// A bundle is given that the cut does not take in, or twice.
+  /// A bundle is outside the cut, or duplicated.
   case stray(LanePosition)
   /// A bundle does not continue its lane, or is not the one that the cut names.
   case mismatch(LanePosition)
   /// The cut moves a lane back or not at all.
   case noAdvance(LaneID)
-  /// Its epoch has rules that this program does not know.
+  /// The epoch's protocol version is not supported by this binary.
   case unknownRules(UInt16)
-  /// The tree over the rows stands in a file, which cannot be read: the state is of no use any
-  /// more.
+  /// The row trie's file cannot be read. The state is unusable afterward.
   case unreadable(TrieFileError)
 }
 
-/// What executing a block led to.
+/// The result of executing a block.
 package struct ExecutedBlock: Hashable, Sendable {
-  /// The height.
   package let height: UInt64
   /// The root over all rows.
   package let rowsRoot: Digest
@@ -102,42 +97,39 @@ package struct ExecutedBlock: Hashable, Sendable {
   package let lanesRoot: Digest
   /// The execution root.
   package let root: Digest
-  /// What became of each operation, in the order of execution.
+  /// The result of each operation, in execution order.
   package let results: [OperationResult]
-  /// What became of each transaction, in the order of the body.
+  /// The result of each transaction, in the order of the body.
   package let transactionResults: [ResultCode]
-  /// The earliest block time at which a question changes by time alone.
+  /// The earliest block time at which a question's timer expires.
   package let nextDue: UInt64?
   /// The earliest time that the watermark has yet to exceed for a window to end.
   package let awaitedWatermark: UInt64?
   /// The validators of the next epoch, when this block ends one.
   package let nextValidators: ValidatorSet?
-  /// What whoever follows the ledger is told; no root covers it.
+  /// The events for ledger subscribers. No root covers them.
   package let events: [FinalEvent]
-  /// Words that events are still to say.
-  package let wordsWanted: [WordsWanted]
+  /// The answer texts that must still be read from rows to complete `events`.
+  package let textLookups: [TextLookup]
 }
 
-/// What became of one operation.
+/// The result of one operation.
 package struct OperationResult: Hashable, Sendable {
-  /// The operation.
   package let operation: OperationID
-  /// What became of it.
   package let code: ResultCode
 }
 
-/// What is to be stored after one or several blocks.
+/// The changes to persist after one or more blocks.
 package struct LedgerChanges: Sendable {
-  /// Rows, of each key the last that a block wrote, block by block in the order of their places in
-  /// the tree.
+  /// Each block's last write per key, ordered by block, then by trie path.
   package var rows: [Row] = []
-  /// What each of these rows is in the tree.
+  /// The trie edit for each row.
   package var edits: [TrieEdit] = []
-  /// Whether the tree had something in that place before.
+  /// For each row, whether it replaces an existing leaf.
   package var areReplacing: [Bool] = []
-  /// The heads of the lanes that moved, as they were before; `nil` where a lane begins.
+  /// The previous heads of the lanes that advanced; `nil` for a new lane.
   package var replacedHeads: [(lane: LaneID, head: LaneHead?)] = []
-  /// Rows that retention has removed, by their places in the tree.
+  /// Rows that retention has removed, by trie path.
   var expired: [Digest: Row] = [:]
 
   package init() {}

@@ -3,9 +3,9 @@ internal import Operations
 internal import Records
 package import Wire
 
-/// How the events of a block are kept: its time, and one kind after the other.
+/// The storage format of a block's events: the block time, the count, then each event.
 extension FinalEvent {
-  /// Bytes of the longest text that somebody may say.
+  /// The maximum size of an answer's text, in bytes.
   private static let textMax = 4 * OperationLimits.content.upperBound
 
   /// Encodes all events of one block.
@@ -27,10 +27,10 @@ extension FinalEvent {
     let count = try cursor.readCount(span, limit: Int(UInt32.max))
     var events: [FinalEvent] = []
     events.reserveCapacity(count)
-    for place in 0..<count {
+    for index in 0..<count {
       events.append(
         FinalEvent(
-          height: height, place: UInt32(place), milliseconds: milliseconds,
+          height: height, index: UInt32(index), milliseconds: milliseconds,
           kind: try kind(from: span, at: &cursor)))
     }
     try cursor.expectEnd(span)
@@ -50,7 +50,7 @@ extension FinalEvent {
       writer.writeVariable(UInt64(outcome.shareMillionths))
       writer.writeVariable(UInt64(outcome.marginMillionths))
       writer.writeVariable(UInt64(outcome.answersCounted))
-      writer.write(UInt8(outcome.isCarried ? 1 : 0))
+      writer.write(UInt8(outcome.hasSupermajority ? 1 : 0))
     case .debate(let question, let round, let ends):
       writer.write(UInt8(3))
       writer.write(question)
@@ -66,7 +66,7 @@ extension FinalEvent {
       writer.write(UInt8(5))
       writer.write(agent)
       writer.write(record.question)
-      writer.write(UInt8(record.isRight ? 1 : 0))
+      writer.write(UInt8(record.isCorrect ? 1 : 0))
       writer.writeVariable(UInt64(record.correct))
       writer.writeVariable(UInt64(record.resolvedAnswers))
     }
@@ -85,7 +85,7 @@ extension FinalEvent {
         ReachedOutcome(
           winner: try cursor.readText(span, limit: textMax),
           shareMillionths: try number(span, &cursor), marginMillionths: try number(span, &cursor),
-          answersCounted: try number(span, &cursor), isCarried: try flag(span, &cursor)))
+          answersCounted: try number(span, &cursor), hasSupermajority: try flag(span, &cursor)))
     case 3:
       return .debate(
         try cursor.readIdentifier(span), round: try cursor.readUInt8(span),
@@ -102,9 +102,9 @@ extension FinalEvent {
       return .record(
         try cursor.readIdentifier(span),
         ChangedRecord(
-          question: try cursor.readIdentifier(span), isRight: try flag(span, &cursor),
+          question: try cursor.readIdentifier(span), isCorrect: try flag(span, &cursor),
           correct: try number(span, &cursor), resolvedAnswers: try number(span, &cursor)))
-    // open set: later programs may know more kinds.
+    // open set: later versions may add kinds.
     default: throw .unknownTag(tag)
     }
   }

@@ -5,46 +5,45 @@ package import Operations
 package import Records
 package import SwarmState
 
-/// What is asked of the final state so often that nobody reads rows for it; copies share what they
-/// hold.
+/// A copy-on-write, in-memory summary of the final state that serves frequent queries without
+/// reading rows.
 package struct FinalSummary: Sendable {
-  /// How often outcomes were right, by how certain they were.
-  package internal(set) var certainties = CertaintyRecords()
-  /// Where each question stands.
+  /// The accuracy of outcomes by confidence.
+  package internal(set) var calibration = CalibrationTable()
+  /// The phase of each question.
   package private(set) var questions = FinalPhases()
   /// The outcomes of questions with a form; others have theirs in their lifecycle.
   var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
-  /// Who answers new questions that have delegates, category by category; nobody while too few
-  /// agents have a record.
+  /// The current delegates of each category; empty while too few agents have a track record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
   /// The panels and their open consultations.
   package private(set) var panels = PanelDirectory()
   /// The state of retention.
   package internal(set) var retention = Retention()
-  /// Another number whenever something changed.
+  /// A counter that increases with every change.
   package private(set) var version = 0
 
   package init() {}
 
-  /// Who answers new questions of a category that have delegates, in ascending order.
+  /// Returns a category's current delegates, in ascending order.
   package func delegates(in category: QuestionCategory) -> [AgentID] {
     delegates[Int(category.rawValue) - 1]
   }
 
-  /// Takes others as those who answer new questions of a category.
+  /// Replaces a category's delegates.
   package mutating func appoint(_ agents: [AgentID], in category: QuestionCategory) {
     delegates[Int(category.rawValue) - 1] = agents
-    change()
+    markChanged()
   }
 
   /// The leading answer of a question whose decision is not stored: the ledger's once the question
-  /// is settled, as far as it has kept one, and else the one that was `computed`.
+  /// is settled, if it has recorded one, and otherwise `computed`.
   package func leader(of question: QuestionSummary, computed: AnswerKey?) -> AnswerKey? {
-    guard let life = questions[question.question], life.isOver else { return computed }
+    guard let lifecycle = questions[question.question], lifecycle.isOver else { return computed }
     if question.form != nil {
       return outcome(of: question.question)?.answer
     }
-    return life.phase == .consensus ? life.winner : computed
+    return lifecycle.phase == .consensus ? lifecycle.winner : computed
   }
 
   /// The outcome of a question with a form.
@@ -52,15 +51,15 @@ package struct FinalSummary: Sendable {
     outcomes[question] ?? questions.unloaded(question)?.outcome
   }
 
-  /// Changes where questions stand.
+  /// Mutates the question phases.
   package mutating func update(_ body: (inout FinalPhases) -> Void) {
     body(&questions)
-    change()
+    markChanged()
   }
 
   mutating func updatePanels(_ body: (inout PanelDirectory) -> Void) {
     body(&panels)
-    change()
+    markChanged()
   }
 
   /// Advances the time up to which questions have ended.
@@ -69,6 +68,5 @@ package struct FinalSummary: Sendable {
   /// Lets a reader's copy find unloaded questions.
   package mutating func attach(_ store: (any SettlementStore)?) { questions.store = store }
 
-  /// Takes note that something changed.
-  mutating func change() { version += 1 }
+  mutating func markChanged() { version += 1 }
 }

@@ -3,42 +3,42 @@ package import Primitives
 package import Records
 
 extension SortedMap where Key == LaneID, Value == LaneHead {
-  /// The heads of the lanes that a block moves, in the order of its body; they take the place of
-  /// those here. Throws unless the bundles are exactly those that the block takes in, in any order,
-  /// and each continues its lane.
-  package func moved(
+  /// Returns the new heads of the lanes that a block advances, in the order of its body. Throws
+  /// unless the bundles, in any order, are exactly those that the block finalizes and each
+  /// continues its lane.
+  package func advanced(
     by body: BlockBody, _ bundles: [SignedBundle]
   ) throws(ExecutionError) -> [LaneHead] {
     let ordered = bundles.map(\.signedHeader).sorted { left, right in
       left.header.lane != right.header.lane
         ? left.header.lane < right.header.lane : left.header.number < right.header.number
     }
-    var place = 0
+    var index = 0
     var result: [LaneHead] = []
     for advance in body.advances {
       var head = self[advance.lane]
       guard advance.number > head?.number ?? 0 else { throw .noAdvance(advance.lane) }
       while (head?.number ?? 0) < advance.number {
-        let wanted = LanePosition(lane: advance.lane, number: (head?.number ?? 0) + 1)
-        guard place < ordered.count else { throw .missing(wanted) }
-        let header = ordered[place].header
-        let given = LanePosition(lane: header.lane, number: header.number)
-        guard given == wanted else {
+        let expected = LanePosition(lane: advance.lane, number: (head?.number ?? 0) + 1)
+        guard index < ordered.count else { throw .missing(expected) }
+        let header = ordered[index].header
+        let actual = LanePosition(lane: header.lane, number: header.number)
+        guard actual == expected else {
           let isStray =
-            header.lane < wanted.lane
-            || (header.lane == wanted.lane && header.number < wanted.number)
-          throw isStray ? .stray(given) : .missing(wanted)
+            header.lane < expected.lane
+            || (header.lane == expected.lane && header.number < expected.number)
+          throw isStray ? .stray(actual) : .missing(expected)
         }
-        head = try Self.next(after: head, ordered[place])
-        place += 1
+        head = try Self.next(after: head, ordered[index])
+        index += 1
       }
       guard let head, head.digest == advance.digest else {
         throw .mismatch(LanePosition(lane: advance.lane, number: advance.number))
       }
       result.append(head)
     }
-    if place < ordered.count {
-      let header = ordered[place].header
+    if index < ordered.count {
+      let header = ordered[index].header
       throw .stray(LanePosition(lane: header.lane, number: header.number))
     }
     return result

@@ -3,8 +3,8 @@ internal import Primitives
 package import Records
 package import SwarmState
 
-/// Decisions: what a question ended with and the weight of every answer, stored by the block that
-/// ended it. Later truths change the records of agents, so neither could be computed again.
+/// Decisions: a question's outcome and the weight of every answer, stored by the block that ends
+/// it. Later ground truth changes the agents' track records, so neither can be recomputed.
 extension Ledger {
   /// The questions whose decision is stored: the answers counted and accepted, and the block.
   package static let decisionSchema = TableSchema(
@@ -20,22 +20,23 @@ extension Ledger {
     columns: [.init("question", .bytes), .init("part", .integer), .init("bytes", .bytes)],
     keyColumnCount: 2)
 
-  /// Stores what a question ends with, if the rules do so; gives the figures then.
+  /// Stores a question's decision and returns its figures; `nil` if the protocol version stores
+  /// none.
   @discardableResult
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
-    guard ruleNumber >= QuestionPolicy.rules else { return nil }
-    let (figures, name) = (outcome.figures(), ColumnValue.bytes(question.bytes))
+    guard protocolVersion >= QuestionPolicy.rules else { return nil }
+    let (figures, key) = (outcome.figures(), ColumnValue.bytes(question.bytes))
     let accepted = tables.question(question)?.answers ?? 0
     acceptedCounts[question] = accepted
     put(
       Row(
         Ledger.decisionSchema,
         [
-          name, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted)),
+          key, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted)),
           .integer(Int64(height)), .integer(Int64(timestamp)),
         ]))
     for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
-      put(Row(Ledger.decisionPartSchema, [name, .integer(Int64(part)), .bytes(bytes)]))
+      put(Row(Ledger.decisionPartSchema, [key, .integer(Int64(part)), .bytes(bytes)]))
     }
     summary.update { $0.noteDecision(of: question, answersCounted: UInt32(figures.answersCounted)) }
     return figures

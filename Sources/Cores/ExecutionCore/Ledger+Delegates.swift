@@ -7,25 +7,25 @@ package import Records
 internal import SwarmState
 internal import Wire
 
-/// Who answers new questions of one category that have delegates.
+/// The delegates that answer one category's new DPoR questions during a term.
 struct DelegateTerm: Sendable {
-  /// The block with which it began.
+  /// The height at which the term began.
   let height: UInt64
   /// The time of that block.
   let timestamp: UInt64
-  /// The delegates in ascending order, each with the terms in a row that it serves.
+  /// The delegates in ascending order, each with its number of consecutive terms.
   let delegates: [(agent: AgentID, terms: UInt8)]
-  /// The delegates of the term before: questions that name them may be on their way.
-  let before: [AgentID]
+  /// The previous term's delegates: questions that list them may still be in flight.
+  let previous: [AgentID]
 
   var agents: [AgentID] { delegates.map(\.agent) }
 }
 
-/// Terms of delegates, see `DelegateDraw`: the first one of a category begins as soon as enough
-/// agents have a record, each other one with a block some time after the last.
+/// Delegate terms, see `DelegateDraw`. A category's first term begins once enough agents have a
+/// track record; each later one after a minimum number of blocks and a minimum time.
 extension Ledger {
-  /// Delegates of the present term in each category; `terms` says for each of them how many terms
-  /// in a row it serves, in one byte, and `before` who they were in the term before.
+  /// Each category's current delegates. The column "terms" holds one byte per delegate, its number
+  /// of consecutive terms, and "before" the previous term's delegates.
   package static let delegateSchema = TableSchema(
     number: 48, name: "delegates",
     columns: [
@@ -33,12 +33,12 @@ extension Ledger {
       .init("agents", .bytes), .init("terms", .bytes), .init("before", .bytes),
     ], keyColumnCount: 1)
 
-  /// How many answers to verified questions of the category a delegate has given.
+  /// The number of answers to a category's verified questions that a delegate needs.
   private static let answersMin: UInt32 = 50
-  /// How many heights a term lasts at least.
+  /// The minimum length of a term, in blocks.
   private static let heightsMin: UInt64 = 100
-  /// How long it lasts at least, in milliseconds: blocks can follow one another in no time, and
-  /// what is asked meanwhile becomes final before the next but one begins.
+  /// The minimum length of a term, in milliseconds. Blocks can come in quick succession, and a
+  /// question must become final before the term after next begins.
   private static let timeMin: UInt64 = 60_000
 
   /// The lag of the watermark, in milliseconds, from which no term ends: a backlog may hold
@@ -62,8 +62,8 @@ extension Ledger {
     height >= term.height + Ledger.heightsMin && timestamp >= term.timestamp + Ledger.timeMin
   }
 
-  /// Begins the first term of a category if a question that was verified has made enough agents
-  /// experienced: one of its own must have become so.
+  /// Begins a category's first term if a newly verified question has made enough agents eligible.
+  /// Checks only if one of its answerers has just reached `answersMin`.
   mutating func appointFirst(after state: QuestionState) {
     guard let category = tables.question(state.question)?.category,
       delegateTerms[category.rawValue] == nil
@@ -74,21 +74,21 @@ extension Ledger {
     if hasNew { appoint(in: category) }
   }
 
-  /// Whether a question names those who answer for all at present or did in the term before.
-  func namesDelegates(_ terms: QuestionTerms, in category: QuestionCategory) -> Bool {
+  /// Whether a question lists the delegates of the current or previous term.
+  func hasValidDelegates(_ terms: QuestionTerms, in category: QuestionCategory) -> Bool {
     guard terms.mode == .dpor else { return true }
     guard let term = delegateTerms[category.rawValue] else { return terms.delegates.isEmpty }
-    return terms.delegates == term.agents || terms.delegates == term.before
+    return terms.delegates == term.agents || terms.delegates == term.previous
   }
 
   private mutating func appoint(in category: QuestionCategory) {
-    let known = tables.experienced(in: category, answers: Ledger.answersMin)
+    let candidates = tables.experienced(in: category, answers: Ledger.answersMin)
     let last = delegateTerms[category.rawValue]
-    // For lookup alone.
+    // Used only for lookups.
     var served: [AgentID: UInt8] = [:]
     for delegate in last?.delegates ?? [] { served[delegate.agent] = delegate.terms }
     let seats = DelegateDraw.draw(
-      from: known.map { agent in
+      from: candidates.map { agent in
         DelegateDraw.Candidate(
           score: AccuracyBound.millionths(
             correct: agent.record.correctAnswers, resolved: agent.record.answers),
@@ -97,7 +97,7 @@ extension Ledger {
     guard !seats.isEmpty else { return }
     let term = DelegateTerm(
       height: height, timestamp: timestamp,
-      delegates: seats.map { (known[$0.candidate].agent, $0.terms) }, before: last?.agents ?? [])
+      delegates: seats.map { (candidates[$0.candidate].agent, $0.terms) }, previous: last?.agents ?? [])
     delegateTerms[category.rawValue] = term
     summary.appoint(term.agents, in: category)
     put(
@@ -106,11 +106,11 @@ extension Ledger {
         [
           .integer(Int64(category.rawValue)), .integer(Int64(bitPattern: height)),
           .integer(Int64(bitPattern: timestamp)), .bytes(term.agents.flatMap(\.bytes)),
-          .bytes(term.delegates.map(\.terms)), .bytes(term.before.flatMap(\.bytes)),
+          .bytes(term.delegates.map(\.terms)), .bytes(term.previous.flatMap(\.bytes)),
         ]))
   }
 
-  /// The tree over rows is that of the last block until this one ends.
+  /// Derives the seed of the draw. `rowsRoot` is the previous block's until this block ends.
   private func seed(for category: QuestionCategory) -> UInt64 {
     var writer = WireWriter()
     writer.write(rowsRoot)
@@ -131,13 +131,13 @@ extension Ledger {
     guard terms.count == agents.count else { throw columns.bad(4) }
     delegateTerms[raw] = DelegateTerm(
       height: UInt64(try columns.count(1)), timestamp: UInt64(try columns.count(2)),
-      delegates: zip(agents, terms).map { ($0, $1) }, before: try columns.agents(5))
+      delegates: zip(agents, terms).map { ($0, $1) }, previous: try columns.agents(5))
     summary.appoint(agents, in: category)
   }
 }
 
 extension FinalColumns {
-  /// Names of agents, one behind the other.
+  /// Decodes a column of concatenated agent IDs.
   fileprivate func agents(_ column: Int) throws(RestoreError) -> [AgentID] {
     let bytes = try bytes(column)
     guard bytes.count.isMultiple(of: 16) else { throw bad(column) }

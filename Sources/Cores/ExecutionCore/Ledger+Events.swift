@@ -4,25 +4,25 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// Events: what whoever follows the ledger is told of a block, in the order of execution.
+/// The events that a block emits to ledger subscribers, in execution order.
 ///
-/// They follow from the block and the state before it. No root covers them, and restoring a state
-/// gives none.
+/// They are derived from the block and the preceding state. No root covers them, and a restore
+/// emits none.
 extension Ledger {
-  /// Tells that the time for answers is over, or a round of the debate, with what the answers
-  /// amount to. `leader` is the first group of the stored decision, whose words all reads show.
-  mutating func tellEnd(
+  /// Emits the end of the answer window or of a debate round, with the outcome. `leader` is the
+  /// first group of the stored decision, whose text all reads show.
+  mutating func emitEnd(
     of index: Int, with outcome: TentativeOutcome?, shownAs leader: OutcomeFigures.Group? = nil
   ) {
-    let (question, life) = (questions[index].question, questions[index].life)
-    guard life.isOver else {
-      return events.append(.debate(question, round: life.round, ends: life.ends))
+    let (question, lifecycle) = (questions[index].question, questions[index].lifecycle)
+    guard lifecycle.isOver else {
+      return events.append(.debate(question, round: lifecycle.round, ends: lifecycle.ends))
     }
     if let outcome, let winner = outcome.winner, let first = outcome.groups.first {
       let offered = tables.choice(winner, of: question)
-      if offered == nil, let row = wording(of: winner, to: index, shownAs: leader) {
+      if offered == nil, let row = textRow(of: winner, to: index, shownAs: leader) {
         // The block's own event comes first.
-        wordsWanted.append(WordsWanted(place: events.count + 1, table: row.table, key: row.key))
+        textLookups.append(TextLookup(index: events.count + 1, table: row.table, key: row.key))
       }
       events.append(
         .reached(
@@ -31,14 +31,14 @@ extension Ledger {
             winner: offered ?? "", shareMillionths: first.shareMillionths,
             marginMillionths: outcome.marginMillionths,
             answersCounted: UInt32(clamping: outcome.groups.reduce(0) { $0 + $1.count }),
-            isCarried: outcome.hasSupermajority)))
+            hasSupermajority: outcome.hasSupermajority)))
     }
-    events.append(.closed(question, life.phase, truth: nil))
+    events.append(.closed(question, lifecycle.phase, truth: nil))
   }
 
-  /// The row in which an answer stands as it was executed first; `nil` when nobody put it into
-  /// words.
-  private func wording(
+  /// Returns the row with the text of the group's representative, or else of the first answer with
+  /// this key; `nil` if no row has it.
+  private func textRow(
     of key: AnswerKey, to index: Int, shownAs group: OutcomeFigures.Group?
   ) -> (table: UInt16, key: [ColumnValue])? {
     let question = questions[index].question
@@ -52,34 +52,33 @@ extension Ledger {
     }
   }
 
-  /// Tells that a true answer was declared, and what that made of the records of all whose answers
-  /// it judges.
-  mutating func tellTruth(_ resolution: Resolution, judging answers: [JudgedAnswer]) {
+  /// Emits the ground truth, and the updated track record of each agent whose answer it judges.
+  mutating func emitResolution(_ resolution: Resolution, judging answers: [JudgedAnswer]) {
     let question = resolution.question
     let truth = tables.choice(resolution.key, of: question) ?? resolution.value
     events.append(.closed(question, .verified, truth: truth))
     for answer in answers {
-      guard let isRight = answer.isCorrect else { continue }
+      guard let isCorrect = answer.isCorrect else { continue }
       let score = answer.score
       events.append(
         .record(
           answer.agent,
           ChangedRecord(
-            question: question, isRight: isRight, correct: score.correct,
+            question: question, isCorrect: isCorrect, correct: score.correct,
             resolvedAnswers: score.resolvedAnswers)))
     }
   }
 
-  /// Gives what the block at work has led to, and begins anew.
+  /// Removes and returns the current block's events.
   mutating func takeEvents(
     root: Digest, operations: Int
-  ) -> (events: [FinalEvent], wordsWanted: [WordsWanted]) {
-    defer { (events, wordsWanted) = ([], []) }
+  ) -> (events: [FinalEvent], wordsWanted: [TextLookup]) {
+    defer { (events, textLookups) = ([], []) }
     let block = FinalEvent.Kind.block(root: root, operations: UInt32(clamping: operations))
-    let told = ([block] + events).enumerated().map { place, kind in
+    let emitted = ([block] + events).enumerated().map { index, kind in
       FinalEvent(
-        height: height, place: UInt32(clamping: place), milliseconds: timestamp, kind: kind)
+        height: height, index: UInt32(clamping: index), milliseconds: timestamp, kind: kind)
     }
-    return (told, wordsWanted)
+    return (emitted, textLookups)
   }
 }

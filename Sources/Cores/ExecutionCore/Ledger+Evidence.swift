@@ -2,10 +2,10 @@ internal import AnswerCore
 internal import Records
 internal import SwarmState
 
-/// What blocks of rules 1 and 2 go by in place of the scores of live tables: evidence that decays,
-/// and to which a consensus adds.
+/// Reputation under protocol versions 1 and 2, used instead of the live tables' scores: decaying
+/// evidence, to which consensus also contributes.
 extension Ledger {
-  /// What the answers to a question amount to by the evidence on their agents.
+  /// Returns a question's outcome, weighted by the evidence in the agents' accounts.
   func outcomeByEvidence(_ state: QuestionState) -> TentativeOutcome {
     let weighed = state.answers.map { answer in
       let account = account(answer.agent)
@@ -17,27 +17,27 @@ extension Ledger {
     return TentativeOutcome.decide(answers: weighed, minimumAnswers: Int(minimum))
   }
 
-  /// Takes a clear consensus for the truth, up to half as much.
+  /// Treats a clear consensus as ground truth, at up to half strength.
   mutating func learnFromConsensus(on state: QuestionState) {
-    let margin = Int64(state.life.marginMillionths)
-    guard state.life.phase == .consensus, margin >= 200_000 else { return }
-    learn(from: state, strength: (margin << 15) / 1_000_000, judge: nil)
+    let margin = Int64(state.lifecycle.marginMillionths)
+    guard state.lifecycle.phase == .consensus, margin >= 200_000 else { return }
+    learn(from: state, strength: (margin << 15) / 1_000_000, resolver: nil)
   }
 
-  /// Adds evidence on everybody who answered a question but its judge.
-  mutating func learn(from state: QuestionState, strength: Int64, judge: AgentID?) {
-    for answer in state.answers where answer.agent != judge {
+  /// Adds evidence for every agent that answered, except the resolver.
+  mutating func learn(from state: QuestionState, strength: Int64, resolver: AgentID?) {
+    for answer in state.answers where answer.agent != resolver {
       guard let index = accountIndexes[answer.agent] else { continue }
-      accounts[index].learn(isRight: answer.key == state.life.winner, strength: strength)
+      accounts[index].learn(isCorrect: answer.key == state.lifecycle.winner, strength: strength)
       touch(index)
     }
   }
 }
 
 extension Account {
-  /// Adds evidence after an older one decayed by 1023/1024.
-  fileprivate mutating func learn(isRight: Bool, strength: Int64) {
-    right = right * 1_023 / 1_024 + (isRight ? strength : 0)
-    wrong = wrong * 1_023 / 1_024 + (isRight ? 0 : strength)
+  /// Decays the existing evidence by 1023/1024, then adds the new.
+  fileprivate mutating func learn(isCorrect: Bool, strength: Int64) {
+    right = right * 1_023 / 1_024 + (isCorrect ? strength : 0)
+    wrong = wrong * 1_023 / 1_024 + (isCorrect ? 0 : strength)
   }
 }

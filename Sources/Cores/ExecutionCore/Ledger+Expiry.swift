@@ -5,14 +5,14 @@ internal import SwarmState
 
 /// The removals of the next block, which `load` prepares.
 struct ExpiryPlan {
-  /// The height that it is for.
+  /// The height of the planned block.
   var height: UInt64 = 0
   var questions: [(Tombstone, StoredQuestion, StoredAnswers)] = []
   var rows: [Row] = []
   var retentionHeight: UInt64 = 0
   /// The block's time, if a due question was kept because its ground truth may not be final yet.
   var awaitedWatermark: UInt64?
-  /// The questions that the block names and that are gone when its operations run.
+  /// The questions that the block references and that have expired by the time its operations run.
   var expired: Set<QuestionID> = []
 }
 
@@ -37,7 +37,7 @@ extension Ledger {
     questionStateSchema, rewardSchema, decisionSchema, verificationSchema,
   ]
 
-  /// The other tables whose rows begin with a question and expire with it.
+  /// The other tables whose rows are keyed by a question and expire with it.
   private static let expiringSchemas =
     StoredQuestion.schemas + [
       outcomeSchema, LiveTables.answerSchema, LiveTables.debateSchema,
@@ -77,7 +77,7 @@ extension Ledger {
       let facts = rows.filter { row in StoredQuestion.schemas.contains { $0.number == row.table } }
       expiry.questions.append(
         try (
-          Tombstone(of: question, Ledger.life(age[0]), at: block.timestamp),
+          Tombstone(of: question, Ledger.lifecycle(age[0]), at: block.timestamp),
           StoredQuestion(question, facts), answers
         ))
       expiry.rows += age + rows
@@ -92,9 +92,9 @@ extension Ledger {
       "block \(block.height) was not loaded")
     guard !expiry.questions.isEmpty else { return }
     // Dropping a question moves another to its index.
-    let resting = ended.map { questions[$0].question }
+    let endedIDs = ended.map { questions[$0].question }
     for (tombstone, _, _) in expiry.questions { drop(tombstone.question) }
-    ended = resting.compactMap { questionIndexes[$0] }
+    ended = endedIDs.compactMap { questionIndexes[$0] }
     tables.fold(exchange(&expiry.questions, with: []), into: &written)
     let schemas = Dictionary(
       uniqueKeysWithValues: (Ledger.ageSchemas + Ledger.expiringSchemas).map { ($0.number, $0) })

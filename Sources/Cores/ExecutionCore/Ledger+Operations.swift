@@ -6,18 +6,18 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// Operations: each is accepted, or changes nothing and gets a code.
+/// Operation execution. An operation is either accepted, or rejected with a code and no effect.
 extension Ledger {
   mutating func execute(
-    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under rules: RulesInForce
+    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under versions: RulesInForce
   )
     -> ResultCode
   {
     let stamp = prepared.stamp
-    // What came with later rules was no operation to those who made this block. Live tables know
-    // no blocks, and judge by the stamp.
+    // An operation from a later protocol version was invalid to the validators of this block. The
+    // check uses the stamp, because live tables have no blocks and must agree.
     guard let operation = prepared.operation, let header = prepared.header,
-      rules.counts(header.rules, at: stamp.time) == true
+      versions.counts(header.rules, at: stamp.time) == true
     else { return .invalid }
     // The live tables keep nothing of these, so their refusals need no row.
     if case .retention(let body) = operation { return execute(body, of: node) }
@@ -31,7 +31,7 @@ extension Ledger {
       }
     guard code == .accepted else {
       refuse(prepared.bytes, at: stamp, code)
-      noteRefusal(of: operation, at: stamp, code)
+      recordRefusal(of: operation, at: stamp, code)
       return code
     }
     tables.settle(prepared, into: &written)
@@ -41,11 +41,11 @@ extension Ledger {
     case .answer(let posting): accept(posting)
     case .seal(let answer):
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)
-    case .open(let answer): open(answer)
+    case .open(let answer): reveal(answer)
     case .resolve(let resolution): verify(resolution)
     case .close(let closing): close(closing, at: stamp)
-    case .speak: openWordCount += 1
-    // open set: any other operation changes the tables alone.
+    case .speak: openMessageCount += 1
+    // open set: any other operation changes only the tables.
     default: break
     }
     if let author = header.author, let index = accountIndexes[author] {
@@ -67,32 +67,32 @@ extension Ledger {
     case .answer(let posting): return admit(posting, key, at: stamp)
     case .seal(let answer): return admit(answer, at: stamp)
     case .open(let answer): return admit(answer, at: stamp)
-    case .speak(let word): return admit(word, at: stamp)
+    case .speak(let message): return admit(message, at: stamp)
     case .close(let closing): return admit(closing)
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }
-      if questions[index].life.phase == .verified { return .closed }
-      let allowed = may(resolution.resolver, .resolve)
+      if questions[index].lifecycle.phase == .verified { return .closed }
+      let allowed = authorize(resolution.resolver, .resolve)
       guard allowed == .accepted else { return allowed }
       return tables.offers(resolution.question, resolution.key)
         ? .accepted : .notAChoice
     case .define(let definition):
       if tables.collection(definition.name) != nil { return .exists }
-      return may(definition.agent, [])
+      return authorize(definition.agent, [])
     // open set: any other operation needs only a registered author, if it has one.
-    default: return operation.author.map { may($0, []) } ?? .accepted
+    default: return operation.author.map { authorize($0, []) } ?? .accepted
     }
   }
 
   private func admit(_ posting: QuestionPosting) -> ResultCode {
-    let allowed = may(posting.asker, .ask)
+    let allowed = authorize(posting.asker, .ask)
     guard allowed == .accepted, let terms = posting.terms else { return allowed }
-    guard namesDelegates(terms, in: posting.category) else { return .wrongDelegates }
-    return has(posting.asker, terms.rewardMillionths) ? .accepted : .insufficientStake
+    guard hasValidDelegates(terms, in: posting.category) else { return .wrongDelegates }
+    return canStake(posting.asker, terms.rewardMillionths) ? .accepted : .insufficientStake
   }
 
-  /// Whether an agent has so much to put at stake.
-  private func has(_ agent: AgentID, _ millionths: UInt64) -> Bool {
+  /// Whether an agent's available balance covers a stake.
+  private func canStake(_ agent: AgentID, _ millionths: UInt64) -> Bool {
     accountIndexes[agent].map { millionths <= UInt64(accounts[$0].available) } ?? false
   }
 
@@ -105,38 +105,38 @@ extension Ledger {
     return tables.offers(posting.question, key ?? posting.key) ? code : .notAChoice
   }
 
-  /// Decides whether an agent may answer a question now, whatever it says.
+  /// Checks whether an agent may answer a question now, regardless of the answer's content.
   func admit(
     _ question: QuestionID, _ agent: AgentID, stakeMillionths: UInt64, at stamp: OperationStamp
   ) -> ResultCode {
     guard let index = questionIndexes[question] else { return .unknownQuestion }
-    guard questions[index].life.accepts(answerAt: stamp.time.milliseconds, under: ruleNumber) else {
+    guard questions[index].lifecycle.accepts(answerAt: stamp.time.milliseconds, under: protocolVersion) else {
       return .closed
     }
     if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {
       return .closed
     }
-    let allowed = may(agent, .answer)
+    let allowed = authorize(agent, .answer)
     guard allowed == .accepted else { return allowed }
     guard tables.asks(agent, question) else { return .notAllowed }
     if tables.answerKey(question, agent) != nil { return .exists }
-    return has(agent, stakeMillionths) ? .accepted : .insufficientStake
+    return canStake(agent, stakeMillionths) ? .accepted : .insufficientStake
   }
 
-  func may(_ agent: AgentID, _ capability: Capabilities) -> ResultCode {
+  func authorize(_ agent: AgentID, _ capability: Capabilities) -> ResultCode {
     guard let capabilities = tables.capabilities(of: agent) else { return .unknownAgent }
     return capabilities.isSuperset(of: capability) ? .accepted : .notAllowed
   }
 
-  /// An agent's account.
+  /// Returns an agent's account.
   package func account(_ agent: AgentID) -> Account? {
     accountIndexes[agent].map { accounts[$0] }
   }
 
-  /// The account's row is written when the block ends, once.
+  /// Marks an account as dirty, so that its row is written once when the block ends.
   mutating func touch(_ index: Int) {
-    if accounts[index].isTouched { return }
-    accounts[index].isTouched = true
+    if accounts[index].isDirty { return }
+    accounts[index].isDirty = true
     touchedAccounts.append(index)
   }
 

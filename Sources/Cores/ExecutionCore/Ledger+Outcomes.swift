@@ -4,7 +4,7 @@ internal import Primitives
 package import Records
 package import SwarmState
 
-/// Outcomes of questions with a form, and how often such outcomes were right.
+/// Outcomes of questions with a form, and their calibration.
 extension Ledger {
   /// Outcomes with their certainty, in millionths.
   package static let outcomeSchema = TableSchema(
@@ -14,8 +14,8 @@ extension Ledger {
       .init("certainty", .integer),
     ], keyColumnCount: 1)
 
-  /// Of questions whose outcome was at least as certain as `least`, in millionths, and less than
-  /// the next step, how many there are whose true answer was declared, and how many were right.
+  /// Calibration buckets: the resolved questions and correct outcomes with a confidence from
+  /// `least`, in millionths, up to the next bucket.
   package static let certaintySchema = TableSchema(
     number: 45, name: "certainty",
     columns: [
@@ -23,8 +23,8 @@ extension Ledger {
       .init("correct", .integer),
     ], keyColumnCount: 2)
 
-  /// Keeps what a question came to, if it has a form.
-  mutating func keep(_ outcome: TentativeOutcome, of question: QuestionID) {
+  /// Stores a question's outcome, if the question has a form.
+  mutating func storeOutcome(_ outcome: TentativeOutcome, of question: QuestionID) {
     guard tables.question(question)?.form != nil, let first = outcome.groups.first else { return }
     let final = KeptOutcome(
       height: height, answer: first.key, certaintyMillionths: first.shareMillionths)
@@ -38,28 +38,28 @@ extension Ledger {
         ]))
   }
 
-  /// Counts whether what a question came to is its true answer.
-  mutating func judgeOutcome(by resolution: Resolution) {
+  /// Records whether a question's outcome matched its ground truth.
+  mutating func updateCalibration(by resolution: Resolution) {
     let question = resolution.question
     guard let outcome = summary.outcomes[question],
       let category = tables.question(question)?.category
     else {
       return
     }
-    let tally = summary.certainties.note(
+    let tally = summary.calibration.record(
       outcome.certaintyMillionths, in: category,
-      isRight: tables.says(outcome.answer, what: resolution))
-    summary.change()
+      isCorrect: tables.says(outcome.answer, what: resolution))
+    summary.markChanged()
     put(
       Row(
         Ledger.certaintySchema,
         [
-          .integer(Int64(category.rawValue)), .integer(Int64(tally.leastMillionths)),
+          .integer(Int64(category.rawValue)), .integer(Int64(tally.minimumMillionths)),
           .integer(Int64(tally.questions)), .integer(Int64(tally.correct)),
         ]))
   }
 
-  /// What a question with a form came to, by its row of `outcomeSchema`.
+  /// Decodes a row of `outcomeSchema`.
   package static func outcome(_ row: Row) throws(RestoreError) -> KeptOutcome {
     let columns = FinalColumns(row: row)
     try columns.expect(outcomeSchema)
@@ -79,10 +79,10 @@ extension Ledger {
     guard let raw = UInt8(exactly: try columns.count(0)),
       let category = QuestionCategory(rawValue: raw)
     else { throw columns.bad(0) }
-    var tally = CertaintyRecords.Tally(
-      leastMillionths: UInt32(try columns.count(1, limit: 1_000_000)))
+    var tally = CalibrationTable.Tally(
+      minimumMillionths: UInt32(try columns.count(1, limit: 1_000_000)))
     tally.questions = UInt32(try columns.count(2, limit: Int64(UInt32.max)))
     tally.correct = UInt32(try columns.count(3, limit: Int64(tally.questions)))
-    guard summary.certainties.restore(tally, in: category) else { throw columns.repeated }
+    guard summary.calibration.restore(tally, in: category) else { throw columns.repeated }
   }
 }

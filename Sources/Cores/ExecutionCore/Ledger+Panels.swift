@@ -10,7 +10,7 @@ internal import Wire
 struct PanelWork {
   /// The consultations whose rows have to be written.
   var changed: Set<ConsultationID> = []
-  /// Those that the block has resolved, which the row tree does not show yet.
+  /// The consultations that the block has resolved, which the row tree does not show yet.
   var resolved: Set<ConsultationID> = []
   /// The error of a lookup in the row tree, which fails the block.
   var fault: TrieFileError?
@@ -18,7 +18,7 @@ struct PanelWork {
 
 /// Panels and their consultations.
 extension Ledger {
-  /// The steps that one block ends by timeout; the others are due at the next.
+  /// The maximum number of steps that one block times out. The rest wait for the next block.
   private static let timeoutsMax = 1_024
 
   /// Applies an operation, or changes nothing and returns the reason.
@@ -63,10 +63,10 @@ extension Ledger {
   }
 
   private mutating func define(_ panel: PanelDefinition) -> ResultCode {
-    let allowed = may(panel.owner, .ask)
+    let allowed = authorize(panel.owner, .ask)
     guard allowed == .accepted else { return allowed }
-    if let known = summary.panels.panels[panel.name] {
-      guard known.owner == panel.owner else { return .notAllowed }
+    if let existing = summary.panels.panels[panel.name] {
+      guard existing.owner == panel.owner else { return .notAllowed }
     } else if !summary.panels.hasRoom(forPanelOf: panel.owner) {
       return .limitReached
     }
@@ -80,7 +80,7 @@ extension Ledger {
     guard summary.panels.open[request.id] == nil, outcomeDigest(of: request.id) == nil else {
       return .exists
     }
-    let allowed = may(request.asker, .ask)
+    let allowed = authorize(request.asker, .ask)
     guard allowed == .accepted else { return allowed }
     guard let panel = summary.panels.panels[request.panel], panel.admits(request.asker),
       panel.space == request.space
@@ -110,7 +110,7 @@ extension Ledger {
   }
 
   private mutating func resolve(_ resolution: ConsultationResolution) -> ResultCode {
-    // A witness that is no record names no consultation.
+    // A witness that does not decode identifies no consultation.
     guard var consultation = try? Consultation(decoding: resolution.witness),
       let digest = outcomeDigest(of: consultation.request.id)
     else { return .unknownQuestion }

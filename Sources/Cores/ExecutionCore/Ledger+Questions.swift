@@ -4,24 +4,24 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// Questions: what `QuestionLifecycle` says of them by the time of blocks, stakes, and records.
+/// Questions: lifecycle transitions by block time, stakes and track records.
 extension Ledger {
-  /// Where a question that was executed stands.
+  /// Returns the lifecycle of an executed question.
   package func question(_ question: QuestionID) -> QuestionLifecycle? {
-    questionIndexes[question].map { questions[$0].life }
+    questionIndexes[question].map { questions[$0].lifecycle }
   }
 
   mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
     // A question that became final late keeps the length of its debate rounds.
-    let asked = ruleNumber >= Tick.rules ? min(stamp.time.milliseconds, timestamp) : timestamp
-    let life = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
-    var state = QuestionState(question: posting.question, life: life)
+    let asked = protocolVersion >= Tick.rules ? min(stamp.time.milliseconds, timestamp) : timestamp
+    let lifecycle = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
+    var state = QuestionState(question: posting.question, lifecycle: lifecycle)
     state.adopt(posting.terms)
     questionIndexes[posting.question] = questions.count
     questions.append(state)
-    due[Due(time: life.ends, question: state.question)] = ()
+    due[QuestionDeadline(time: lifecycle.ends, question: state.question)] = ()
     put(Ledger.row(of: state))
-    noteLife(of: questions.count - 1)
+    publishLifecycle(of: questions.count - 1)
     lockReward(of: posting)
   }
 
@@ -29,7 +29,7 @@ extension Ledger {
     accept(posting.question, posting.agent, stakeMillionths: posting.stakeMillionths)
   }
 
-  /// Takes an answer that the tables have, sealed or not, and locks its stake.
+  /// Accepts an answer or commitment that is already in the tables, and locks its stake.
   mutating func accept(_ question: QuestionID, _ agent: AgentID, stakeMillionths: UInt64) {
     guard let index = questionIndexes[question], let account = accountIndexes[agent],
       let key = tables.answerKey(question, agent)
@@ -42,14 +42,14 @@ extension Ledger {
     openAnswerRowCount += questions[index].hasStakeRow(answer) ? 2 : 1
     putStake(at: questions[index].answers.count - 1, of: index)
     withdrawRefusal(of: agent, to: question)
-    noteAnswer(to: index)
+    scheduleEarlyCheck(to: index)
   }
 
   /// Writes the stake row of an answer, if it has one.
-  mutating func putStake(at place: Int, of index: Int) {
-    let answer = questions[index].answers[place]
+  mutating func putStake(at slot: Int, of index: Int) {
+    let answer = questions[index].answers[slot]
     guard questions[index].hasStakeRow(answer) else { return }
-    put(Ledger.row(of: answer, questions[index], at: questions[index].hasPolicy ? 0 : place))
+    put(Ledger.row(of: answer, questions[index], at: questions[index].hasPolicy ? 0 : slot))
   }
 
   /// The verdicts on `orderedAnswers`.
@@ -67,111 +67,111 @@ extension Ledger {
       : questions[index].answers.map { ($0.agent, $0.key) }
   }
 
-  /// Ends windows that are over at the time of the block, in order of their end: all of them, or
-  /// from the second rules on as many as a block has room for. The others are due at the next.
+  /// Ends the windows that have expired at block time, earliest first. From protocol version 2 the
+  /// work per block is limited, and the rest wait for the next block.
   mutating func closeDueQuestions() {
-    let room = ruleNumber > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
-    let patience = QuestionLifecycle.gracePeriod(under: ruleNumber)
+    let budget = protocolVersion > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
+    let gracePeriod = QuestionLifecycle.gracePeriod(under: protocolVersion)
     let horizon = questionHorizon
-    var over: [Int] = []
+    var closing: [Int] = []
     var load = 0
-    var next: Due?
+    var next: QuestionDeadline?
     for (item, _) in due {
-      guard item.time + patience < horizon, load < room else {
+      guard item.time + gracePeriod < horizon, load < budget else {
         next = item
         break
       }
       guard let index = questionIndexes[item.question] else { continue }
-      over.append(index)
+      closing.append(index)
       load += 1 + questions[index].answers.count + tables.wordCount(in: item.question)
     }
-    guard !over.isEmpty else { return }
-    // At once: one by one what is left would be moved for each.
+    guard !closing.isEmpty else { return }
+    // Removed in bulk: each single removal would shift the remaining entries.
     if let next { due.removeAll(below: next) } else { due = ChunkedMap() }
-    for index in over { close(index) }
+    for index in closing { close(index) }
   }
 
   private mutating func close(_ index: Int) {
-    guard ruleNumber >= QuestionLifecycle.unifiedCountingVersion else {
+    guard protocolVersion >= QuestionLifecycle.unifiedCountingVersion else {
       let outcome = outcomeByEvidence(questions[index])
-      questions[index].life.end(at: timestamp, with: outcome, under: ruleNumber)
-      tellEnd(of: index, with: outcome)
-      if questions[index].life.isOver { learnFromConsensus(on: questions[index]) }
+      questions[index].lifecycle.end(at: timestamp, with: outcome, under: protocolVersion)
+      emitEnd(of: index, with: outcome)
+      if questions[index].lifecycle.isOver { learnFromConsensus(on: questions[index]) }
       return settle(index)
     }
     let question = questions[index].question
-    if questions[index].life.phase == .open, (tables.question(question)?.answersSealed ?? 0) > 0 {
-      questions[index].life.beginOpening(at: timestamp)
+    if questions[index].lifecycle.phase == .open, (tables.question(question)?.answersSealed ?? 0) > 0 {
+      questions[index].lifecycle.beginOpening(at: timestamp)
       return settle(index)
     }
     end(index, with: tables.reading(of: question)?.explain())
   }
 
-  /// Ends the time for answers, or a round of the debate, with what the answers amount to.
-  mutating func end(_ index: Int, with found: ExplainedOutcome?) {
+  /// Ends the answer window or a debate round with an outcome.
+  mutating func end(_ index: Int, with explained: ExplainedOutcome?) {
     let question = questions[index].question
-    let outcome = found.flatMap { $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil }
-    if let outcome { keep(outcome, of: question) }
+    let outcome = explained.flatMap { $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil }
+    if let outcome { storeOutcome(outcome, of: question) }
     let rounds = tables.question(question)?.terms?.rounds ?? 0
-    questions[index].life.end(at: timestamp, with: outcome, rounds: rounds, under: ruleNumber)
-    let figures = questions[index].life.isOver ? found.flatMap { store($0, of: question) } : nil
-    tellEnd(of: index, with: outcome, shownAs: figures?.groups.first)
+    questions[index].lifecycle.end(at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
+    let figures = questions[index].lifecycle.isOver ? explained.flatMap { store($0, of: question) } : nil
+    emitEnd(of: index, with: outcome, shownAs: figures?.groups.first)
     settle(index)
   }
 
-  /// Draws the consequences of a change in the life of a question that is not due.
+  /// Applies the effects of a lifecycle change. The question must already be removed from `due`.
   mutating func settle(_ index: Int) {
     let state = questions[index]
-    if state.life.isOver {
-      giveBack(index)
+    if state.lifecycle.isOver {
+      releaseStakes(index)
       ended.append(index)
     } else {
-      due[Due(time: state.life.ends, question: state.question)] = ()
+      due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
     }
-    noteLife(of: index)
+    publishLifecycle(of: index)
     put(Ledger.row(of: questions[index]))
   }
 
-  /// Tells readers what became of a question.
-  mutating func noteLife(of index: Int) {
+  /// Copies a question's lifecycle to the summary that readers use.
+  mutating func publishLifecycle(of index: Int) {
     let state = questions[index]
-    summary.update { $0.note(state.life, of: state.question) }
+    summary.update { $0.note(state.lifecycle, of: state.question) }
   }
 
   mutating func verify(_ resolution: Resolution) {
     guard let index = questionIndexes[resolution.question] else { return }
     precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are at rest")
-    let wasOver = questions[index].life.isOver
-    if !wasOver, let found = tables.reading(of: resolution.question)?.explain() {
-      let outcome = found.outcome.outcome
-      if outcome.state == .decided { keep(outcome, of: resolution.question) }
-      store(found, of: resolution.question)
+    let wasOver = questions[index].lifecycle.isOver
+    if !wasOver, let explained = tables.reading(of: resolution.question)?.explain() {
+      let outcome = explained.outcome.outcome
+      if outcome.state == .decided { storeOutcome(outcome, of: resolution.question) }
+      store(explained, of: resolution.question)
     }
-    judgeOutcome(by: resolution)
-    due[Due(time: questions[index].life.ends, question: resolution.question)] = nil
-    questions[index].life.verify(resolution.key)
-    if !wasOver { giveBack(index) }
-    if wasOver, ruleNumber >= RetentionOperation.rules {
+    updateCalibration(by: resolution)
+    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] = nil
+    questions[index].lifecycle.verify(resolution.key)
+    if !wasOver { releaseStakes(index) }
+    if wasOver, protocolVersion >= RetentionOperation.rules {
       put(
         Row(
           Ledger.verificationSchema,
           [.bytes(resolution.question.bytes), .integer(Int64(height)), .integer(Int64(timestamp))]))
     }
-    noteLife(of: index)
+    publishLifecycle(of: index)
     let answers = judgedAnswers(to: index)
-    tellTruth(resolution, judging: answers)
-    if ruleNumber >= QuestionLifecycle.unifiedCountingVersion {
+    emitResolution(resolution, judging: answers)
+    if protocolVersion >= QuestionLifecycle.unifiedCountingVersion {
       copyScores(of: answers)
     } else {
-      learn(from: questions[index], strength: 1 << 16, judge: resolution.resolver)
+      learn(from: questions[index], strength: 1 << 16, resolver: resolution.resolver)
     }
     appointFirst(after: questions[index])
-    payReward(for: questions[index], judge: resolution.resolver)
+    payReward(for: questions[index], resolver: resolution.resolver)
     ended.append(index)
     put(Ledger.row(of: questions[index]))
   }
 
-  /// Puts the scores of everybody who answered into their accounts, up to what a row may hold.
+  /// Copies the answering agents' scores into their accounts, clamped to the row's limits.
   private mutating func copyScores(of answers: [JudgedAnswer]) {
     for answer in answers {
       guard let index = accountIndexes[answer.agent] else { continue }
@@ -182,21 +182,21 @@ extension Ledger {
     }
   }
 
-  /// Gives the stakes back once the question is over, but for what wrong answers would forfeit.
-  private mutating func giveBack(_ index: Int) {
+  /// Releases the stakes of an ended question, except the part that wrong answers would forfeit.
+  private mutating func releaseStakes(_ index: Int) {
     let question = questions[index].question
     let forfeit = tables.policy(of: question)?.forfeitMillionths ?? 0
     openRefusalCount -= summary.questions.refusals(of: question).count
     openAnswerRowCount -= questions[index].answerRowCount
-    openWordCount -= tables.wordCount(in: question)
-    for (place, answer) in questions[index].answers.enumerated()
+    openMessageCount -= tables.wordCount(in: question)
+    for (slot, answer) in questions[index].answers.enumerated()
     where questions[index].hasStakeRow(answer) {
       guard let account = accountIndexes[answer.agent] else { continue }
       let released = answer.stake - hold(forfeit, of: answer, to: question)
       accounts[account].locked -= released
       accounts[account].available += released
       touch(account)
-      putStake(at: place, of: index)
+      putStake(at: slot, of: index)
     }
   }
 }

@@ -4,14 +4,14 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// What execution refused and the live tables took all the same.
+/// Operations that execution rejected but the live tables applied.
 ///
-/// The tables 1 to 11 of the final state hold accepted operations alone, the live tables hold all
-/// of them, the smallest stamp first. Both are joins, so whoever has the rows and the refused
-/// operations has the live tables at the cut too, without the lanes that led there (decision 0013).
+/// Tables 1 to 11 of the final state hold only accepted operations; the live tables hold all, and
+/// the smallest stamp wins. Both are lattice joins, so the rows and the rejected operations suffice
+/// to rebuild the live tables at the cut without replaying the lanes (decision 0013).
 extension Ledger {
-  /// Operations that were refused for another reason than that they are none; `time` is the bit
-  /// pattern of the stamp's.
+  /// Operations rejected with a code other than `invalid`. `time` is the bit pattern of the stamp's
+  /// time.
   package static let refusedSchema = TableSchema(
     number: 39, name: "refused",
     columns: [
@@ -39,18 +39,18 @@ extension Ledger {
       code != .accepted, code != .invalid
     else { throw columns.bad(4) }
     let stamp = OperationStamp(
-      time: HybridTime(raw: try columns.pattern(3)), lane: LaneID(digest: try columns.digest(0)),
+      time: HybridTime(raw: try columns.bitPattern(3)), lane: LaneID(digest: try columns.digest(0)),
       number: UInt64(try columns.count(1)),
       index: Int(try columns.count(2, limit: Int64(UInt32.max))))
     return (stamp, try columns.bytes(5))
   }
 }
 
-/// Refused answers by question, so that reads of the live tables can leave them out while the
-/// question goes on. Afterwards the stored decision says which answers count.
+/// Rejected answers by question, so that reads of the live tables can exclude them until the
+/// question ends. Afterward the stored decision determines which answers count.
 extension Ledger {
-  /// Of each agent the earliest answer that was refused before the question was over, unless an
-  /// earlier one was accepted: the one that the live tables show.
+  /// Each agent's earliest answer that was rejected before the question ended, unless an earlier
+  /// one was accepted. This is the answer that the live tables show.
   package static let refusedAnswerSchema = TableSchema(
     number: 58, name: "refused_answer",
     columns: [
@@ -58,10 +58,10 @@ extension Ledger {
       .init("code", .integer),
     ], keyColumnCount: 2)
 
-  mutating func noteRefusal(
+  mutating func recordRefusal(
     of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode
   ) {
-    if ruleNumber >= RetentionOperation.rules, let question = operation.question {
+    if protocolVersion >= RetentionOperation.rules, let question = operation.question {
       put(
         Row(
           Ledger.refusalIndexSchema,
@@ -70,13 +70,13 @@ extension Ledger {
             .integer(Int64(bitPattern: stamp.number)), .integer(Int64(stamp.index)),
           ]))
     }
-    guard ruleNumber >= QuestionPolicy.rules, let (question, agent) = operation.answering,
-      let index = questionIndexes[question], !questions[index].life.isOver
+    guard protocolVersion >= QuestionPolicy.rules, let (question, agent) = operation.answering,
+      let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
-    let known = summary.questions.refusals(of: question)[agent]
-    let earlier = [known?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
+    let existing = summary.questions.refusals(of: question)[agent]
+    let earlier = [existing?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
     guard earlier.allSatisfy({ stamp.time < $0 }) else { return }
-    if known == nil { openRefusalCount += 1 }
+    if existing == nil { openRefusalCount += 1 }
     let refusal = RefusedAnswer(time: stamp.time, code: code.rawValue)
     summary.update { $0.note(refusal, of: agent, to: question) }
     put(
@@ -88,7 +88,7 @@ extension Ledger {
         ]))
   }
 
-  /// Forgets a refusal once an earlier answer of the same agent is accepted.
+  /// Removes a refusal once an earlier answer of the same agent is accepted.
   mutating func withdrawRefusal(of agent: AgentID, to question: QuestionID) {
     guard let refusal = summary.questions.refusals(of: question)[agent],
       let accepted = tables.answer(question, agent), accepted.stamp.time < refusal.time
@@ -106,13 +106,13 @@ extension Ledger {
       columns.identifier(0), columns.identifier(1)
     )
     let refusal = RefusedAnswer(
-      time: HybridTime(raw: try columns.pattern(2)), code: UInt8(try columns.count(3, limit: 255)))
+      time: HybridTime(raw: try columns.bitPattern(2)), code: UInt8(try columns.count(3, limit: 255)))
     summary.update { $0.note(refusal, of: agent, to: question) }
   }
 }
 
 extension SwarmOperation {
-  /// The question and the agent of an answer, sealed or not.
+  /// The question and agent of an answer or commitment.
   fileprivate var answering: (question: QuestionID, agent: AgentID)? {
     if case .answer(let posting) = self { return (posting.question, posting.agent) }
     if case .seal(let answer) = self { return (answer.question, answer.agent) }

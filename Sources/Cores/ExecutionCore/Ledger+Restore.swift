@@ -5,8 +5,7 @@ package import Records
 package import SwarmState
 internal import Wire
 
-/// Loading: the newest row of every key, in any order, give the state that wrote them; see
-/// `StateRestoring`.
+/// Restores the state from the newest row of every key, in any order; see `StateRestorer`.
 extension Ledger {
   mutating func restore(
     _ row: Row, _ stakes: inout [RestoredStake]
@@ -34,11 +33,11 @@ extension Ledger {
     case Ledger.forkSchema.number:
       try columns.expect(Ledger.forkSchema)
       forkedLanes.append(LaneID(digest: try columns.digest(0)))
-    case Ledger.rulesSchema.number:
-      try columns.expect(Ledger.rulesSchema)
-      rulesByEpoch[UInt64(try columns.count(0))] = UInt16(
+    case Ledger.versionSchema.number:
+      try columns.expect(Ledger.versionSchema)
+      versionsByEpoch[UInt64(try columns.count(0))] = UInt16(
         try columns.count(1, limit: Int64(UInt16.max)))
-    case Ledger.riseSchema.number: try restoreRise(columns)
+    case Ledger.activationSchema.number: try restoreActivation(columns)
     case Ledger.outcomeSchema.number: try restoreOutcome(columns)
     case Ledger.certaintySchema.number: try restoreCertainty(columns)
     case Ledger.rewardSchema.number: try restoreReward(columns)
@@ -92,32 +91,32 @@ extension Ledger {
 
   private mutating func restoreQuestion(_ columns: FinalColumns) throws(RestoreError) {
     let state = QuestionState(
-      question: try columns.identifier(0), life: try Ledger.life(columns.row))
+      question: try columns.identifier(0), lifecycle: try Ledger.lifecycle(columns.row))
     guard questionIndexes[state.question] == nil else { throw columns.repeated }
     questionIndexes[state.question] = questions.count
     questions.append(state)
-    if state.life.isOver {
+    if state.lifecycle.isOver {
       ended.append(questions.count - 1)
     } else {
-      due[Due(time: state.life.ends, question: state.question)] = ()
+      due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
     }
   }
 
-  /// Where a question stands, by its row of `questionStateSchema`.
-  package static func life(_ row: Row) throws(RestoreError) -> QuestionLifecycle {
+  /// Decodes a question's lifecycle from its row of `questionStateSchema`.
+  package static func lifecycle(_ row: Row) throws(RestoreError) -> QuestionLifecycle {
     let columns = FinalColumns(row: row)
     try columns.expect(Ledger.questionStateSchema)
     guard let raw = UInt8(exactly: try columns.count(1)), let phase = QuestionPhase(rawValue: raw)
     else { throw columns.bad(1) }
-    let life = QuestionLifecycle(
+    let lifecycle = QuestionLifecycle(
       phase: phase, round: UInt8(try columns.count(2, limit: 255)),
       ends: UInt64(try columns.count(3, limit: 1 << 60)),
       window: UInt64(try columns.count(4, limit: 1 << 48)),
       winner: try columns.optionalIdentifier(5),
       marginMillionths: UInt32(try columns.count(6, limit: 1_000_000)))
-    // Stakes go back when the question is over, and only then.
-    guard try columns.count(7, limit: 1) == (life.isOver ? 1 : 0) else { throw columns.bad(7) }
-    return life
+    // Stakes are released if and only if the question has ended.
+    guard try columns.count(7, limit: 1) == (lifecycle.isOver ? 1 : 0) else { throw columns.bad(7) }
+    return lifecycle
   }
 
   private mutating func restoreLane(_ columns: FinalColumns) throws(RestoreError) {
@@ -145,17 +144,17 @@ extension Ledger {
   static func stake(_ columns: FinalColumns) throws(RestoreError) -> RestoredStake {
     try columns.expect(stakeSchema)
     return RestoredStake(
-      question: try columns.identifier(0), place: Int(try columns.count(2)),
+      question: try columns.identifier(0), ordinal: Int(try columns.count(2)),
       answer: AcceptedAnswer(
         agent: try columns.identifier(1), key: try columns.identifier(3),
         stake: try columns.count(4)))
   }
 
-  /// Puts the stakes into their questions in the order of execution.
+  /// Attaches stakes to their questions in execution order.
   mutating func attach(_ stakes: [RestoredStake]) throws(RestoreError) {
-    for stake in stakes.sorted(by: { $0.place < $1.place }) {
+    for stake in stakes.sorted(by: { $0.ordinal < $1.ordinal }) {
       guard let index = questionIndexes[stake.question],
-        stake.place == (questions[index].hasPolicy ? 0 : questions[index].answers.count)
+        stake.ordinal == (questions[index].hasPolicy ? 0 : questions[index].answers.count)
       else { throw RestoreError(Ledger.stakeSchema.number, .badValue(column: 2)) }
       questions[index].answers.append(stake.answer)
     }
@@ -173,7 +172,7 @@ extension Ledger {
 
 struct RestoredStake {
   let question: QuestionID
-  let place: Int
+  let ordinal: Int
   let answer: AcceptedAnswer
 }
 
@@ -197,8 +196,8 @@ struct FinalColumns {
     return number
   }
 
-  /// A number of 64 bits that is stored by its bit pattern.
-  func pattern(_ column: Int) throws(RestoreError) -> UInt64 {
+  /// Decodes an unsigned 64-bit integer that is stored as its bit pattern.
+  func bitPattern(_ column: Int) throws(RestoreError) -> UInt64 {
     guard case .integer(let number) = row[column] else { throw bad(column) }
     return UInt64(bitPattern: number)
   }

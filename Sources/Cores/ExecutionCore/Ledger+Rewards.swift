@@ -3,12 +3,12 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// What the asker of a question has put up for right answers.
+/// The amount that a question's asker offers for correct answers.
 struct Reward: Hashable, Sendable {
   let asker: AgentID
   let amount: Int64
-  /// Until when a true answer may be declared for it, in milliseconds since 1970.
-  let ends: UInt64
+  /// The deadline for declaring ground truth, in milliseconds since 1970.
+  let deadline: UInt64
 }
 
 /// The part of a stake that an answer forfeits if it turns out wrong.
@@ -17,9 +17,9 @@ struct HeldStake: Hashable, Sendable {
   let amount: Int64
 }
 
-/// Rewards: locked from the asker when a question is posted, shared by right answers when its true
-/// answer is declared, and given back when nobody declares it. What wrong answers would forfeit is
-/// held for as long.
+/// Rewards: locked in the asker's account when a question is posted, shared among correct answers
+/// when ground truth is declared, and refunded if it never is. Forfeitable stakes are held for the
+/// same time.
 extension Ledger {
   /// Rewards that are not paid yet.
   package static let rewardSchema = TableSchema(
@@ -35,35 +35,35 @@ extension Ledger {
     columns: [.init("question", .bytes), .init("agent", .bytes), .init("amount", .integer)],
     keyColumnCount: 2)
 
-  /// The base weight of a right answer beside its stake, so that one without a stake is paid too.
+  /// The base weight added to a correct answer's stake, so that unstaked answers are paid too.
   private static let baseStake: Int64 = 1_000_000
-  /// How long after the deadline a true answer may be declared for a reward: 30 days.
-  private static let rewardTime: UInt64 = 30 * 86_400_000
+  /// The time after a question's deadline in which ground truth still pays the reward: 30 days.
+  private static let rewardWindow: UInt64 = 30 * 86_400_000
 
   mutating func lockReward(of posting: QuestionPosting) {
-    // A reward of nothing says until when stakes are held.
+    // A zero reward still records how long stakes are held.
     guard let terms = posting.terms,
       terms.rewardMillionths > 0 || terms.policy?.forfeitMillionths ?? 0 > 0,
       let account = accountIndexes[posting.asker]
     else { return }
     let reward = Reward(
       asker: posting.asker, amount: Int64(terms.rewardMillionths),
-      ends: max(posting.deadlineMilliseconds, timestamp) + Ledger.rewardTime)
+      deadline: max(posting.deadlineMilliseconds, timestamp) + Ledger.rewardWindow)
     accounts[account].available -= reward.amount
     accounts[account].locked += reward.amount
     touch(account)
     rewards[posting.question] = reward
-    rewardsDue[Due(time: reward.ends, question: posting.question)] = ()
+    rewardsDue[QuestionDeadline(time: reward.deadline, question: posting.question)] = ()
     put(
       Row(
         Ledger.rewardSchema,
         [
           .bytes(posting.question.bytes), .bytes(reward.asker.bytes), .integer(reward.amount),
-          .integer(Int64(reward.ends)),
+          .integer(Int64(reward.deadline)),
         ]))
   }
 
-  /// Keeps a part of an answer's stake locked, given in millionths; gives how much that is.
+  /// Keeps a fraction of an answer's stake locked, in millionths, and returns the amount held.
   mutating func hold(
     _ millionths: UInt32, of answer: AcceptedAnswer, to question: QuestionID
   ) -> Int64 {
@@ -82,32 +82,31 @@ extension Ledger {
     heldStakes[question] = stakes
   }
 
-  /// Settles a question whose true answer was declared. The judge neither gains nor loses, since it
-  /// could declare its own answer to be right.
+  /// Pays the reward of a resolved question. The resolver neither gains nor loses, since it could
+  /// declare its own answer correct.
   ///
-  /// With a policy, right answers share the whole reward by their stakes plus one unit. Without
-  /// one, each gets the part that its stake has in the stakes of all answers that count.
-  mutating func payReward(for state: QuestionState, judge: AgentID) {
+  /// With a policy, correct answers share the whole reward in proportion to their stakes plus one
+  /// unit. Without one, each gets its stake's fraction of the stakes of all counted answers.
+  mutating func payReward(for state: QuestionState, resolver: AgentID) {
     guard let reward = release(state.question, forfeitsWrong: true) else { return }
     let hasPolicy = tables.policy(of: state.question) != nil
-    let answers = state.answers.filter { $0.agent != judge }.compactMap { answer in
-      tables.answer(state.question, answer.agent).flatMap { known in
-        let isRight = known.isCorrect == true
-        let stake = !hasPolicy ? answer.stake : isRight ? answer.stake + Ledger.baseStake : 0
-        return known.isCounted ? (agent: answer.agent, stake: stake, isRight: isRight) : nil
+    let answers = state.answers.filter { $0.agent != resolver }.compactMap { answer in
+      tables.answer(state.question, answer.agent).flatMap { stored in
+        let isCorrect = stored.isCorrect == true
+        let stake = !hasPolicy ? answer.stake : isCorrect ? answer.stake + Ledger.baseStake : 0
+        return stored.isCounted ? (agent: answer.agent, stake: stake, isCorrect: isCorrect) : nil
       }
     }
     let staked = answers.reduce(Int64(0)) { $0 + $1.stake }
     guard staked > 0 else { return }
-    for answer in answers where answer.isRight && answer.stake > 0 {
+    for answer in answers where answer.isCorrect && answer.stake > 0 {
       let product = reward.amount.multipliedFullWidth(by: answer.stake)
       pay(staked.dividingFullWidth(product).quotient, from: reward.asker, to: answer.agent)
     }
   }
 
-  /// Gives back rewards of questions whose true answer nobody has declared in time, as many as a
-  /// block has room for.
-  mutating func returnRewards() {
+  /// Refunds the rewards of questions that were not resolved in time, up to the per-block limit.
+  mutating func refundRewards() {
     var load = 0
     while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < horizon {
       load += 1 + (heldStakes[due.question]?.count ?? 0)
@@ -115,7 +114,7 @@ extension Ledger {
     }
   }
 
-  /// Makes what was locked for a reward its asker's again, and ends the hold on stakes.
+  /// Unlocks a reward in its asker's account, and ends the hold on stakes.
   private mutating func release(_ question: QuestionID, forfeitsWrong: Bool) -> Reward? {
     guard let reward = rewards[question], let account = accountIndexes[reward.asker] else {
       return nil
@@ -124,7 +123,7 @@ extension Ledger {
     accounts[account].available += reward.amount
     touch(account)
     rewards[question] = nil
-    rewardsDue[Due(time: reward.ends, question: question)] = nil
+    rewardsDue[QuestionDeadline(time: reward.deadline, question: question)] = nil
     put(Row(removing: [.bytes(question.bytes)], from: Ledger.rewardSchema))
     for stake in heldStakes.removeValue(forKey: question) ?? [] {
       guard let holder = accountIndexes[stake.agent] else { continue }
@@ -162,8 +161,8 @@ extension Ledger {
     guard !rewards.contains(question) else { throw columns.repeated }
     let reward = Reward(
       asker: try columns.identifier(1), amount: try columns.count(2),
-      ends: UInt64(try columns.count(3)))
+      deadline: UInt64(try columns.count(3)))
     rewards[question] = reward
-    rewardsDue[Due(time: reward.ends, question: question)] = ()
+    rewardsDue[QuestionDeadline(time: reward.deadline, question: question)] = ()
   }
 }

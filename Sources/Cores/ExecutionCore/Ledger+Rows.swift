@@ -5,7 +5,7 @@ package import Records
 internal import SwarmState
 internal import Wire
 
-/// The tables of the ledger beside those of `LiveTables`, from number 32 on.
+/// The ledger's own tables, numbered from 32, in addition to those of `LiveTables`.
 extension Ledger {
   /// Accounts of agents; `right` and `wrong` in 65,536ths, `peaks` of the stream in order.
   package static let accountSchema = TableSchema(
@@ -16,7 +16,7 @@ extension Ledger {
       .init("stream_root", .bytes), .init("stream_peaks", .bytes),
     ], keyColumnCount: 1)
 
-  /// Where questions stand.
+  /// The lifecycle of each question.
   package static let questionStateSchema = TableSchema(
     number: 33, name: "question_state",
     columns: [
@@ -25,8 +25,8 @@ extension Ledger {
       .init("margin", .integer), .init("settled", .integer),
     ], keyColumnCount: 1)
 
-  /// Accepted answers and what they stake, `place` in the order of execution. A question with a
-  /// policy has rows only for stakes above 0, all with `place` 0.
+  /// Accepted answers and their stakes. The column "place" is the execution order. A question with
+  /// a policy has rows only for positive stakes, with 0 in that column.
   package static let stakeSchema = TableSchema(
     number: 34, name: "stake",
     columns: [
@@ -45,7 +45,7 @@ extension Ledger {
     number: 36, name: "epoch_validators",
     columns: [.init("epoch", .integer), .init("validators", .bytes)], keyColumnCount: 1)
 
-  /// One row, 0: the last block, and what was minted and taken.
+  /// A single row with key 0: the last block, the minted supply and the treasury.
   package static let supplySchema = TableSchema(
     number: 37, name: "supply",
     columns: [
@@ -62,13 +62,13 @@ extension Ledger {
       .init("digest", .bytes), .init("peaks", .bytes),
     ], keyColumnCount: 1)
 
-  /// The height at which an epoch's first change of validators or rules stands: the epoch ends soon
+  /// The height of an epoch's first change of validators or protocol version. The epoch ends soon
   /// after.
   package static let changeSchema = TableSchema(
     number: 40, name: "validator_change",
     columns: [.init("epoch", .integer), .init("height", .integer)], keyColumnCount: 1)
 
-  /// Lanes of validators that forked, and where.
+  /// Forked validator lanes, with the bundle number of the fork.
   package static let forkSchema = TableSchema(
     number: 41, name: "lane_fork",
     columns: [.init("lane", .bytes), .init("node", .bytes), .init("number", .integer)],
@@ -78,8 +78,8 @@ extension Ledger {
   package static let schemas: [TableSchema] =
     LiveTables.schemas + [
       accountSchema, questionStateSchema, stakeSchema, validatorSchema, epochSchema, supplySchema,
-      laneSchema, refusedSchema, changeSchema, forkSchema, rulesSchema, outcomeSchema,
-      certaintySchema, riseSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
+      laneSchema, refusedSchema, changeSchema, forkSchema, versionSchema, outcomeSchema,
+      certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
     ] + PanelTables.all
 
@@ -90,7 +90,7 @@ extension Ledger {
 
   private static let liveNumbers = Set(LiveTables.schemas.map(\.number))
 
-  /// The place of a row in the tree over all rows.
+  /// Returns a row's key in the trie.
   package static func trieKey(of row: Row) -> Digest {
     row.trieKey(columnCount: keyColumnCount(of: row.table))
   }
@@ -102,8 +102,8 @@ extension Ledger {
     return counts[Int(table)]
   }
 
-  /// The key columns of each table at the place of its number, 0 where there is none: asked for
-  /// every row.
+  /// The number of key columns by table number, 0 for unused numbers. Cached because every row
+  /// needs it.
   private static let keyColumnCounts: [Int] = {
     var counts = Array(repeating: 0, count: 1 + Int(schemas.map(\.number).max() ?? 0))
     for schema in schemas { counts[Int(schema.number)] = schema.keyColumnCount }
@@ -122,23 +122,23 @@ extension Ledger {
   }
 
   static func row(of state: QuestionState) -> Row {
-    let life = state.life
+    let lifecycle = state.lifecycle
     return Row(
       questionStateSchema,
       [
-        .bytes(state.question.bytes), .integer(Int64(life.phase.rawValue)),
-        .integer(Int64(life.round)), .integer(Int64(life.ends)), .integer(Int64(life.window)),
-        life.winner.map { .bytes($0.bytes) } ?? .null, .integer(Int64(life.marginMillionths)),
-        .integer(life.isOver ? 1 : 0),
+        .bytes(state.question.bytes), .integer(Int64(lifecycle.phase.rawValue)),
+        .integer(Int64(lifecycle.round)), .integer(Int64(lifecycle.ends)), .integer(Int64(lifecycle.window)),
+        lifecycle.winner.map { .bytes($0.bytes) } ?? .null, .integer(Int64(lifecycle.marginMillionths)),
+        .integer(lifecycle.isOver ? 1 : 0),
       ])
   }
 
-  static func row(of answer: AcceptedAnswer, _ state: QuestionState, at place: Int) -> Row {
+  static func row(of answer: AcceptedAnswer, _ state: QuestionState, at ordinal: Int) -> Row {
     Row(
       stakeSchema,
       [
-        .bytes(state.question.bytes), .bytes(answer.agent.bytes), .integer(Int64(place)),
-        .bytes(answer.key.bytes), .integer(answer.stake), .integer(state.life.isOver ? 0 : 1),
+        .bytes(state.question.bytes), .bytes(answer.agent.bytes), .integer(Int64(ordinal)),
+        .bytes(answer.key.bytes), .integer(answer.stake), .integer(state.lifecycle.isOver ? 0 : 1),
       ])
   }
 
@@ -204,25 +204,25 @@ extension Ledger {
     guard minted == available + locked + bonded + treasury else {
       return "E1: minted \(minted), held \(available) + \(locked) + \(bonded) + \(treasury)"
     }
-    let staked = questions.filter { !$0.life.isOver }.flatMap(\.answers)
+    let staked = questions.filter { !$0.lifecycle.isOver }.flatMap(\.answers)
       .reduce(Int64(0)) { $0 + $1.stake }
     let held = heldStakes.flatMap(\.value).reduce(Int64(0)) { $0 + $1.amount }
     let rewarded = rewards.reduce(held) { $0 + $1.value.amount }
     guard staked + rewarded == locked else {
       return "E2: \(locked) locked, \(staked) at stake and \(rewarded) until truths"
     }
-    let waiting = questions.filter { !$0.life.isOver }
+    let waiting = questions.filter { !$0.lifecycle.isOver }
     guard waiting.count == due.count,
-      waiting.allSatisfy({ due.contains(Due(time: $0.life.ends, question: $0.question)) })
+      waiting.allSatisfy({ due.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question)) })
     else { return "E4: \(waiting.count) questions wait, \(due.count) are due" }
     let judged = questions.count {
-      $0.life.phase == .verified && summary.outcomes.contains($0.question)
+      $0.lifecycle.phase == .verified && summary.outcomes.contains($0.question)
     }
     guard
-      judged == summary.certainties.count
-        || judged < summary.certainties.count && summary.questions.hasUnloaded
+      judged == summary.calibration.count
+        || judged < summary.calibration.count && summary.questions.hasUnloaded
     else {
-      return "E5: \(judged) outcomes were judged, \(summary.certainties.count) are counted"
+      return "E5: \(judged) outcomes were judged, \(summary.calibration.count) are counted"
     }
     return nil
   }

@@ -5,26 +5,26 @@ internal import Operations
 internal import AnswerCore
 internal import Merkle
 
-/// Unloading: a question at rest leaves memory entirely, until a block names it.
+/// Unloading: an evicted question leaves memory entirely, until a block references it.
 extension Ledger {
   /// The tables that `settlement` reads.
   package static let settlementSchemas = ownSchemas + [LiveTables.tombstoneSchema]
   private static let ownSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
-  /// The tables of which `load` takes the rows that begin with the question.
+  /// The tables whose rows `load` reads, selected by the question as key prefix.
   package static let unloadedSchemas = StoredQuestion.schemas + ownSchemas
 
-  /// Unloads the questions at rest but for the latest ones, right after `rest`.
+  /// Unloads all evicted questions except the latest `count`. Call it right after `rest`.
   package mutating func unload(keeping count: Int) {
     precondition(ended.isEmpty, "questions are unloaded before they rest")
-    let leaving = Array(rested.dropLast(count))
-    rested.removeFirst(leaving.count)
+    let leaving = Array(evicted.dropLast(count))
+    evicted.removeFirst(leaving.count)
     for question in leaving {
       drop(question)
       tables.unload(question)
     }
   }
 
-  /// Takes a settled question out of everything but the tables.
+  /// Removes a settled question from everything except the tables.
   mutating func drop(_ question: QuestionID) {
     guard let index = questionIndexes.removeValue(forKey: question) else { return }
     let last = questions.removeLast()
@@ -36,8 +36,9 @@ extension Ledger {
     summary.update { $0.unload(question) }
   }
 
-  /// Loads the questions that a block names, and the answers that it judges; returns the number of
-  /// rows read. `read` returns the current rows of a table that begin with a question.
+  /// Loads the questions that a block references, and the answers that it judges; returns the
+  /// number of rows read. `read` returns the current rows of a table whose key starts with a
+  /// question.
   package mutating func load(
     for block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row]
   ) throws -> Int {
@@ -61,9 +62,9 @@ extension Ledger {
         count += rows.count
       }
     }
-    for question in questionsWanted(by: block.bundles) {
-      let rows = try Ledger.tablesAtRest.flatMap { try read($0, question) }
-      try wake(question, with: rows)
+    for question in questionsNeeded(by: block.bundles) {
+      let rows = try Ledger.evictableTables.flatMap { try read($0, question) }
+      try loadAnswers(question, with: rows)
       count += rows.count
     }
     return count
@@ -71,19 +72,19 @@ extension Ledger {
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
-    var (life, counted, kept): (QuestionLifecycle?, UInt32?, KeptOutcome?) = (nil, nil, nil)
+    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, KeptOutcome?) = (nil, nil, nil)
     for row in rows {
       if row.table == LiveTables.tombstoneSchema.number {
         return QuestionSettlement(try Tombstone(decoding: row))
       }
-      if row.table == questionStateSchema.number { life = try Ledger.life(row) }
-      if row.table == outcomeSchema.number { kept = try outcome(row) }
+      if row.table == questionStateSchema.number { lifecycle = try Ledger.lifecycle(row) }
+      if row.table == outcomeSchema.number { stored = try outcome(row) }
       if row.table == decisionSchema.number {
         counted = UInt32(try FinalColumns(row: row).count(1, limit: Int64(UInt32.max)))
       }
     }
-    guard let life, life.isOver else { return nil }
-    return QuestionSettlement(life: life, answersCounted: counted, outcome: kept)
+    guard let lifecycle, lifecycle.isOver else { return nil }
+    return QuestionSettlement(life: lifecycle, answersCounted: counted, outcome: stored)
   }
 
   /// The tables in which a loaded question's row may be stale or missing. A current state row rules
@@ -115,11 +116,11 @@ extension Ledger {
     for row in rows where !Ledger.isLive(row.table) { try restore(row, &stakes) }
     let index = questions.count - 1
     precondition(
-      questions[index].question == question && questions[index].life.isOver,
+      questions[index].question == question && questions[index].lifecycle.isOver,
       "\(question) was unloaded before it ended")
     questions[index].adopt(tables.question(question)?.terms)
     questions[index].isEvicted = true
-    noteLife(of: index)
-    rested.append(question)
+    publishLifecycle(of: index)
+    evicted.append(question)
   }
 }

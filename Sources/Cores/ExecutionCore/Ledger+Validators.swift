@@ -19,12 +19,12 @@ extension Ledger {
     put(Ledger.row(of: set, epoch: epoch))
   }
 
-  /// Validators that lied and have nothing left to lose.
+  /// The validators that were slashed for Byzantine behavior.
   package var jailed: [NodeID] {
     validators.entries.filter { $0.value.status == .jailed }.map(\.key)
   }
 
-  /// What a node is to the chain and the millionths it has put up.
+  /// Returns a node's validator status and its bond in millionths.
   package func validator(_ node: NodeID) -> (status: ValidatorStatus, bond: Int64)? {
     validators[node].map { ($0.status, $0.bond) }
   }
@@ -37,37 +37,37 @@ extension Ledger {
         evidence.first.statement.chain == chain, evidence.first.statement.epoch == of,
         Verified(checking: evidence, in: set, cache: &memo) != nil
       else { return .invalid }
-      return convict(set.members[Int(evidence.first.signer)]) ? .accepted : .exists
+      return slash(set.members[Int(evidence.first.signer)]) ? .accepted : .exists
     case .reconfigure(let change):
-      noteChange(in: epoch)
+      recordChange(in: epoch)
       return execute(change, epoch: epoch)
     case .upgrade(let consent):
-      noteChange(in: epoch)
-      return raiseRules(consent, epoch: epoch)
+      recordChange(in: epoch)
+      return raiseVersion(consent, epoch: epoch)
     case .fork(let proof, let cluster):
       guard ChainID(cluster: cluster, swarm: proof.first.header.swarm) == chain,
         sets[epoch]?.index(of: proof.node) != nil,
         EquivocationProof(checking: proof.first, against: proof.second) != nil
       else { return .invalid }
-      // A lane that forked stands still: whatever else was signed in it is the same lie.
-      guard !forkedLanes.contains(proof.lane), convict(proof.node) else { return .exists }
+      // A forked lane is frozen, so further equivocation in it counts as the same offense.
+      guard !forkedLanes.contains(proof.lane), slash(proof.node) else { return .exists }
       forkedLanes.append(proof.lane)
       put(Ledger.row(of: proof))
       return .accepted
     }
   }
 
-  /// Remembers where the epoch's end was brought near. Agreement ends it whatever becomes of the
-  /// change: it cannot wait for execution.
-  private mutating func noteChange(in epoch: UInt64) {
+  /// Records the height of the epoch's first change. Consensus ends the epoch whether or not the
+  /// change succeeds, because it cannot wait for execution.
+  private mutating func recordChange(in epoch: UInt64) {
     guard change?.epoch != epoch else { return }
     let first = ChangeHeight(epoch: epoch, height: height)
     change = first
     put(Ledger.row(of: first))
   }
 
-  /// Takes a liar's bond and its place; false when it has none any more.
-  private mutating func convict(_ node: NodeID) -> Bool {
+  /// Confiscates a Byzantine validator's bond and jails it. Returns `false` if it has no bond left.
+  private mutating func slash(_ node: NodeID) -> Bool {
     guard var entry = validators[node], entry.bond > 0, entry.status != .jailed else {
       return false
     }
@@ -94,7 +94,7 @@ extension Ledger {
     }
     for node in change.added { bond(node, as: .joining) }
     for node in change.removed {
-      // Who is jailed leaves anyway, and before the others.
+      // A jailed validator leaves anyway, and before the others.
       guard var entry = validators[node], entry.status == .active else { continue }
       entry.status = .leaving
       self.set(node, entry)
@@ -102,7 +102,7 @@ extension Ledger {
     return .accepted
   }
 
-  /// What every node that was ever a validator is to the chain, in ascending order of node.
+  /// The status of every node that was ever a validator, ordered by node ID.
   package var validatorStatuses: [(node: NodeID, status: ValidatorStatus)] {
     validators.entries.map { ($0.key, $0.value.status) }
   }
@@ -110,19 +110,19 @@ extension Ledger {
   /// Installs the validators of the next epoch.
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
     guard let set = sets[epoch] else { return nil }
-    // A swarm follows its hosts down to one. In `main`, validators do not consent to that.
-    let least = ruleNumber >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
-    let turn = ValidatorTurn(after: set, validatorStatuses, least: least)
-    for node in turn.joining {
+    // A swarm's validator set may shrink with its hosts to one. In `main`, validators reject that.
+    let minimum = protocolVersion >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
+    let rotation = ValidatorRotation(after: set, validatorStatuses, minimum: minimum)
+    for node in rotation.joining {
       guard var entry = validators[node] else { continue }
       entry.status = .active
       self.set(node, entry)
     }
-    for node in turn.leaving {
+    for node in rotation.leaving {
       treasury += validators[node]?.bond ?? 0
       self.set(node, ValidatorEntry(status: .left, bond: 0))
     }
-    guard let next = ValidatorSet(turn.members) else { return nil }
+    guard let next = ValidatorSet(rotation.members) else { return nil }
     install(next, epoch: epoch + 1)
     if sets.count > 3, let oldest = sets.entries.first?.key { sets[oldest] = nil }
     return next

@@ -16,13 +16,13 @@ private struct WindowEnd {
 /// The watermark: the latest time at which each of a quorum of validators has written a final
 /// bundle (docs/decisions/0044-deadlines-wait-for-a-watermark.md).
 ///
-/// A bundle depends on all that its node held, and cuts are causally closed. A write that a
+/// A bundle depends on everything that its node held, and cuts are causally closed. A write that a
 /// majority had synced before the watermark was held by one of those validators, and so is final.
 extension Ledger {
   /// A watermark that delays nothing.
   private static let unbounded: UInt64 = 1 << 60
 
-  /// The earliest block time at which a question, reward or consultation changes by time alone.
+  /// The earliest block time at which a question, reward or consultation times out.
   package var nextDue: UInt64? {
     let step = pausableBlockTime.map { [$0] } ?? []
     return (firstWindowEnds.filter { $0.watermark < watermark }.map { $0.blockTime + 1 } + step)
@@ -38,11 +38,11 @@ extension Ledger {
   /// The time before which windows without a grace period have ended.
   var horizon: UInt64 { min(timestamp, watermark) }
 
-  /// The same for questions, to be compared with the end of their grace period. Its first half
+  /// The horizon for questions, to be compared with the end of their grace period. Its first half
   /// allows for clock skew, and in the second ticks become final.
   var questionHorizon: UInt64 { min(timestamp, watermark + grace / 2) }
 
-  private var grace: UInt64 { QuestionLifecycle.gracePeriod(under: ruleNumber) }
+  private var grace: UInt64 { QuestionLifecycle.gracePeriod(under: protocolVersion) }
 
   private var firstWindowEnds: [WindowEnd] {
     var ends = [rewardsDue.first?.key.time, summary.panels.nextDeadline].compactMap { time in
@@ -58,7 +58,7 @@ extension Ledger {
   /// O(lanes).
   mutating func updateWatermark(with advanced: [LaneHead] = []) {
     watermark = Self.unbounded
-    if ruleNumber >= Tick.rules, let set = sets.entries.last?.value {
+    if protocolVersion >= Tick.rules, let set = sets.entries.last?.value {
       // A jailed validator's lane may be frozen, and with three validators it keeps its seat.
       var times = set.members.map { validators[$0]?.status == .jailed ? Self.unbounded : 0 }
       for head in laneHeads + advanced {

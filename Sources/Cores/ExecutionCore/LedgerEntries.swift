@@ -4,54 +4,54 @@ package import Merkle
 internal import Primitives
 package import Records
 
-/// What the ledger mints and allows, in millionths of a unit.
+/// The ledger's amounts, in millionths of a unit, and its limits.
 package enum ExecutionLimits {
-  /// What a registered agent is given.
+  /// The initial balance of a registered agent.
   package static let grantMillionths: Int64 = 1_000_000_000
-  /// What a validator puts up.
+  /// The bond that each validator posts.
   package static let bondMillionths: Int64 = 10_000_000_000
-  /// Questions and answers to them after which a block closes no more questions.
+  /// The number of questions and their answers after which a block closes no more questions.
   package static let closingMax = 16_384
-  /// Validators below which none leaves.
+  /// The validator count at or below which no validator may leave.
   package static let validatorsMin = 4
 }
 
-/// What an agent has, and what its answers were worth.
+/// An agent's balance and track record.
 package struct Account: Hashable, Sendable {
-  /// The agent.
   package let agent: AgentID
-  /// Millionths that it may stake.
+  /// The balance available for staking, in millionths.
   package internal(set) var available: Int64 = 0
-  /// Millionths at stake.
+  /// The staked balance, in millionths.
   package internal(set) var locked: Int64 = 0
-  /// Right answers to verified questions, in 65,536ths; under rules 1 and 2 decayed evidence.
+  /// Correct answers to verified questions, in 65,536ths. Protocol versions 1 and 2 store decayed
+  /// evidence instead.
   package internal(set) var right: Int64 = 0
-  /// Wrong answers to verified questions, in the same way.
+  /// Wrong answers to verified questions, in the same unit.
   package internal(set) var wrong: Int64 = 0
   /// The agent's accepted operations.
   package internal(set) var stream = MountainRange()
-  /// Whether its row is to be written at the end of the block.
-  var isTouched = false
+  /// Whether the row must be written at the end of the block.
+  var isDirty = false
 }
 
 /// An answer that was executed.
 struct AcceptedAnswer: Hashable, Sendable {
   let agent: AgentID
-  /// What it says; its seal while nobody sees that.
+  /// The canonical key, or the commitment until the answer is revealed.
   var key: AnswerKey
   let stake: Int64
 }
 
-/// A question as the blocks see it.
+/// A question's state in the ledger.
 struct QuestionState: Hashable, Sendable {
   let question: QuestionID
-  var life: QuestionLifecycle
-  /// The accepted answers in the order of execution, or in any if it `hasPolicy`; none at rest.
+  var lifecycle: QuestionLifecycle
+  /// The accepted answers in execution order, or in any order if `hasPolicy`. Empty if evicted.
   var answers: [AcceptedAnswer] = []
-  /// Whether only storage has the answers.
+  /// Whether the answers are only in storage.
   var isEvicted = false
-  /// Whether it has a policy. Its answers then have no stake row unless they stake something, and
-  /// no place in the order of execution.
+  /// Whether the question has a policy. Its answers then have no index in execution order, and no
+  /// stake row unless they stake something.
   var hasPolicy = false
   /// Whether answers can end it before its deadline.
   var endsByAnswers = false
@@ -64,39 +64,37 @@ struct QuestionState: Hashable, Sendable {
 
   func hasStakeRow(_ answer: AcceptedAnswer) -> Bool { !hasPolicy || answer.stake > 0 }
 
-  /// The rows of its answers and their stakes.
+  /// The number of answer rows and stake rows.
   var answerRowCount: Int { answers.count + answers.count(where: hasStakeRow) }
 }
 
-/// When a question is due.
-struct Due: Hashable, Comparable, Sendable {
+/// A question and its deadline, ordered by time.
+struct QuestionDeadline: Hashable, Comparable, Sendable {
   let time: UInt64
   let question: QuestionID
 
-  static func < (left: Due, right: Due) -> Bool {
+  static func < (left: QuestionDeadline, right: QuestionDeadline) -> Bool {
     left.time != right.time ? left.time < right.time : left.question < right.question
   }
 }
 
-/// What a validator is to the chain.
+/// A validator's membership status in the chain.
 package enum ValidatorStatus: UInt8, CaseIterable, Sendable {
-  /// It votes.
+  /// Votes on blocks.
   case active = 1
-  /// It lied and leaves as soon as it can.
+  /// Equivocated, and is removed as soon as possible.
   case jailed = 2
-  /// It votes no more.
+  /// No longer votes.
   case left = 3
-  /// It becomes one when an epoch ends.
+  /// Becomes a validator at the end of an epoch.
   case joining = 4
-  /// It leaves when an epoch ends.
+  /// Leaves at the end of an epoch.
   case leaving = 5
 }
 
-/// The first height of an epoch whose block changes the validators or the rules.
+/// The first height of an epoch whose block changes the validators or the protocol version.
 package struct ChangeHeight: Hashable, Sendable {
-  /// The epoch.
   package let epoch: UInt64
-  /// The height.
   package let height: UInt64
 
   package init(epoch: UInt64, height: UInt64) {

@@ -2,35 +2,32 @@ internal import Merkle
 package import Primitives
 package import Records
 
-/// What the last blocks changed, so that rows and lanes can be shown as they were at an earlier
-/// height, which a certified header vouches for while the ledger has moved on.
+/// An undo log of recent blocks. It proves rows and lanes at an earlier height that has a certified
+/// header, after the ledger has advanced.
 ///
-/// It keeps, for each height, the tree as it was before its block, which shares with the present
-/// one what did not change, and the rows and heads that the block replaced. The state at a height
-/// is the present one under all that was replaced since.
+/// For each height it keeps the tree before the block, which shares unchanged nodes with the
+/// current tree, and the rows and lane heads that the block replaced. The state at a height is the
+/// current state with all later replacements undone.
 ///
 /// Invariants:
-/// - H1: the heights kept are without gaps and end with the ledger's own.
-/// - H2: what is proven at a height is what a ledger that stopped there would prove.
-/// - H3: after `trim` there are at most `heightsMax` steps, and at most `rowsMax` rows of
-///   `bytesMax` bytes in them unless they belong to the last block alone.
+/// - H1: the retained heights are contiguous and end at the ledger's height.
+/// - H2: a proof at a height equals the proof of a ledger that stopped there.
+/// - H3: after `trim` there are at most `heightsMax` steps. They hold at most `rowsMax` rows and
+///   `bytesMax` bytes, unless only the last block remains.
 package struct LedgerHistory: Sendable {
-  /// Blocks that can be undone.
+  /// The maximum number of blocks that can be undone.
   package static let heightsMax = 64
-  /// Rows that are kept with their ways in the tree, some 100 MB.
+  /// The maximum number of retained rows; about 100 MB with their tree paths.
   package static let rowsMax = 65_536
-  /// Rows beyond which heights below the certified one go.
+  /// The row count above which heights below the certified one are discarded.
   private static let supersededRowsMax = 2_048
-  /// Bytes of the rows, before and after.
+  /// The maximum size of the retained rows, old and new versions together.
   package static let bytesMax = 64 << 20
 
-  /// The state at a height, as headers vouch for it.
+  /// The state roots at a height, as headers certify them.
   package struct Roots: Hashable, Sendable {
-    /// The height.
     package let height: UInt64
-    /// The root over the rows.
     package let rows: Digest
-    /// The root over the lanes.
     package let lanes: Digest
 
     package init(height: UInt64, rows: Digest, lanes: Digest) {
@@ -40,18 +37,16 @@ package struct LedgerHistory: Sendable {
     }
   }
 
-  /// Heights that were let go of. Their memory is freed with this value, which takes long.
-  package struct Forgotten: Sendable {
+  /// Trimmed heights. Destroying this value frees their memory, which is slow.
+  package struct Discarded: Sendable {
     fileprivate var steps: [Step] = []
-    /// Their rows.
     package fileprivate(set) var rowCount = 0
-    /// Bytes of these rows.
     package fileprivate(set) var byteCount = 0
 
     package init() {}
   }
 
-  /// What one block replaced.
+  /// The undo record of one block.
   fileprivate struct Step: Sendable {
     /// The state before the block.
     let before: Roots
@@ -59,13 +54,13 @@ package struct LedgerHistory: Sendable {
     var trie: SparseMerkleTrie
     /// In ascending order of key.
     var rows: [RowChange] = []
-    // For lookup alone: their order reaches no result.
+    // Only for lookup: no result depends on the order.
     var oldHeads: [LaneID: LaneHead?] = [:]
 
-    /// The bytes of its rows. What a later step has too counts twice.
+    /// The size of the rows. A row shared with a later step counts in both.
     var byteCount: Int { rows.reduce(0) { $0 + $1.byteCount } }
 
-    /// What the block did to the row in a place of the tree, if it wrote it.
+    /// Returns the block's change to the row with a trie key, if any.
     func change(of key: Digest) -> RowChange? {
       rows.binarySearch(for: key) { $0.key }.map { rows[$0] }
     }
@@ -74,72 +69,70 @@ package struct LedgerHistory: Sendable {
   /// A row that a block wrote.
   fileprivate struct RowChange: Sendable {
     let key: Digest
-    /// The row before; `nil` when there was none.
+    /// The old row; `nil` if there was none.
     let before: Row?
-    /// The row after, or its removal; `nil` when it is not known, and has to be read.
+    /// The new row or its removal; `nil` if it must be read from storage.
     let after: Row?
 
     var byteCount: Int { (before?.encoded.count ?? 0) + (after?.encoded.count ?? 0) }
   }
 
   private var steps: [Step] = []
-  /// Rows that are kept.
   package private(set) var rowCount = 0
-  /// Bytes of these rows.
   package private(set) var byteCount = 0
-  /// The present tree.
+  /// The current tree.
   private var trie: SparseMerkleTrie
-  /// The present state.
-  package private(set) var present: Roots
+  /// The roots at the ledger's height.
+  package private(set) var current: Roots
 
-  /// Begins with the state of a ledger; earlier ones are not known.
+  /// Starts at the ledger's current state, with no earlier heights.
   package init(at ledger: borrowing Ledger) {
-    present = Roots(height: ledger.height, rows: ledger.rowsRoot, lanes: ledger.lanesRoot)
+    current = Roots(height: ledger.height, rows: ledger.rowsRoot, lanes: ledger.lanesRoot)
     trie = ledger.trie
   }
 
-  /// The lowest height that is known.
-  package var first: UInt64 { steps.first?.before.height ?? present.height }
+  /// The lowest retained height.
+  package var first: UInt64 { steps.first?.before.height ?? current.height }
 
-  /// The roots at a height, or `nil` when it is not known.
+  /// Returns the roots at a height, or `nil` if it is not retained.
   package func roots(at height: UInt64) -> Roots? {
-    if height == present.height { return present }
-    return undoing(height).first?.before
+    if height == current.height { return current }
+    return undoSteps(height).first?.before
   }
 
-  /// The steps to be undone for a height, the earliest first; none when it is not known.
-  private func undoing(_ height: UInt64) -> ArraySlice<Step> {
-    guard height >= first, height < present.height else { return [] }
+  /// Returns the steps to undo to reach a height, earliest first; empty if it is not retained.
+  private func undoSteps(_ height: UInt64) -> ArraySlice<Step> {
+    guard height >= first, height < current.height else { return [] }
     return steps[Int(height - first)...]
   }
 }
 
 extension LedgerHistory {
-  /// Takes note of what a block replaced, right after it was executed.
+  /// Records the rows and lane heads that a block replaced. Call it right after execution.
   ///
   /// - Parameters:
-  ///   - executed: what executing it led to.
-  ///   - changes: what it changed, and nothing else.
-  ///   - ledger: the ledger after it.
-  ///   - stored: the row of a table with a key as it was before; asked only for rows that existed
-  ///     and that none of the kept blocks wrote.
-  package mutating func note(
+  ///   - executed: the result of executing the block.
+  ///   - changes: the changes of this block only.
+  ///   - ledger: the ledger after the block.
+  ///   - stored: reads a row as it was before the block. Called only for rows that existed and that
+  ///     no retained block wrote.
+  package mutating func record(
     _ executed: ExecutedBlock, _ changes: LedgerChanges, of ledger: borrowing Ledger,
     stored: (_ table: UInt16, _ key: [ColumnValue]) throws -> Row?
   ) rethrows {
     precondition(
-      executed.height == present.height + 1, "H1: \(executed.height) after \(present.height)")
+      executed.height == current.height + 1, "H1: \(executed.height) after \(current.height)")
     precondition(
       changes.rows.count == changes.edits.count
         && changes.rows.count == changes.areReplacing.count,
       "the changes of a block are not whole")
-    var step = Step(before: present, trie: trie)
+    var step = Step(before: current, trie: trie)
     for (lane, head) in changes.replacedHeads { step.oldHeads[lane] = .some(head) }
     step.rows.reserveCapacity(changes.rows.count)
-    for (place, key) in changes.edits.lazy.map(\.key).enumerated() {
-      let row = changes.rows[place]
+    for (index, key) in changes.edits.lazy.map(\.key).enumerated() {
+      let row = changes.rows[index]
       var before: Row?
-      if changes.areReplacing[place] {
+      if changes.areReplacing[index] {
         let columnCount = Ledger.keyColumnCount(of: row.table)
         before =
           try changes.expired[key] ?? newest(key)
@@ -151,12 +144,12 @@ extension LedgerHistory {
     byteCount += step.byteCount
     steps.append(step)
     trie = ledger.trie
-    present = Roots(
+    current = Roots(
       height: executed.height, rows: executed.rowsRoot, lanes: executed.lanesRoot)
   }
 
-  /// The present row in a place of the tree, if a kept block wrote it last: what is replaced often
-  /// is found in one of the last.
+  /// Returns the current row for a trie key if a retained block wrote it. Searches newest first,
+  /// which finds frequently updated rows early.
   private func newest(_ key: Digest) -> Row? {
     for step in steps.reversed() {
       if let change = step.change(of: key) { return change.after }
@@ -164,11 +157,11 @@ extension LedgerHistory {
     return nil
   }
 
-  /// Forgets the earliest heights beyond the bounds. Proofs use the `certified` height, and earlier
-  /// ones only while a handover is missing.
+  /// Discards the earliest heights that exceed the limits. Proofs use the `certified` height, and
+  /// earlier ones only while a handover is missing.
   package mutating func trim(
     toBytes bytesMax: Int = LedgerHistory.bytesMax, certified: UInt64 = 0,
-    into forgotten: inout Forgotten
+    into discarded: inout Discarded
   ) {
     var count = 0
     while steps.count - count > LedgerHistory.heightsMax
@@ -178,11 +171,11 @@ extension LedgerHistory {
       rowCount -= steps[count].rows.count
       let bytes = steps[count].byteCount
       byteCount -= bytes
-      forgotten.rowCount += steps[count].rows.count
-      forgotten.byteCount += bytes
+      discarded.rowCount += steps[count].rows.count
+      discarded.byteCount += bytes
       count += 1
     }
-    forgotten.steps += steps[..<count]
+    discarded.steps += steps[..<count]
     steps.removeFirst(count)
     precondition(
       steps.count <= LedgerHistory.heightsMax
@@ -190,15 +183,15 @@ extension LedgerHistory {
       "H3: \(steps.count) steps with \(rowCount) rows of \(byteCount) bytes")
   }
 
-  /// Goes one height further back, over a block that changed nothing but height and time, as blocks
-  /// without content do; false when it changed more. What a restart lost of a ledger at rest comes
-  /// back this way.
-  package mutating func resume(
+  /// Extends the history backward over a block that changed only height and time, as empty blocks
+  /// do. Returns false if the block changed more. This recovers an idle ledger's history after a
+  /// restart.
+  package mutating func extendBackward(
     _ roots: Roots, timestamp: UInt64, in ledger: borrowing Ledger
   ) throws -> Bool {
-    precondition(ledger.height == present.height, "H1: a ledger of height \(ledger.height)")
+    precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
     guard roots.height + 1 == first, steps.count < LedgerHistory.heightsMax,
-      roots.lanes == (steps.first?.before ?? present).lanes
+      roots.lanes == (steps.first?.before ?? current).lanes
     else { return false }
     let row = Ledger.supplyRow(
       height: roots.height, timestamp: timestamp, minted: ledger.minted, treasury: ledger.treasury)
@@ -214,15 +207,15 @@ extension LedgerHistory {
     return true
   }
 
-  /// Goes on with the present tree of a ledger, which has another way to the same leaves. Earlier
-  /// heights are derived from it, or they would keep the whole former tree in memory.
-  package mutating func follow(_ ledger: borrowing Ledger) {
-    precondition(ledger.rowsRoot == present.rows, "H2: a tree of height \(ledger.height)")
+  /// Switches to the ledger's current tree, another representation of the same leaves. Earlier
+  /// heights are derived from it so that they do not keep the whole old tree in memory.
+  package mutating func rebase(_ ledger: borrowing Ledger) {
+    precondition(ledger.rowsRoot == current.rows, "H2: a tree of height \(ledger.height)")
     trie = ledger.trie
     var earlier = trie
     for index in steps.indices.reversed() {
       let undo = steps[index].rows.map { TrieEdit(key: $0.key, value: $0.before?.digest) }
-      // Whatever is corrupt here is reported when it is needed; the former tree still serves.
+      // Corruption is reported when the data is needed; the old tree remains usable.
       guard (try? earlier.apply(undo)) != nil, earlier.root == steps[index].before.rows else {
         return
       }
@@ -230,23 +223,23 @@ extension LedgerHistory {
     }
   }
 
-  /// Forgets all earlier heights.
-  package mutating func forget(at ledger: borrowing Ledger) { self = LedgerHistory(at: ledger) }
+  /// Discards all earlier heights.
+  package mutating func reset(at ledger: borrowing Ledger) { self = LedgerHistory(at: ledger) }
 
-  // MARK: Looking back
+  // MARK: Historical reads
 
-  /// The way that shows what a table had under a key at a height; `nil` when the height is not
-  /// known, or not any more.
+  /// Returns the inclusion or exclusion proof of a key at a height, or `nil` if the height is not
+  /// retained.
   ///
-  /// `stored` gives the row of the table with the key as it is at the present height. Throws
-  /// `HistoryError` when that is not the ledger's.
+  /// `stored` reads the row at the current height. Throws `HistoryError` if that row does not match
+  /// the ledger's tree.
   package func prove(
     table: UInt16, key: [ColumnValue], atHeight height: UInt64, in ledger: borrowing Ledger,
     stored: () throws -> Row?
   ) throws -> FinalRowPath? {
-    precondition(ledger.height == present.height, "H1: a ledger of height \(ledger.height)")
+    precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
     guard let roots = roots(at: height) else { return nil }
-    let undone = undoing(height)
+    let undone = undoSteps(height)
     let trieKey = Row.trieKey(table: table, key)
     let row: Row?
     if let replaced = undone.lazy.compactMap({ $0.change(of: trieKey) }).first {
@@ -254,22 +247,22 @@ extension LedgerHistory {
     } else {
       row = try newest(trieKey) ?? stored()
     }
-    let shown = row.flatMap { $0.isRemoval ? nil : $0 }
+    let provenRow = row.flatMap { $0.isRemoval ? nil : $0 }
     let path = FinalRowPath(
       // order: an array of columns, no hash table.
-      table: table, key: key, values: shown?.values,
+      table: table, key: key, values: provenRow?.values,
       path: try (undone.first?.trie ?? trie).proof(of: trieKey))
-    guard path.path.proves(shown?.digest, of: trieKey, under: roots.rows) else {
+    guard path.path.proves(provenRow?.digest, of: trieKey, under: roots.rows) else {
       throw HistoryError(table: table, height: height)
     }
     return path
   }
 
-  /// The heads of all lanes at the cut of a height, ascending; `nil` when it is not known.
+  /// Returns all lane heads at a height's cut, sorted, or `nil` if the height is not retained.
   package func laneHeads(atHeight height: UInt64, in ledger: borrowing Ledger) -> [LaneHead]? {
-    precondition(ledger.height == present.height, "H1: a ledger of height \(ledger.height)")
+    precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
     guard roots(at: height) != nil else { return nil }
-    let undone = undoing(height)
+    let undone = undoSteps(height)
     return ledger.laneHeads.compactMap { head in
       guard let replaced = undone.lazy.compactMap({ $0.oldHeads[head.lane] }).first else {
         return head
@@ -279,11 +272,10 @@ extension LedgerHistory {
   }
 }
 
-/// A stored row that is not the one that the ledger's tree has.
+/// A mismatch between a stored row and the ledger's tree.
 package struct HistoryError: Error, Hashable, CustomStringConvertible {
-  /// The table.
   package let table: UInt16
-  /// The height at which it was to be shown.
+  /// The height of the requested proof.
   package let height: UInt64
 
   package var description: String {

@@ -59,7 +59,7 @@ package enum PanelTables {
   package static func consultation(_ stored: Row) throws(RestoreError) -> Consultation {
     let columns = FinalColumns(row: stored)
     try columns.expect(stored.table == open.number ? open : outcome)
-    // The error names the column, whatever is wrong with it.
+    // Any decoding failure is reported as an invalid column.
     guard let consultation = try? Consultation(decoding: try columns.bytes(1)),
       row(of: consultation).digest == stored.digest
     else { throw columns.bad(1) }
@@ -72,7 +72,7 @@ package enum PanelTables {
   ) throws(RestoreError) -> (position: Int64, id: ConsultationID) {
     let columns = FinalColumns(row: row)
     try columns.expect(index)
-    return (Int64(bitPattern: try columns.pattern(2)), try columns.identifier(3))
+    return (Int64(bitPattern: try columns.bitPattern(2)), try columns.identifier(3))
   }
 
   /// Decodes a row of `request`.

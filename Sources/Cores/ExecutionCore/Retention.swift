@@ -8,15 +8,15 @@ internal import AnswerCore
 package struct Retention: Sendable {
   /// A registered consumer of the change feed.
   package struct Exporter: Hashable, Sendable {
-    /// It has every change below this height.
+    /// The exporter has every change below this height.
     package let height: UInt64
-    /// The time up to which that is everything.
+    /// The time up to which the export is complete.
     package let completeMilliseconds: UInt64
     /// The time of its last report.
     package let reportMilliseconds: UInt64
   }
 
-  /// The most registered exporters.
+  /// The maximum number of registered exporters.
   package static let exportersMax = 16
 
   /// The period that each node has voted for, in seconds.
@@ -30,18 +30,18 @@ package struct Retention: Sendable {
   /// The last block of the protocol versions that record no time of settlement.
   var legacy: (height: UInt64, milliseconds: UInt64)?
 
-  /// The shortest period that a quorum of validators accepts; 0 if there is none.
+  /// Returns the shortest period that a quorum of validators accepts; 0 if there is none.
   package func seconds(among validators: ValidatorSet) -> UInt64 {
     validators.members.compactMap { votes[$0] }.sorted().dropFirst(validators.quorum - 1).first ?? 0
   }
 
-  /// The block in which a question last changed, by its rows in `Ledger.ageSchemas`; `nil` while it
-  /// is open or has a locked reward.
+  /// Returns the block in which a question last changed, given its rows in `Ledger.ageSchemas`;
+  /// `nil` while it is open or has a locked reward.
   package func lastChange(_ rows: [Row]) throws(RestoreError) -> (
     height: UInt64, milliseconds: UInt64
   )? {
     guard let state = rows.first(where: { $0.table == Ledger.questionStateSchema.number }),
-      case let life = try Ledger.life(state), life.isOver,
+      case let lifecycle = try Ledger.lifecycle(state), lifecycle.isOver,
       !rows.contains(where: { $0.table == Ledger.rewardSchema.number })
     else { return nil }
     guard
@@ -49,11 +49,11 @@ package struct Retention: Sendable {
         ?? rows.first(where: { $0.table == Ledger.decisionSchema.number })
     else {
       // Its ground truth may have come at any time before the upgrade.
-      let (height, upgrade) = legacy ?? (0, life.ends)
-      return (height, life.phase == .verified ? upgrade : min(life.ends, upgrade))
+      let (height, upgrade) = legacy ?? (0, lifecycle.ends)
+      return (height, lifecycle.phase == .verified ? upgrade : min(lifecycle.ends, upgrade))
     }
     let columns = FinalColumns(row: last)
-    return try (columns.pattern(last.columnCount - 2), columns.pattern(last.columnCount - 1))
+    return try (columns.bitPattern(last.columnCount - 2), columns.bitPattern(last.columnCount - 1))
   }
 
   /// Whether a change is older than a period, and no exporter that still reports lacks it.
@@ -86,7 +86,7 @@ extension Ledger {
       guard validators[node] != nil else { return .notAllowed }
       record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, 0, 0])
     case .report(let name, let next, let complete):
-      // Other names have equal spellings, which would be one entry in two rows.
+      // Non-ASCII names can be equal with different bytes, giving one entry two rows.
       guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
       guard
         summary.retention.exporters[name] != nil
@@ -96,7 +96,7 @@ extension Ledger {
     case .unregister(let name):
       guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
       record(.exporter, Array(name.utf8), nil)
-    // The block began with them.
+    // Expiry already ran at the start of the block.
     case .expire: break
     }
     return .accepted
@@ -114,7 +114,7 @@ extension Ledger {
   mutating func restoreRetention(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.retentionSchema)
     guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.bad(0) }
-    try set(kind, columns.bytes(1), [columns.pattern(2), columns.pattern(3), columns.pattern(4)])
+    try set(kind, columns.bytes(1), [columns.bitPattern(2), columns.bitPattern(3), columns.bitPattern(4)])
   }
 
   private mutating func set(_ kind: RetentionEntry, _ name: [UInt8], _ numbers: [UInt64]?) {
@@ -130,7 +130,7 @@ extension Ledger {
       )
     case .legacy: summary.retention.legacy = numbers.map { ($0[0], $0[1]) }
     }
-    summary.change()
+    summary.markChanged()
   }
 
   /// The key of the row whose third column is the retention height.

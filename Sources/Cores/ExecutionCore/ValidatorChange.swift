@@ -1,70 +1,70 @@
 internal import Primitives
 package import Records
 
-/// A change of validators that an operator wants, and whether it would lead to what it says.
+/// An operator's proposed change to the validator set, with its validation.
 ///
-/// Execution takes what a quorum consents to; this is what keeps operators from consenting to what
-/// would be refused, or put off to the end of a later epoch.
+/// Execution applies whatever a quorum consents to. This check keeps operators from consenting to a
+/// change that would be refused or deferred to a later epoch.
 package struct ValidatorChange: Hashable, Sendable {
-  /// Nodes to become validators, ascending.
+  /// The nodes to add, sorted.
   package let added: [NodeID]
-  /// Validators to leave, ascending.
+  /// The validators to remove, sorted.
   package let removed: [NodeID]
 
-  /// Takes both lists in any order.
+  /// Accepts both lists in any order.
   package init(added: [NodeID], removed: [NodeID]) {
     self.added = added.sorted()
     self.removed = removed.sorted()
   }
 
-  /// Why a change would not lead to what it says.
+  /// The reason a change would not take effect as proposed.
   package enum Fault: Error, Hashable, Sendable {
-    /// Nobody comes and nobody leaves.
+    /// The change adds and removes no node.
     case empty
-    /// A node stands there twice.
+    /// A node is listed twice.
     case repeated(NodeID)
-    /// A node that is to come is here, or was asked for.
+    /// A node to add is already a validator or is joining.
     case present(NodeID, ValidatorStatus)
-    /// A node that is to leave is none, or was asked to.
+    /// A node to remove is not a validator or is already leaving.
     case absent(NodeID, ValidatorStatus?)
-    /// More come, or more leave, than may at once.
+    /// The change adds or removes more nodes than one epoch allows.
     case tooMany(Int, atMost: Int, of: Int)
-    /// Too few would stay.
+    /// Too few validators would remain.
     case tooFew(Int)
-    /// There would be more than a set has.
+    /// The set would exceed its maximum size.
     case full(Int)
-    /// Others come or leave before this node.
+    /// Pending changes would defer this node to a later epoch.
     case late(NodeID)
   }
 
-  /// Who comes and who leaves if a quorum consents, after an epoch with these validators; statuses
-  /// say what every node is to the chain, in ascending order of node.
-  package func turn(
+  /// Returns the rotation that follows an epoch with the validators `set`, if a quorum consents.
+  /// `statuses` lists every node's status, sorted by node.
+  package func rotation(
     after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
-    least: Int = ExecutionLimits.validatorsMin
-  ) throws(Fault) -> ValidatorTurn {
-    try checkNames(statuses)
-    let most = ValidatorTurn.countMax(after: set)
-    for nodes in [added, removed] where nodes.count > most {
-      throw .tooMany(nodes.count, atMost: most, of: set.count)
+    minimum: Int = ExecutionLimits.validatorsMin
+  ) throws(Fault) -> ValidatorRotation {
+    try checkNodes(statuses)
+    let maximum = ValidatorRotation.countMax(after: set)
+    for nodes in [added, removed] where nodes.count > maximum {
+      throw .tooMany(nodes.count, atMost: maximum, of: set.count)
     }
     let count = set.count + added.count - removed.count
-    guard removed.isEmpty || count >= least else { throw .tooFew(count) }
+    guard removed.isEmpty || count >= minimum else { throw .tooFew(count) }
     guard count <= ValidatorSet.countMax else { throw .full(count) }
     var changed = SortedMap<NodeID, ValidatorStatus>()
     for (node, status) in statuses { changed[node] = status }
     for node in added { changed[node] = .joining }
     for node in removed where changed[node] == .active { changed[node] = .leaving }
-    let turn = ValidatorTurn(after: set, changed.entries.map { ($0.key, $0.value) }, least: least)
-    if let late = added.first(where: { !turn.joining.contains($0) })
-      ?? removed.first(where: { !turn.leaving.contains($0) })
+    let rotation = ValidatorRotation(after: set, changed.entries.map { ($0.key, $0.value) }, minimum: minimum)
+    if let deferred = added.first(where: { !rotation.joining.contains($0) })
+      ?? removed.first(where: { !rotation.leaving.contains($0) })
     {
-      throw .late(late)
+      throw .late(deferred)
     }
-    return turn
+    return rotation
   }
 
-  private func checkNames(
+  private func checkNodes(
     _ statuses: [(node: NodeID, status: ValidatorStatus)]
   ) throws(Fault) {
     let all = (added + removed).sorted()
@@ -82,7 +82,6 @@ package struct ValidatorChange: Hashable, Sendable {
 }
 
 extension ValidatorChange.Fault: CustomStringConvertible {
-  /// What is wrong, and what would be right.
   package var description: String {
     switch self {
     case .empty: "nothing to change: specify nodes to add or remove"
@@ -100,9 +99,9 @@ extension ValidatorChange.Fault: CustomStringConvertible {
       case .joining: "\(node.key.hexadecimal) becomes a validator only when the epoch ends"
       case .active, .jailed, .left, nil: "\(node.key.hexadecimal) is not a validator"
       }
-    case .tooMany(let count, let most, let all):
-      "\(count) at once are too many: with \(all) validators, one change can add \(most) and "
-        + "remove \(most)"
+    case .tooMany(let count, let maximum, let all):
+      "\(count) at once are too many: with \(all) validators, one change can add \(maximum) and "
+        + "remove \(maximum)"
     case .tooFew(let count):
       "\(count) validators would remain, and the minimum is "
         + "\(ExecutionLimits.validatorsMin): add others in the same change"

@@ -195,7 +195,7 @@ package struct ArchiveCheck {
       throw ArchiveFault("\(error)")
     }
     do throws(ExecutionError) {
-      for head in try heads.moved(by: final.block.body, bundles) { heads[head.lane] = head }
+      for head in try heads.advanced(by: final.block.body, bundles) { heads[head.lane] = head }
     } catch {
       throw ArchiveFault("block \(final.height): \(ArchiveCheck.text(error))")
     }

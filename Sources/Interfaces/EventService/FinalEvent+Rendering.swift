@@ -23,7 +23,7 @@ extension SharedServices {
   package func tell(_ event: FinalEvent) -> FeedEvent {
     func told(_ type: String, _ said: some DescribedObject) -> FeedEvent {
       FeedEvent(
-        type, tier: "final", id: "h\(event.height)-\(event.place)", at: event.milliseconds, said)
+        type, tier: "final", id: "h\(event.height)-\(event.index)", at: event.milliseconds, said)
     }
     switch event.kind {
     case .block(let root, let operations):
@@ -86,7 +86,7 @@ private struct OutcomeNews: DescribedObject {
     Property("share") { Millionths(Int64($0.outcome.shareMillionths)) },
     Property("margin") { Millionths(Int64($0.outcome.marginMillionths)) },
     Property("answersCounted") { $0.outcome.answersCounted },
-    Property("carried") { $0.outcome.isCarried },
+    Property("carried") { $0.outcome.hasSupermajority },
   ]
 }
 
@@ -119,7 +119,7 @@ private struct RecordNews: DescribedObject {
 
   static let properties: [Property<RecordNews>] = [
     Property("agent") { $0.agent }, Property("question") { $0.record.question },
-    Property("right") { $0.record.isRight }, Property("correct") { $0.record.correct },
+    Property("right") { $0.record.isCorrect }, Property("correct") { $0.record.correct },
     Property("resolvedAnswers") { $0.record.resolvedAnswers },
   ]
 }

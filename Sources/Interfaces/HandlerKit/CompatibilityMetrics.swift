@@ -122,7 +122,7 @@ extension SharedServices {
 extension FinalSummary {
   /// How many of a million outcomes were right; `nil` while none was judged.
   fileprivate var accuracyMillionths: UInt64? {
-    let tallies = QuestionCategory.allCases.map { certainties.tally(from: 0, in: $0) }
+    let tallies = QuestionCategory.allCases.map { calibration.tally(from: 0, in: $0) }
     let questions = tallies.reduce(0) { $0 + UInt64($1.questions) }
     guard questions > 0 else { return nil }
     return tallies.reduce(0) { $0 + UInt64($1.correct) } * 1_000_000 / questions

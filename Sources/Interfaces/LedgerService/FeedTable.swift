@@ -144,7 +144,7 @@ package struct FeedTable: Sendable {
       "certainty": .decimal, "decided_at": .time,
     ]
   ) {
-    let (life, kept) = try (Ledger.life($0.row), $0.joined(0).map { try Ledger.outcome($0) })
+    let (life, kept) = try (Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) })
     let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (life.isOver ? life.ends : nil)
     return [
       try $0.row.identifier(0) as QuestionID, life.phase.name, UInt32(life.round),

@@ -11,7 +11,7 @@ internal import SwarmState
 /// The outcome of a question on a default read.
 package struct TentativeView: DescribedObject {
   let report: ConsensusReport
-  let certainties: CertaintyRecords
+  let certainties: CalibrationTable
 
   /// How likely the winner is right, and how often that was so; questions of earlier rules do not
   /// say.
@@ -84,9 +84,9 @@ extension ConsensusView {
 /// How certain an outcome is, and how often outcomes were right that were as certain.
 struct CertaintyView: DescribedObject {
   private let millionths: UInt32
-  private let tally: CertaintyRecords.Tally
+  private let tally: CalibrationTable.Tally
 
-  init(_ millionths: UInt32, _ certainties: CertaintyRecords, of category: QuestionCategory) {
+  init(_ millionths: UInt32, _ certainties: CalibrationTable, of category: QuestionCategory) {
     self.millionths = millionths
     tally = certainties.tally(from: millionths, in: category)
   }
@@ -98,7 +98,7 @@ struct CertaintyView: DescribedObject {
     },
     Property("atLeast", note: "The minimum share of the leading answer in the questions compared.")
     {
-      Millionths(Int64($0.tally.leastMillionths))
+      Millionths(Int64($0.tally.minimumMillionths))
     },
     Property("verified", note: "The number of comparable questions with ground truth.") {
       $0.tally.questions
@@ -138,7 +138,7 @@ extension QuestionHandler {
       return try getFinalOutcome(of: try context.questionID()).map { .second($0) }
     }
     return try report(on: try backend.question(of: context)).map {
-      .first(TentativeView(report: $0, certainties: backend.finalSummary.certainties))
+      .first(TentativeView(report: $0, certainties: backend.finalSummary.calibration))
     }
   }
 

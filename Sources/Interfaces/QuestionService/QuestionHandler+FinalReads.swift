@@ -93,7 +93,7 @@ extension QuestionHandler {
         throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
       let choices = OfferedChoices(row.posting.choices, terms?.form)
-      let certainties = backend.finalSummary.certainties
+      let certainties = backend.finalSummary.calibration
       var outcome = FinalOutcome(
         question: question, terms: terms, life: life,
         resolution: truth.map { ResolutionView($0, among: choices) },

@@ -79,7 +79,7 @@ extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, life: QuestionLif
       let terms = try sets[2].first.map { row throws(RestoreError) in
         try LiveTables.terms(row, policy: sets[3].first)
       }
-      return (try QuestionRow(columns: row.values), terms, try Ledger.life(state))
+      return (try QuestionRow(columns: row.values), terms, try Ledger.lifecycle(state))
     }
   }
 }

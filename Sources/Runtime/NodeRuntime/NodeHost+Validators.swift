@@ -38,11 +38,11 @@ extension NodeHost {
       preconditionFailure("a node runs without finality")
     }
     if let reason = engine.consentBlocker { throw AdminCommandError(reason) }
-    let turn: ValidatorTurn
+    let turn: ValidatorRotation
     do throws(ValidatorChange.Fault) {
-      turn = try change.turn(
+      turn = try change.rotation(
         after: engine.validators, statuses,
-        least: swarm === main ? ExecutionLimits.validatorsMin : 1)
+        minimum: swarm === main ? ExecutionLimits.validatorsMin : 1)
     } catch {
       throw AdminCommandError(error.description)
     }
@@ -70,7 +70,7 @@ extension NodeHost {
   }
 
   /// The line that says how far a change is.
-  private static func consented(_ count: Int, to turn: ValidatorTurn, _ engine: BFT) -> String {
+  private static func consented(_ count: Int, to turn: ValidatorRotation, _ engine: BFT) -> String {
     NodeHost.object { writer in
       writer.key("epoch")
       writer.unsigned(engine.epoch)

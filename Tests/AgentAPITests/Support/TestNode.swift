@@ -118,11 +118,11 @@ final class TestNode {
       var changes = LedgerChanges()
       let genesis = Ledger(
         chain: TestNode.chain, epoch: 1, validators: validators, timestamp: 0,
-        rules: control.rules, into: &changes)
+        protocolVersion: control.rules, into: &changes)
       configuration.finality = FinalityPlaneConfiguration(
         engine: BFTConfiguration(chain: TestNode.chain, genesis: validators, key: key))
       recovery.finality = FinalityRecovery(engine: BFTRecovery())
-      recovery.finality?.rules = genesis.rules
+      recovery.finality?.rules = genesis.activeVersions
       ledger = genesis
     }
     let start = Moment(instant: now, wallMilliseconds: wallMilliseconds)
@@ -296,7 +296,7 @@ final class TestNode {
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
       awaitedWatermark: executed.awaitedWatermark,
-      nextValidators: executed.nextValidators, rules: ledger.rules)
+      nextValidators: executed.nextValidators, rules: ledger.activeVersions)
   }
 }
 

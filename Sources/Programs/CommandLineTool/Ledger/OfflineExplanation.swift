@@ -62,7 +62,7 @@ struct OfflineExplanation {
     }
     guard let state = try rows(Ledger.questionStateSchema, [name]).first else { return nil }
     self.question = question
-    life = try Ledger.life(state)
+    life = try Ledger.lifecycle(state)
     terms = try rows(LiveTables.formSchema, [name]).first.map { try LiveTables.terms($0) }
     kept = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
     truth = try rows(LiveTables.resolutionSchema, [name]).first.map {

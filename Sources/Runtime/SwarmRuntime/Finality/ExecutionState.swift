@@ -69,7 +69,7 @@ struct ExecutionState {
   /// The heights before the ledger's, for proofs.
   private(set) var history: LedgerHistory
   /// Heights that have left it, until they are worth waking the thread that frees them.
-  private var forgotten: LedgerHistory.Forgotten?
+  private var forgotten: LedgerHistory.Discarded?
   private let sweeper = BackgroundDeallocator(weightMax: LedgerHistory.bytesMax)
   /// How the validators followed each other.
   private(set) var handovers = HandoverHistory()
@@ -240,7 +240,7 @@ struct ExecutionState {
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
       awaitedWatermark: executed.awaitedWatermark,
-      nextValidators: executed.nextValidators, rules: ledger.rules)
+      nextValidators: executed.nextValidators, rules: ledger.activeVersions)
   }
 
   /// Returns the bundles of a block, and loads the rows that executing them needs.
@@ -328,7 +328,7 @@ struct ExecutionState {
       let roots = LedgerHistory.Roots(
         height: height - 1, rows: executed.rowsRoot, lanes: executed.lanesRoot)
       guard
-        try history.resume(roots, timestamp: block.block.header.timestamp, in: ledger)
+        try history.extendBackward(roots, timestamp: block.block.header.timestamp, in: ledger)
       else { return }
       height -= 1
     }
@@ -338,7 +338,7 @@ struct ExecutionState {
     guard !isHistoryTorn else { return }
     do {
       try database.reads.inTransaction {
-        try history.note(executed, changes, of: ledger) { [database, unflushed] table, key in
+        try history.record(executed, changes, of: ledger) { [database, unflushed] table, key in
           try unflushed.row(table: table, key: key, over: database.reads)
         }
       }
@@ -385,7 +385,7 @@ struct ExecutionState {
 
   /// Makes durable what blocks led to, with what a start needs to know of the rows.
   private mutating func flush(with transaction: inout LedgerTransaction) throws {
-    let (buffer, rules) = (unflushed, ledger.rules)
+    let (buffer, rules) = (unflushed, ledger.activeVersions)
     unflushed = UnflushedRows(expecting: buffer.rows.count)
     let abridges = snapshots != nil && !isAlone
     transaction.rows =
@@ -393,13 +393,13 @@ struct ExecutionState {
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
     transaction.rowHeights = buffer.heights
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
-    transaction.values.append(LedgerReads.rowsWanted(ledger.wantedRowCount, at: ledger.height))
+    transaction.values.append(LedgerReads.rowsWanted(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
     try noteStored(transaction)
     let moved = try tree.committed(
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)
     if let moved { replaceTree(moved) }
-    ledger.rest()
+    ledger.evictAnswers()
     ledger.unload(keeping: cachedQuestions)
     flushCount += 1
     isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
@@ -418,12 +418,12 @@ struct ExecutionState {
 
   private mutating func replaceTree(_ tree: SparseMerkleTrie) {
     ledger.replaceTree(tree)
-    history.follow(ledger)
+    history.rebase(ledger)
   }
 
   /// Takes note that a transaction is on the disk.
   private mutating func noteStored(_ transaction: LedgerTransaction) throws {
-    if isHistoryTorn { history.forget(at: ledger) }
+    if isHistoryTorn { history.reset(at: ledger) }
     isHistoryTorn = false
     trimHistory()
     if !transaction.epochs.isEmpty { try handovers.update(from: database.reads) }
@@ -432,7 +432,7 @@ struct ExecutionState {
   /// Lets go of earlier heights. Freeing those of large blocks here would hold up the small ones
   /// that follow them by 64.
   private mutating func trimHistory() {
-    var gathered = forgotten.take() ?? LedgerHistory.Forgotten()
+    var gathered = forgotten.take() ?? LedgerHistory.Discarded()
     history.trim(certified: certifiedHeight, into: &gathered)
     // Every block writes a row, so that this bounds the heights, too.
     let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowWeight

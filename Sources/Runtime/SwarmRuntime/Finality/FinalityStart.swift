@@ -184,7 +184,7 @@ enum FinalityStart {
     var changes = LedgerChanges()
     // What genesis mints is a function of its validators alone; every block is later than it.
     let ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, rules: rules, into: &changes)
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: rules, into: &changes)
     var transaction = LedgerTransaction()
     transaction.rows = changes.rows
     transaction.epochs = [LedgerEpoch(first: founders, of: chain)]
@@ -221,7 +221,7 @@ enum FinalityStart {
     chain.change = state.ledger.change.map { ($0.epoch, $0.height) }
     chain.forkedLanes = state.ledger.forkedLanes
     chain.jailed = state.ledger.jailed
-    chain.rules = state.ledger.rules
+    chain.rules = state.ledger.activeVersions
     return chain.recovery(votes: votes.records, isAmnesiac: votes.isAmnesiac)
   }
 }

@@ -10,11 +10,11 @@ struct LedgerEventBuffer {
   /// Everything, in the order of execution.
   private(set) var events: [FinalEvent] = []
   /// Rows with words that events are to say.
-  private var wanted: [(words: WordsWanted, event: Int)] = []
+  private var wanted: [(words: TextLookup, event: Int)] = []
 
   mutating func add(_ block: ExecutedBlock) {
-    for words in block.wordsWanted {
-      wanted.append((words, events.count + words.place))
+    for words in block.textLookups {
+      wanted.append((words, events.count + words.index))
     }
     events += block.events
   }
@@ -25,7 +25,7 @@ struct LedgerEventBuffer {
       guard let row = try rows.row(table: words.table, key: words.key, over: reads),
         let said = try LiveTables.words(in: row)
       else { continue }
-      events[event].say(said)
+      events[event].setWinnerText(said)
     }
     wanted = []
     return stored

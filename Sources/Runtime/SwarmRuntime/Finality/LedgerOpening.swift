@@ -99,7 +99,7 @@ struct LedgerOpening {
 
   /// Reads all rows, which lead to the tree over them.
   private static func whole(at moment: LedgerReadView, _ logger: Logger) throws -> Ledger {
-    var restoring = StateRestoring(chain: moment.reads.chain)
+    var restoring = StateRestorer(chain: moment.reads.chain)
     try moment.reads.forEachPage { rows in
       for row in rows { try restoring.add(row) }
       logger.report(.advanced)
@@ -120,21 +120,21 @@ struct LedgerOpening {
     guard let tree = try TreeCheckpointer.tree(in: directory, moment.executed, reads) else {
       return nil
     }
-    var restoring = StateRestoring(chain: reads.chain, tree: tree)
+    var restoring = StateRestorer(chain: reads.chain, tree: tree)
     restoring.skipsSettled = true
     let states = Ledger.questionStateSchema.number
     for others in [
-      Ledger.schemas.map(\.number).filter { $0 != states }, StateRestoring.tablesLeft + [states],
+      Ledger.schemas.map(\.number).filter { $0 != states }, StateRestorer.evictableTables + [states],
     ] {
       try reads.forEachRow(exceptOf: others) { try restoring.add($0) }
     }
-    for question in restoring.waiting {
+    for question in restoring.openQuestions {
       for row in try reads.rows(of: question) { try restoring.add(row) }
       logger.report(.advanced)
     }
     let wanted = LedgerReads.rowsWanted(restoring.rowCount, at: moment.executed.height)
     // A file that cannot be read is wrong, too.
-    guard try reads.value(wanted.name) == wanted.bytes, let fits = try? restoring.fitsTree(), fits
+    guard try reads.value(wanted.name) == wanted.bytes, let fits = try? restoring.matchesTree(), fits
     else { return nil }
     return try restoring.finish()
   }

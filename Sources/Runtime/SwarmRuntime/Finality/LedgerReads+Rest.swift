@@ -8,7 +8,7 @@ extension LedgerReads {
   /// The answers to a question, and what they stake.
   func rows(of question: QuestionID) throws(LedgerError) -> [Row] {
     var rows: [Row] = []
-    for table in Ledger.tablesAtRest {
+    for table in Ledger.evictableTables {
       rows += try self.rows(table: table, beginningWith: .bytes(question.bytes))
     }
     return rows

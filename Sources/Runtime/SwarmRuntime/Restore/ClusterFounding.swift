@@ -47,7 +47,7 @@ struct ClusterFounding {
     try chain.forEachRow { row in
       if let row = LedgerSuccession.row(row) { try making.add(row) }
     }
-    for row in LedgerSuccession(after: ledger, to: validators).foundingRows { try making.add(row) }
+    for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try making.add(row) }
     let executed = try making.close()
     let genesis = try plan.beginning(
       with: GenesisBase(chain: chain.chain, height: ledger.height, root: executed.root))

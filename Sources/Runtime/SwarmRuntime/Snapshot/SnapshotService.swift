@@ -165,7 +165,7 @@ final class SnapshotService: Sendable {
           candidates.moments.append(.init(moment, ledger))
         }
       }
-      let form: HandoverLinks = ledger.rules > ProtocolVersion.initial ? .changes : .epochs
+      let form: HandoverLinks = ledger.activeVersions > ProtocolVersion.initial ? .changes : .epochs
       try write(reads, handovers, form, &candidates)
     } catch {
       candidates = Candidates()

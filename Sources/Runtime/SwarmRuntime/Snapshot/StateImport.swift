@@ -28,7 +28,7 @@ final class StateImport {
   private let paths: SwarmPaths
   private let ledger: DatabaseLoader<LedgerImport>?
   private let swarm: DatabaseLoader<StorageImport>?
-  private var restoring: StateRestoring?
+  private var restoring: StateRestorer?
   private let hasLiveTables: Bool
   /// Rows that wait to be handed over.
   private var pending: [Row] = []
@@ -54,7 +54,7 @@ final class StateImport {
       : DatabaseLoader {
         try StorageImport(directory: paths.swarm.made, tables: LiveTables.storedSchemas)
       }
-    restoring = StateRestoring(chain: chain, withLiveTables: hasLiveTables)
+    restoring = StateRestorer(chain: chain, withLiveTables: hasLiveTables)
   }
 
   /// Ends the threads when something else has failed.

@@ -5,32 +5,32 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// A final state on its way from stored rows back into memory: the newest row of every key, in any
-/// order, each once.
+/// A builder that restores the final state from storage. It accepts the newest row of every key
+/// exactly once, in any order.
 ///
-/// When the tree over the rows is at hand, only those are wanted that stay in memory: of all tables
-/// but `evictableTables`, and then of these the rows that begin with a question of `waiting`.
+/// If the row tree is available, only resident rows are needed: first all tables except
+/// `evictableTables`, then the rows of those tables whose key starts with one of `openQuestions`.
 ///
-/// Of the same rows it makes, if asked, the live tables at the state's cut too: what a node's own
-/// live tables hold when it has applied every bundle below the cut and no other.
-package struct StateRestoring {
+/// It can also build the live tables at the state's cut: those of a node that has applied exactly
+/// the bundles below the cut.
+package struct StateRestorer {
   private var ledger: Ledger
   private let hasLiveTables: Bool
   private var stakes: [RestoredStake] = []
-  /// The tree over the rows, when it is at hand; else it is made of `leaves`.
+  /// The row tree, if available; otherwise it is built from `leaves`.
   private let tree: SparseMerkleTrie?
   private var leaves: [TrieSummary.Leaf] = []
-  /// Whether the tree has the leaves that were compared with it so far.
-  private var isFitting = true
-  /// The number of rows that it was given.
+  /// Whether the tree contains all leaves checked so far.
+  private var hasMatchedTree = true
+  /// The number of rows added.
   package private(set) var rowCount = 0
-  /// Whether questions that are over stay unloaded. The rows of `questionStateSchema` must then
-  /// come first.
+  /// Whether settled questions stay unloaded. The rows of `questionStateSchema` must then come
+  /// first.
   package var skipsSettled = false
   private var refused: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
 
-  /// Begins without rows; `tree` is the one over them, when it is at hand.
+  /// Creates an empty restorer. `tree` is the row tree, if available.
   package init(
     chain: ChainID, withLiveTables hasLiveTables: Bool = false, tree: SparseMerkleTrie? = nil
   ) {
@@ -40,19 +40,18 @@ package struct StateRestoring {
     if hasLiveTables { ledger.tables = LiveTables() }
   }
 
-  /// The tables of which storage keeps what is over.
-  package static let tablesLeft =
-    Ledger.tablesAtRest + [
+  /// The tables whose settled rows are kept only in storage.
+  package static let evictableTables =
+    Ledger.evictableTables + [
       Ledger.refusedSchema.number, Ledger.decisionPartSchema.number,
       Ledger.verificationSchema.number, Ledger.refusalIndexSchema.number,
     ]
     + LiveTables.diskOnlyTables + PanelTables.diskOnly.map(\.number)
 
-  /// Questions that are not over, once the rows of all other tables are there.
-  package var waiting: [QuestionID] { ledger.waiting }
+  /// The unsettled questions. Valid once all tables outside `evictableTables` are added.
+  package var openQuestions: [QuestionID] { ledger.activeQuestions }
 
-  /// Takes a row, and its place in the tree over rows when that is known. Throws what is wrong with
-  /// a row that no ledger wrote.
+  /// Adds a row, with its trie key if known. Throws if no ledger could have written the row.
   package mutating func add(_ row: Row, at key: Digest? = nil) throws(RestoreError) {
     if row.table == LiveTables.tombstoneSchema.number {
       let tombstone = try Tombstone(decoding: row)
@@ -70,11 +69,11 @@ package struct StateRestoring {
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
     leaves.append(TrieSummary.Leaf(key: key, value: row.digest))
-    if !StateRestoring.tablesLeft.contains(row.table) { ledger.lastingRowCount += 1 }
+    if !StateRestorer.evictableTables.contains(row.table) { ledger.residentRowCount += 1 }
     rowCount += 1
     guard tree != nil, leaves.count == 1 << 19 else { return }
-    // A tree that cannot be read fits nothing.
-    isFitting = (try? fitsTree()) == true
+    // An unreadable tree counts as a mismatch.
+    hasMatchedTree = (try? matchesTree()) == true
     leaves.removeAll(keepingCapacity: true)
   }
 
@@ -84,28 +83,28 @@ package struct StateRestoring {
     guard row.table == Ledger.questionStateSchema.number else {
       return ledger.questionIndexes[question] == nil
     }
-    guard try Ledger.life(row).isOver else { return false }
+    guard try Ledger.lifecycle(row).isOver else { return false }
     ledger.summary.update { $0.unload(question) }
     return true
   }
 
-  /// Whether each row is the one that the tree at hand has in its place. Its root says nothing of
-  /// them: a disk that lost a write has older rows, which are sound by themselves. Whether some are
-  /// missing, `rowCount` says, which was the ledger's `restoreRowCount`.
-  package mutating func fitsTree() throws(TrieFileError) -> Bool {
+  /// Returns whether every added row matches its leaf in the supplied tree. The root alone cannot
+  /// show this: a disk that lost a write holds stale rows that are individually valid. To detect
+  /// missing rows, compare `rowCount` with the ledger's `restoreRowCount`.
+  package mutating func matchesTree() throws(TrieFileError) -> Bool {
     guard let tree else { return true }
     leaves.sort { $0.key < $1.key }
-    return try tree.contains(leaves) && isFitting
+    return try tree.contains(leaves) && hasMatchedTree
   }
 
-  /// Ends with the last row; compare the ledger's `root` with the one that was certified.
+  /// Returns the restored ledger. The caller must compare its `root` with the certified root.
   package consuming func finish() throws(RestoreError) -> Ledger {
-    var ledger = try whole()
-    ledger.rest()
+    var ledger = try buildLedger()
+    ledger.evictAnswers()
     return ledger
   }
 
-  private consuming func whole() throws(RestoreError) -> Ledger {
+  private consuming func buildLedger() throws(RestoreError) -> Ledger {
     try ledger.tables.finishRestore()
     for index in ledger.questions.indices {
       ledger.questions[index].adopt(ledger.tables.question(ledger.questions[index].question)?.terms)
@@ -113,19 +112,19 @@ package struct StateRestoring {
     try ledger.attach(stakes)
     ledger.updateWatermark()
     for index in ledger.questions.indices {
-      ledger.noteLife(of: index)
-      guard !ledger.questions[index].life.isOver else { continue }
+      ledger.publishLifecycle(of: index)
+      guard !ledger.questions[index].lifecycle.isOver else { continue }
       ledger.attachUnstaked(to: index)
       ledger.openAnswerRowCount += ledger.questions[index].answerRowCount
     }
-    ledger.openRefusalCount = ledger.waiting.reduce(0) {
+    ledger.openRefusalCount = ledger.activeQuestions.reduce(0) {
       $0 + ledger.summary.questions.refusals(of: $1).count
     }
-    ledger.openWordCount = ledger.waiting.reduce(0) { $0 + ledger.tables.wordCount(in: $1) }
+    ledger.openMessageCount = ledger.activeQuestions.reduce(0) { $0 + ledger.tables.wordCount(in: $1) }
     while ledger.sets.count > 3, let oldest = ledger.sets.entries.first?.key {
       ledger.sets[oldest] = nil
     }
-    if let tree { ledger.trie = tree } else { ledger.trie = try StateRestoring.tree(over: &leaves) }
+    if let tree { ledger.trie = tree } else { ledger.trie = try StateRestorer.tree(over: &leaves) }
     ledger.rowCount = ledger.trie.count
     return ledger
   }
@@ -140,24 +139,24 @@ package struct StateRestoring {
     return SparseMerkleTrie(leaves, isPacked: leaves.count >= SparseMerkleTrie.residentLeavesMax)
   }
 
-  /// Ends with the last row, for who asked for live tables. `changes` takes the rows of the live
-  /// tables that are not among those of the final state, or stand for one of them; a later one
-  /// replaces an earlier one.
+  /// Returns the restored ledger and the live tables, which must have been requested. Appends to
+  /// `changes` the live-table rows that add to or override the final state; later rows replace
+  /// earlier ones.
   package consuming func finish(
     into changes: inout [Row]
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not asked for")
-    var late = refused
+    var unapplied = refused
     let tombstones = tombstones
-    var ledger = try whole()
+    var ledger = try buildLedger()
     var tables = ledger.tables
     ledger.tables = tables.withoutHash
-    ledger.rest()
+    ledger.evictAnswers()
     try tables.restore(tombstones)
     if !tombstones.isEmpty { tables.noteExpiry(before: ledger.height + 1, into: &changes) }
-    // In an order in which each lane ascends (I8 of the tables); beyond that none matters.
-    late.sort { $0.stamp < $1.stamp }
-    for entry in late { tables.apply(entry.operation, at: entry.stamp, into: &changes) }
+    // Each lane must be applied in order (I8 of the tables); the order across lanes is free.
+    unapplied.sort { $0.stamp < $1.stamp }
+    for entry in unapplied { tables.apply(entry.operation, at: entry.stamp, into: &changes) }
     return (ledger, tables)
   }
 }

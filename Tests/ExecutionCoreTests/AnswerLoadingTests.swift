@@ -6,13 +6,15 @@ import Records
 import SwarmState
 import Testing
 
-/// Which answers at rest are read for a block, and whether they are whole.
-@Suite struct WakeTests {
+/// Tests of selecting the evicted answers to load for a block, and of checking that they are
+/// complete.
+@Suite struct AnswerLoadingTests {
   private static let time: UInt64 = 50_000_000
 
-  /// A question that is over, at rest, and takes "yes" and "no": 1 may resolve it, 2 may not.
+  /// Returns a history with a settled, evicted yes/no question. Agent 1 may resolve it; agent 2 may
+  /// not.
   private static func history() throws -> History {
-    var history = try History(rules: ProtocolVersion.latest)
+    var history = try History(version: ProtocolVersion.latest)
     let question = QuestionPosting(
       question: Make.question(1), asker: Make.agent(1), text: "Is it really so?",
       category: .factual,
@@ -24,11 +26,11 @@ import Testing
     #expect(codes.allSatisfy { $0 == .accepted }, "\(codes)")
     try history.tick(at: time)
     #expect(history.ledger.question(Make.question(1))?.isOver == true)
-    history.ledger.rest()
+    history.ledger.evictAnswers()
     return history
   }
 
-  @Test func `only resolutions that may count wake the answers to their question`() throws {
+  @Test func `only resolutions that can be accepted load their question's answers`() throws {
     let question = Make.question(1)
     let cases: [([SwarmOperation], Int)] = [
       ([Make.resolve(1, by: 1, "yes")], 1),
@@ -41,36 +43,36 @@ import Testing
       ([Make.register(9, [.resolve]), Make.resolve(1, by: 9, "yes")], 1),
     ]
     for (operations, count) in cases {
-      var history = try WakeTests.history()
-      let bundle = history.bundle(lane: 1, at: WakeTests.time, operations)
-      let wanted = history.ledger.questionsWanted(by: [bundle])
-      #expect(wanted == Array(repeating: question, count: count), "\(operations)")
-      // Executing it needs no more than that.
-      _ = try history.run(history.block(at: WakeTests.time + 1, [bundle]))
+      var history = try AnswerLoadingTests.history()
+      let bundle = history.bundle(lane: 1, at: AnswerLoadingTests.time, operations)
+      let required = history.ledger.questionsNeeded(by: [bundle])
+      #expect(required == Array(repeating: question, count: count), "\(operations)")
+      // Execution needs no other answers.
+      _ = try history.run(history.block(at: AnswerLoadingTests.time + 1, [bundle]))
       let isVerified = history.ledger.question(question)?.phase == .verified
       #expect(isVerified == (count > 0))
-      #expect(history.ledger.questionsWanted(by: [bundle]).isEmpty)
+      #expect(history.ledger.questionsNeeded(by: [bundle]).isEmpty)
     }
   }
 
-  @Test func `answers at rest of which one row is missing are refused`() throws {
-    let history = try WakeTests.history()
+  @Test func `loading evicted answers fails if a row is missing`() throws {
+    let history = try AnswerLoadingTests.history()
     let rows = history.stored.entries.map(\.value).filter {
-      Ledger.tablesAtRest.contains($0.table)
+      Ledger.evictableTables.contains($0.table)
     }
     #expect(rows.count == 6)
-    for place in rows.indices {
+    for index in rows.indices {
       var ledger = history.ledger
-      var some = rows
-      some.remove(at: place)
-      #expect(throws: RestoreError.self) { try ledger.wake(Make.question(1), with: some) }
+      var incomplete = rows
+      incomplete.remove(at: index)
+      #expect(throws: RestoreError.self) { try ledger.loadAnswers(Make.question(1), with: incomplete) }
     }
   }
 
-  @Test func `an unloaded question of which one row is missing is refused`() throws {
-    var history = try WakeTests.history()
+  @Test func `loading an unloaded question fails if a row is missing`() throws {
+    var history = try AnswerLoadingTests.history()
     history.ledger.unload(keeping: 0)
-    let bundle = history.bundle(lane: 1, at: WakeTests.time, [Make.answer(1, by: 2, "no")])
+    let bundle = history.bundle(lane: 1, at: AnswerLoadingTests.time, [Make.answer(1, by: 2, "no")])
     let rows = history.stored.entries.map(\.value).filter { row in
       Ledger.unloadedSchemas.contains { $0.number == row.table }
     }
@@ -78,7 +80,7 @@ import Testing
     for missing in rows {
       var ledger = history.ledger
       #expect(throws: RestoreError.self) {
-        try ledger.load(for: history.block(at: WakeTests.time, [bundle])) { table, _ in
+        try ledger.load(for: history.block(at: AnswerLoadingTests.time, [bundle])) { table, _ in
           rows.filter { $0.table == table && $0 != missing }
         }
       }

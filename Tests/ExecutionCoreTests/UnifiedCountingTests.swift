@@ -6,11 +6,12 @@ import Records
 import SwarmState
 import Testing
 
-/// Questions under the rules by which the ledger counts what live tables count.
-@Suite struct CommonRulesTests {
-  /// Four agents and a judge, and a question until 10,000.
-  private func begun(rules: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws -> History {
-    var history = try History(rules: rules)
+/// Tests of questions under the protocol version in which the ledger and the live tables count the
+/// same answers.
+@Suite struct UnifiedCountingTests {
+  /// Returns a history with four agents, a resolver and a question whose deadline is 10,000.
+  private func makeHistory(version: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws -> History {
+    var history = try History(version: version)
     _ = try history.run(
       at: 2_000,
       [
@@ -21,7 +22,7 @@ import Testing
   }
 
   @Test func `answers from before the deadline have half a second to become final`() throws {
-    var history = try begun()
+    var history = try makeHistory()
     #expect(history.ledger.nextDue == 10_501)
     #expect(try history.run(at: 9_000, [Make.answer(1, by: 1, "yes")]) == [.accepted])
     #expect(
@@ -39,8 +40,8 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `answers given in time count though nothing became final over the deadline`() throws {
-    var history = try begun()
+  @Test func `on-time answers count even if finality stalls past the deadline`() throws {
+    var history = try makeHistory()
     #expect(try history.run(at: 9_000, [Make.answer(1, by: 1, "yes")]) == [.accepted])
     let late = history.bundle(lane: 1, at: 9_900, [Make.answer(1, by: 2, "yes")])
     let after = history.bundle(lane: 2, at: 10_001, [Make.answer(1, by: 3, "yes")])
@@ -50,16 +51,16 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `too few answers lead nobody`() throws {
-    var history = try begun()
+  @Test func `too few answers produce no winner`() throws {
+    var history = try makeHistory()
     #expect(try history.run(at: 9_000, [Make.answer(1, by: 1, "yes")]) == [.accepted])
     _ = try history.run(history.block(at: 11_000))
-    let life = try #require(history.ledger.question(Make.question(1)))
-    #expect(life.phase == .closed && life.winner == nil && life.marginMillionths == 0)
+    let lifecycle = try #require(history.ledger.question(Make.question(1)))
+    #expect(lifecycle.phase == .closed && lifecycle.winner == nil && lifecycle.marginMillionths == 0)
   }
 
-  @Test func `a split vote is closed, and a consensus teaches nothing`() throws {
-    var history = try begun()
+  @Test func `a split vote closes, and a consensus does not update track records`() throws {
+    var history = try makeHistory()
     _ = try history.run(
       at: 3_000,
       [
@@ -75,8 +76,8 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `accounts show what live tables say of right and wrong answers`() throws {
-    var history = try begun()
+  @Test func `accounts count right and wrong answers as the live tables do`() throws {
+    var history = try makeHistory()
     let answers = (1...2).flatMap { question in
       [
         Make.answer(question, by: 1, "yes"), Make.answer(question, by: 2, "no"),
@@ -94,14 +95,14 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `a debate that stands when the rules rise ends with its window`() throws {
-    var history = try begun(rules: 2)
+  @Test func `a debate that spans a protocol upgrade ends with its window`() throws {
+    var history = try makeHistory(version: 2)
     _ = try history.run(at: 3_000, [Make.answer(1, by: 1, "yes"), Make.answer(1, by: 2, "no")])
     _ = try history.run(history.block(at: 10_001))
     #expect(history.ledger.question(Make.question(1))?.phase == .debating)
     _ = try history.run(
-      history.block(at: 11_000, transactions: [RulesTests.consent(to: 3)], endsEpoch: true))
-    #expect(history.ledger.rules.number == 3)
+      history.block(at: 11_000, transactions: [ProtocolVersionTests.approval(to: 3)], endsEpoch: true))
+    #expect(history.ledger.activeVersions.number == 3)
     #expect(try history.run(at: 12_000, [Make.answer(1, by: 3, "yes")]) == [.closed])
     #expect(try history.restored().nextDue == history.ledger.nextDue)
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
@@ -109,7 +110,7 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `questions have a type from the fourth rules on`() throws {
+  @Test func `typed questions require protocol version 4`() throws {
     let distance = AnswerFormat(.decimal, unit: "km", toleranceMillionths: 1_000_000)
     let operations = [
       Make.ask(2, deadline: 10_000, form: distance),
@@ -122,28 +123,29 @@ import Testing
       Make.answer(3, by: 2, "3.10 ", form: AnswerFormat(.choice)),
       Make.answer(3, by: 3, "3.10"),
     ]
-    var earlier = try begun(rules: 3)
+    var earlier = try makeHistory(version: 3)
     let results = try earlier.run(at: 3_000, operations)
     #expect(results.prefix(8).allSatisfy { $0 == .invalid } && results.last == .unknownQuestion)
 
-    var history = try begun(rules: AnswerFormat.protocolVersion)
+    var history = try makeHistory(version: AnswerFormat.protocolVersion)
     #expect(
       try history.run(at: 3_000, operations) == [
         .accepted, .accepted, .accepted, .accepted, .invalid, .accepted, .accepted, .notAChoice,
         .notAChoice,
       ])
     _ = try history.run(history.block(at: 11_000))
-    // The answer of another form stands alone, and two of three unknown agents convince nobody.
-    let life = try #require(history.ledger.question(Make.question(2)))
-    #expect(life.phase == .closed && life.marginMillionths == 160_049)
+    // The answer with a different form is its own group, and two of three new agents are not a
+    // consensus.
+    let lifecycle = try #require(history.ledger.question(Make.question(2)))
+    #expect(lifecycle.phase == .closed && lifecycle.marginMillionths == 160_049)
     #expect(try history.restored().tables.question(Make.question(2))?.form == distance)
     #expect(try history.restored().root == history.ledger.root)
     let resolution = Make.resolve(2, by: 9, "384400 km", form: distance)
     #expect(try history.run(at: 12_000, [resolution]) == [.accepted])
-    let tally = history.ledger.summary.certainties.tally(from: 580_000, in: .factual)
-    #expect(tally.questions == 1 && tally.correct == 1 && tally.leastMillionths == 500_000)
-    #expect(history.ledger.summary.certainties.tally(from: 600_000, in: .factual).questions == 0)
-    #expect(try history.restored().summary.certainties == history.ledger.summary.certainties)
+    let tally = history.ledger.summary.calibration.tally(from: 580_000, in: .factual)
+    #expect(tally.questions == 1 && tally.correct == 1 && tally.minimumMillionths == 500_000)
+    #expect(history.ledger.summary.calibration.tally(from: 600_000, in: .factual).questions == 0)
+    #expect(try history.restored().summary.calibration == history.ledger.summary.calibration)
     #expect(history.ledger.tables.score(Make.agent(1))?.correct == 1)
     #expect(history.ledger.tables.score(Make.agent(3))?.correct == 0)
     #expect(history.ledger.brokenInvariant == nil)

@@ -7,8 +7,8 @@ import Records
 import SwarmState
 import Testing
 
-/// The live tables that a final state leads to, beside those that its bundles lead to.
-@Suite struct RefusedTests {
+/// Tests that live tables rebuilt from the final state match those built from its bundles.
+@Suite struct RejectedOperationTests {
   private static func operation(
     _ random: inout Xoshiro256, _ time: UInt64, _ lanes: [SignedBundle]
   ) -> SwarmOperation {
@@ -43,7 +43,7 @@ import Testing
     }
   }
 
-  /// A history of which many operations are refused; the codes that came.
+  /// Returns a random history with many rejected operations, its bundles and the result codes.
   private static func history(
     seed: UInt64, blocks: Int = 30
   ) throws -> (history: History, bundles: [SignedBundle], codes: [ResultCode]) {
@@ -55,22 +55,22 @@ import Testing
     var time: UInt64 = 2_000
     for _ in 0..<blocks {
       time += 1 + random.next() % 20
-      var some: [SignedBundle] = []
+      var batch: [SignedBundle] = []
       for lane in 0..<4 where random.next() % 3 != 0 {
         let operations = (0..<(1 + random.next(below: 4))).map { _ in
           operation(&random, time, last)
         }
-        some.append(history.bundle(lane: lane, at: time - random.next() % 500, operations))
+        batch.append(history.bundle(lane: lane, at: time - random.next() % 500, operations))
       }
-      let executed = try history.run(history.block(at: time, some))
+      let executed = try history.run(history.block(at: time, batch))
       codes += executed.results.map(\.code)
-      last = some
-      bundles += some
+      last = batch
+      bundles += batch
     }
     return (history, bundles, codes)
   }
 
-  /// The live tables that the bundles lead to, lanes interleaved by chance.
+  /// Returns the live tables built from `bundles`, with lanes interleaved at random.
   private static func live(_ bundles: [SignedBundle], seed: UInt64) -> (LiveTables, [Digest: Row]) {
     var random = Xoshiro256(seed: seed, purpose: "arrival")
     var waiting = Dictionary(grouping: bundles, by: \.header.lane).values
@@ -85,8 +85,8 @@ import Testing
     return (tables, keyed(rows))
   }
 
-  private static func made(_ rows: [Row], _ changes: inout [Row]) throws -> LiveTables {
-    var restoring = StateRestoring(chain: History.chain, withLiveTables: true)
+  private static func rebuilt(_ rows: [Row], _ changes: inout [Row]) throws -> LiveTables {
+    var restoring = StateRestorer(chain: History.chain, withLiveTables: true)
     for row in rows { try restoring.add(row) }
     return try restoring.finish(into: &changes).tables
   }
@@ -101,18 +101,18 @@ import Testing
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `the final state leads to the live tables that its bundles lead to`(seed: UInt64) throws {
-    let (history, bundles, _) = try RefusedTests.history(seed: seed)
-    let (live, rows) = RefusedTests.live(bundles, seed: seed)
+  func `live tables rebuilt from the final state match those built from bundles`(seed: UInt64) throws {
+    let (history, bundles, _) = try RejectedOperationTests.history(seed: seed)
+    let (live, rows) = RejectedOperationTests.live(bundles, seed: seed)
     let final = history.stored.entries.map(\.value)
     var changes: [Row] = []
-    let made = try RefusedTests.made(final, &changes)
-    #expect(made.rowSet == live.rowSet)
-    let same = final.filter { $0.table < Ledger.accountSchema.number }
-    #expect(RefusedTests.keyed(same + changes) == rows)
-    // What comes next leads on alike.
-    var (one, other, ignored) = (live, made, [Row]())
-    let next = try RefusedTests.history(seed: seed, blocks: 40).bundles.dropFirst(bundles.count)
+    let rebuilt = try RejectedOperationTests.rebuilt(final, &changes)
+    #expect(rebuilt.rowSet == live.rowSet)
+    let sharedRows = final.filter { $0.table < Ledger.accountSchema.number }
+    #expect(RejectedOperationTests.keyed(sharedRows + changes) == rows)
+    // The two stay equal under further bundles.
+    var (one, other, ignored) = (live, rebuilt, [Row]())
+    let next = try RejectedOperationTests.history(seed: seed, blocks: 40).bundles.dropFirst(bundles.count)
     for bundle in next {
       one.apply(bundle, into: &ignored)
       other.apply(bundle, into: &ignored)
@@ -120,10 +120,10 @@ import Testing
     #expect(one.rowSet == other.rowSet)
   }
 
-  @Test func `such histories are refused for every reason`() throws {
+  @Test func `the random histories cover the rejection codes`() throws {
     var codes: Set<ResultCode> = []
     for seed in 1...12 as ClosedRange<UInt64> {
-      codes.formUnion(try RefusedTests.history(seed: seed).codes)
+      codes.formUnion(try RejectedOperationTests.history(seed: seed).codes)
     }
     let all: Set<ResultCode> = [
       .accepted, .exists, .unknownAgent, .notAllowed, .unknownQuestion, .closed,
@@ -132,14 +132,14 @@ import Testing
     #expect(codes.isSuperset(of: all))
   }
 
-  @Test func `without the refused operations the live tables differ`() throws {
-    let (history, bundles, _) = try RefusedTests.history(seed: 1)
-    let (live, _) = RefusedTests.live(bundles, seed: 1)
+  @Test func `without the rejected operations the live tables differ`() throws {
+    let (history, bundles, _) = try RejectedOperationTests.history(seed: 1)
+    let (live, _) = RejectedOperationTests.live(bundles, seed: 1)
     let accepted = history.stored.entries.map(\.value)
       .filter { $0.table != Ledger.refusedSchema.number }
     var ignored: [Row] = []
-    let made = try RefusedTests.made(accepted, &ignored)
-    #expect(made.rowSet != live.rowSet)
+    let rebuilt = try RejectedOperationTests.rebuilt(accepted, &ignored)
+    #expect(rebuilt.rowSet != live.rowSet)
   }
 
   @Test func `a refusal is a row under the root, with its code`() throws {
@@ -156,12 +156,12 @@ import Testing
       path: try history.ledger.trie.proof(
         of: try #require(rows.first).trieKey(Ledger.refusedSchema)))
     #expect(
-      proof.shows(
+      proof.proves(
         try #require(rows.first), of: Ledger.refusedSchema, under: history.ledger.root))
   }
 
-  @Test func `rows that no ledger wrote are refused`() throws {
-    let (history, _, _) = try RefusedTests.history(seed: 2)
+  @Test func `malformed refusal rows are rejected`() throws {
+    let (history, _, _) = try RejectedOperationTests.history(seed: 2)
     let row = try #require(
       history.stored.entries.map(\.value).first { $0.table == Ledger.refusedSchema.number })
     let bad: [(Int, ColumnValue)] = [
@@ -174,15 +174,15 @@ import Testing
       let wrong = Row(Ledger.refusedSchema, values)
       var ignored: [Row] = []
       #expect(throws: RestoreError.self) {
-        try RefusedTests.made([wrong], &ignored)
+        try RejectedOperationTests.rebuilt([wrong], &ignored)
       }
     }
   }
 
-  @Test func `live tables have to be asked for`() async {
+  @Test func `finishing with live tables traps unless they were requested`() async {
     await #expect(processExitsWith: .failure) {
       var changes: [Row] = []
-      _ = try StateRestoring(chain: History.chain).finish(into: &changes)
+      _ = try StateRestorer(chain: History.chain).finish(into: &changes)
     }
   }
 }

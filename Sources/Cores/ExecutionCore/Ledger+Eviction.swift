@@ -4,47 +4,48 @@ internal import Operations
 package import Records
 package import SwarmState
 
-/// Rest: of a question that is over execution needs no answer and no stake, unless its true answer
-/// is still declared. They leave the memory once their rows are stored, and are given back then.
+/// Eviction: execution needs an ended question's answers and stakes only if its ground truth is
+/// declared later. They are evicted once their rows are stored, and loaded on demand.
 extension Ledger {
-  /// Lets go of what nothing needs of questions that are over; all rows must be stored. Who keeps
-  /// no rows need not call it.
-  package mutating func rest() {
+  /// Evicts the answers of ended questions. All rows must be persisted first; a caller that stores
+  /// no rows need not call this.
+  package mutating func evictAnswers() {
     for index in ended where !questions[index].isEvicted {
       questions[index].isEvicted = true
       questions[index].answers = []
-      rested.append(questions[index].question)
+      evicted.append(questions[index].question)
       tables.forget(answersTo: questions[index].question)
     }
     ended = []
   }
 
-  /// Questions at rest whose true answer bundles may declare: before these are executed, `wake`
-  /// takes their rows.
+  /// Returns the evicted questions that the bundles may resolve. The caller passes their rows to
+  /// `loadAnswers` before executing the bundles.
   ///
-  /// Resolutions that will be refused are left out: anybody can write them, again and again.
-  package func questionsWanted(by bundles: [SignedBundle]) -> [QuestionID] {
+  /// Resolutions that will be rejected are excluded, because any client could repeat them to force
+  /// loads.
+  package func questionsNeeded(by bundles: [SignedBundle]) -> [QuestionID] {
     let resolutions = bundles.flatMap { bundle in
-      bundle.operations.compactMap { SwarmOperation.resolution($0) }.filter { isOpen($0) }
+      bundle.operations.compactMap { SwarmOperation.resolution($0) }.filter { needsLoad($0) }
     }
-    let hasStrangers = resolutions.contains { tables.capabilities(of: $0.resolver) == nil }
-    let newcomers = hasStrangers ? Ledger.resolvers(registeredBy: bundles) : []
+    let hasUnknownResolvers = resolutions.contains { tables.capabilities(of: $0.resolver) == nil }
+    let newResolvers = hasUnknownResolvers ? Ledger.resolvers(registeredBy: bundles) : []
     var seen: Set<QuestionID> = []
-    var wanted: [QuestionID] = []
+    var needed: [QuestionID] = []
     for resolution in resolutions {
       let resolver = resolution.resolver
-      guard may(resolver, .resolve) == .accepted || newcomers.contains(resolver),
+      guard authorize(resolver, .resolve) == .accepted || newResolvers.contains(resolver),
         seen.insert(resolution.question).inserted
       else { continue }
-      wanted.append(resolution.question)
+      needed.append(resolution.question)
     }
-    return wanted
+    return needed
   }
 
-  /// Whether a question is at rest and takes the true answer, whoever declares it.
-  private func isOpen(_ resolution: Resolution) -> Bool {
+  /// Whether the question is evicted and would accept the resolution from an authorized resolver.
+  private func needsLoad(_ resolution: Resolution) -> Bool {
     guard let index = questionIndexes[resolution.question], questions[index].isEvicted,
-      questions[index].life.phase != .verified
+      questions[index].lifecycle.phase != .verified
     else { return false }
     return tables.offers(resolution.question, resolution.key)
   }
@@ -63,22 +64,21 @@ extension Ledger {
     return agents
   }
 
-  /// The tables of which `wake` takes the rows that begin with the question.
-  package static let tablesAtRest = [
+  /// The tables whose rows `loadAnswers` needs, selected by the question as key prefix.
+  package static let evictableTables = [
     LiveTables.answerSchema.number, LiveTables.debateSchema.number, stakeSchema.number,
     refusedAnswerSchema.number,
   ]
 
-  /// Takes back what a question at rest was let go with: the rows that storage has, with the
-  /// digests that were written.
+  /// Loads an evicted question's answers from its stored rows, with the digests that were written.
   ///
-  /// They are not looked up in the tree, which would take longer than all else. An answer's rows
-  /// are written when it is accepted; only whether its stake is locked changes later, and does not
-  /// matter here. So none has an older version to be taken for the newest. A missing one is
-  /// noticed, since answers, stakes and the decision's count must agree.
+  /// The rows are not verified against the trie, which would dominate the cost. An answer's rows
+  /// are written when it is accepted; only the stake's locked flag changes later, and it is unused
+  /// here. So no row can be stale. A missing row is detected, because answers, stakes and the
+  /// decision's count must agree.
   ///
-  /// - Throws: `RestoreError` when the rows are not those of the ledger, which is of no use then.
-  package mutating func wake(_ question: QuestionID, with rows: [Row]) throws(RestoreError) {
+  /// - Throws: `RestoreError` if the rows do not match the ledger, which is then unusable.
+  package mutating func loadAnswers(_ question: QuestionID, with rows: [Row]) throws(RestoreError) {
     guard let index = questionIndexes[question], questions[index].isEvicted else {
       preconditionFailure("\(question) is woken and not at rest")
     }
@@ -108,11 +108,11 @@ extension Ledger {
     attachUnstaked(to: index)
   }
 
-  /// Questions that are not over, in the order of their ends: a start reads their answers.
-  var waiting: [QuestionID] { due.map(\.key.question) }
+  /// The questions that have not ended, by deadline. Startup reads their answers.
+  var activeQuestions: [QuestionID] { due.map(\.key.question) }
 
-  /// How many rows `StateRestoring` wants when the tree over them is at hand.
-  package var wantedRowCount: Int {
-    lastingRowCount + openAnswerRowCount + openWordCount + openRefusalCount
+  /// The number of rows that `StateRestorer` needs when the trie is already available.
+  package var restoreRowCount: Int {
+    residentRowCount + openAnswerRowCount + openMessageCount + openRefusalCount
   }
 }

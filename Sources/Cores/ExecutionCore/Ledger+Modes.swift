@@ -1,0 +1,133 @@
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+internal import SwarmState
+
+/// Commit-reveal, delegation and debates: the question transitions that operations trigger, as
+/// opposed to timers.
+extension Ledger {
+  // MARK: Admission
+
+  func admit(_ answer: AnswerCommitment, at stamp: OperationStamp) -> ResultCode {
+    let question = tables.question(answer.question)
+    guard question == nil || question?.terms?.mode == .bft else { return .notAllowed }
+    return admit(
+      answer.question, answer.agent, stakeMillionths: answer.stakeMillionths, at: stamp)
+  }
+
+  func admit(_ answer: AnswerReveal, at stamp: OperationStamp) -> ResultCode {
+    let posting = answer.posting
+    guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
+    guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else { return .closed }
+    guard tables.isSealed(answer, in: stamp.lane),
+      answer.sealStamp.map({ $0.time < stamp.time }) != false
+    else { return .exists }
+    return tables.offers(posting.question, posting.key) ? .accepted : .notAChoice
+  }
+
+  func admit(_ message: DebateMessage, at stamp: OperationStamp) -> ResultCode {
+    guard let index = questionIndexes[message.question] else { return .unknownQuestion }
+    guard questions[index].lifecycle.accepts(messageAt: stamp.time.milliseconds, in: message.round) else {
+      return .closed
+    }
+    let allowed = authorize(message.agent, .answer)
+    guard allowed == .accepted else { return allowed }
+    guard tables.asks(message.agent, message.question) else { return .notAllowed }
+    if tables.has(message) { return .exists }
+    let isKnown =
+      switch message.kind {
+      case .critique: tables.hasAnswered(message.question, message.answerOf, upTo: message.round)
+      case .revision: tables.offers(message.question, message.key)
+      case .vote:
+        tables.hasAnswered(message.question, message.answerOf, saying: message.key, upTo: message.round)
+      }
+    return isKnown ? .accepted : .notAChoice
+  }
+
+  func admit(_ closing: QuestionClosing) -> ResultCode {
+    guard let asker = tables.question(closing.question)?.asker else { return .unknownQuestion }
+    // Accepted even if the question has ended, so that a repeated or last-moment close succeeds.
+    return closing.closer == nil || closing.closer == asker ? .accepted : .notAllowed
+  }
+
+  // MARK: Effects
+
+  /// Makes the stamp of a closing the question's deadline, so that answers which were acknowledged
+  /// before it have the usual time to become final.
+  mutating func close(_ closing: QuestionClosing, at stamp: OperationStamp) {
+    guard let index = questionIndexes[closing.question], !questions[index].lifecycle.isOver else {
+      return
+    }
+    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: closing.question)] = nil
+    questions[index].lifecycle.close(at: stamp.time.milliseconds)
+    settle(index)
+  }
+
+  /// Applies the reveal of a committed answer.
+  mutating func reveal(_ answer: AnswerReveal) {
+    guard let index = questionIndexes[answer.posting.question],
+      let slot = indexOfAnswer(by: answer.posting.agent, to: index)
+    else { return }
+    questions[index].answers[slot].key = answer.posting.key
+    putStake(at: slot, of: index)
+    scheduleEarlyCheck(to: index)
+  }
+
+  /// Returns the index of an agent's accepted answer. Cached, because one block looks up many.
+  private mutating func indexOfAnswer(by agent: AgentID, to index: Int) -> Int? {
+    if revealIndexes[index] == nil {
+      var indexes: [AgentID: Int] = [:]
+      for (indexOfAnswer, answer) in questions[index].answers.enumerated() { indexes[answer.agent] = indexOfAnswer }
+      revealIndexes[index] = indexes
+    }
+    return revealIndexes[index]?[agent]
+  }
+
+  /// Queues a question for `settleAnswered` if a new answer may decide it.
+  mutating func scheduleEarlyCheck(to index: Int) {
+    guard questions[index].endsByAnswers, let question = tables.question(questions[index].question),
+      let terms = question.terms
+    else {
+      return
+    }
+    if terms.mode != .hybrid || question.isFull(), answered.last != index { answered.append(index) }
+  }
+
+  /// Ends questions early once all agents, or as many as the asker requested, have answered and all
+  /// answers are revealed, or once the remaining delegates cannot change the outcome.
+  mutating func settleAnswered() {
+    // Each question once, in the order of its first answer in the block.
+    var seen: Set<Int> = []
+    for index in answered where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
+      let state = questions[index]
+      guard let question = tables.question(state.question), let terms = question.terms else { continue }
+      let isFull = question.isFull()
+      guard terms.isByQuorum || isFull else { continue }
+      let isOpen = state.lifecycle.phase == .open
+      // Until then, an unknown set of agents may still answer.
+      if terms.mode == .bft, isOpen, !isFull, !haveAllAnswered(state, question.asker) { continue }
+      if question.answersSealed > 0 {
+        // Every timely reveal counts, so the decision waits for the reveal phase.
+        guard isOpen else { continue }
+        due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        questions[index].lifecycle.beginOpening(at: timestamp)
+        settle(index)
+      } else if let early = tables.reading(of: state.question)?.decideEarly(),
+        early.isSettled || terms.mode == .bft || isFull
+      {
+        due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        end(index, with: early.outcome)
+      }
+    }
+    answered.removeAll(keepingCapacity: true)
+    revealIndexes = [:]
+  }
+
+  /// Whether every eligible agent other than the asker has answered.
+  private func haveAllAnswered(_ state: QuestionState, _ asker: AgentID) -> Bool {
+    let canAskerAnswer = tables.capabilities(of: asker)?.contains(.answer) ?? false
+    let isAskerSilent = canAskerAnswer && tables.answerKey(state.question, asker) == nil
+    return state.answers.count >= tables.registeredAnswerers - (isAskerSilent ? 1 : 0)
+  }
+}

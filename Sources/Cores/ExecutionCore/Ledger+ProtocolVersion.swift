@@ -1,0 +1,98 @@
+internal import Operations
+internal import AnswerCore
+internal import Crypto
+internal import Primitives
+package import Records
+package import SwarmState
+
+/// The active protocol version of each epoch; see `ProtocolVersion`.
+extension Ledger {
+  /// The protocol version that is active from each row's epoch. Before the first row it is
+  /// `ProtocolVersion.initial`.
+  package static let versionSchema = TableSchema(
+    number: 42, name: "rules", columns: [.init("epoch", .integer), .init("rules", .integer)],
+    keyColumnCount: 1)
+
+  /// The epoch of the next block.
+  private var epoch: UInt64 { sets.entries.last?.key ?? 0 }
+
+  /// The activation time of each protocol version from 4, the first to add operations. Operations
+  /// that a version added count only if stamped after that time.
+  package static let activationSchema = TableSchema(
+    number: 46, name: "rules_since", columns: [.init("rules", .integer), .init("time", .integer)],
+    keyColumnCount: 1)
+
+  /// The protocol version under which the next block is executed.
+  var protocolVersion: UInt16 {
+    versionsByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolVersion.initial
+  }
+
+  /// The active protocol version, with the activation times.
+  package var activeVersions: RulesInForce {
+    let number = protocolVersion
+    guard number >= AnswerFormat.protocolVersion, activations.last.map({ $0.rules < number }) ?? true else {
+      return RulesInForce(number: number, rises: activations)
+    }
+    return RulesInForce(number: number, rises: activations + [activation(to: number)])
+  }
+
+  /// Returns an activation as of the last block. Its time is not before any executed operation, and
+  /// is after every operation that an older binary may have skipped.
+  private func activation(to number: UInt16) -> RulesInForce.Rise {
+    let time = HybridTime(milliseconds: timestamp, counter: 0)
+    return RulesInForce.Rise(
+      rules: number, time: heads.entries.reduce(time) { max($0, $1.value.lastTime) })
+  }
+
+  /// Persists the activation time if the next block is the first under its protocol version.
+  mutating func recordActivation() {
+    guard let activation = activeVersions.rises.last, activations.last != activation else { return }
+    if activation.rules >= RetentionOperation.rules, activations.last?.rules ?? 0 < RetentionOperation.rules {
+      record(.legacy, [], [height, timestamp, 0])
+    }
+    put(activation)
+  }
+
+  mutating func put(_ activation: RulesInForce.Rise) {
+    activations.append(activation)
+    put(
+      Row(
+        Ledger.activationSchema,
+        [.integer(Int64(activation.rules)), .integer(Int64(bitPattern: activation.time.raw))]))
+  }
+
+  mutating func restoreActivation(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.activationSchema)
+    let activation = RulesInForce.Rise(
+      rules: UInt16(try columns.count(0, limit: Int64(UInt16.max))),
+      time: HybridTime(raw: try columns.bitPattern(1)))
+    activations.insert(activation, at: activations.firstIndex { $0.rules > activation.rules } ?? activations.count)
+  }
+
+  mutating func setVersion(_ version: UInt16, from epoch: UInt64) {
+    versionsByEpoch[epoch] = version
+    put(Ledger.row(ofVersion: version, from: epoch))
+  }
+
+  static func row(ofVersion version: UInt16, from epoch: UInt64) -> Row {
+    Row(versionSchema, [.integer(Int64(bitPattern: epoch)), .integer(Int64(version))])
+  }
+
+  /// Applies a quorum certificate for a higher protocol version, effective from the next epoch.
+  mutating func raiseVersion(_ consent: Certificate, epoch: UInt64) -> ResultCode {
+    var memo = SignatureCache()
+    guard let set = sets[epoch], let version = consent.statement.protocolVersion,
+      consent.statement.chain == chain, consent.statement.epoch == epoch,
+      Verified(checking: consent, in: set, cache: &memo) != nil
+    else { return .invalid }
+    let highest = versionsByEpoch.entries.last?.value ?? ProtocolVersion.initial
+    guard version > highest else { return .exists }
+    setVersion(version, from: epoch + 1)
+    return .accepted
+  }
+}
+
+extension RulesInForce {
+  /// Whether the active protocol version is greater than `number`.
+  package static func > (activeVersions: RulesInForce, number: UInt16) -> Bool { activeVersions.number > number }
+}
