@@ -3,28 +3,28 @@ import Primitives
 import Records
 import Testing
 
-/// Followers that change nodes at random while bundles spread in any order that puts causes first,
-/// and nodes restart: each sees every bundle once, causes first.
+/// A randomized test in which subscribers switch nodes, nodes restart and bundles replicate in any
+/// causal order. Each subscriber must see every bundle once, in causal order.
 @Suite struct ManyNodesTests {
-  /// A bundle: its place, and how much its node held when it was made.
+  /// A bundle's lane and number, with its node's frontier when it was written.
   private struct Bundle {
     let lane: Int
     let number: UInt64
-    let causes: [UInt64]
+    let dependencies: [UInt64]
   }
 
   private struct Node {
-    /// All that came, as it lies on the disk.
+    /// All received bundles, in storage order.
     var disk: [Bundle] = []
     var held: [UInt64]
     var arrivals: Arrivals<Bundle>
   }
 
-  private struct Follower {
+  private struct Subscriber {
     var node: Int
-    var course: FeedReader
-    /// What it was shown of each lane, without any cursor.
-    var shown: [UInt64]
+    var reader: FeedReader
+    /// The last delivered bundle number per lane, tracked independently of the cursor.
+    var delivered: [UInt64]
   }
 
   private static let lanes = (0..<5).map {
@@ -33,17 +33,17 @@ import Testing
 
   private var random: Xoshiro256
   private var nodes: [Node] = []
-  private var followers: [Follower] = []
-  /// Every bundle by its lane.
-  private var made: [[Bundle]]
+  private var subscribers: [Subscriber] = []
+  /// All bundles, by lane.
+  private var written: [[Bundle]]
   private var limits = ArrivalLimits()
 
   init() {
     random = Xoshiro256(seed: 0)
-    made = Self.lanes.map { _ in [] }
+    written = Self.lanes.map { _ in [] }
   }
 
-  private mutating func begin(_ seed: UInt64) {
+  private mutating func setUp(_ seed: UInt64) {
     random = Xoshiro256(seed: seed, purpose: "followers")
     limits.operations = 1 + random.next(below: 40)
     for _ in Self.lanes {
@@ -52,11 +52,11 @@ import Testing
         Node(held: held, arrivals: Arrivals(holding: Frontier(), limits: limits)))
     }
     for _ in 0..<6 {
-      followers.append(
-        Follower(
+      subscribers.append(
+        Subscriber(
           node: random.next(below: nodes.count),
-          course: FeedReader(after: SwarmPosition(), by: .lanes),
-          shown: Self.lanes.map { _ in 0 }))
+          reader: FeedReader(after: SwarmPosition(), by: .lanes),
+          delivered: Self.lanes.map { _ in 0 }))
     }
   }
 
@@ -69,52 +69,52 @@ import Testing
 
   private mutating func write(at node: Int) {
     let bundle = Bundle(
-      lane: node, number: nodes[node].held[node] + 1, causes: nodes[node].held)
-    made[node].append(bundle)
+      lane: node, number: nodes[node].held[node] + 1, dependencies: nodes[node].held)
+    written[node].append(bundle)
     store(bundle, at: node)
   }
 
-  /// A node takes the next bundle of a lane, if there is one whose causes it holds.
-  private mutating func spread(_ lane: Int, to node: Int) {
+  /// Stores the lane's next bundle at a node, if it exists and the node has its dependencies.
+  private mutating func replicate(_ lane: Int, to node: Int) {
     let held = nodes[node].held
-    guard held[lane] < UInt64(made[lane].count) else { return }
-    let bundle = made[lane][Int(held[lane])]
-    if zip(bundle.causes, held).allSatisfy({ $0 <= $1 }) { store(bundle, at: node) }
+    guard held[lane] < UInt64(written[lane].count) else { return }
+    let bundle = written[lane][Int(held[lane])]
+    if zip(bundle.dependencies, held).allSatisfy({ $0 <= $1 }) { store(bundle, at: node) }
   }
 
   private mutating func restart(_ node: Int) throws {
     var frontier = Frontier()
     for (lane, number) in zip(Self.lanes, nodes[node].held) { frontier[lane] = number }
     nodes[node].arrivals = Arrivals(holding: frontier, limits: limits)
-    // Whom it served begins anew, too.
-    for follower in followers.indices where followers[follower].node == node {
-      try change(follower, to: node)
+    // The node's subscribers reconnect.
+    for subscriber in subscribers.indices where subscribers[subscriber].node == node {
+      try reconnect(subscriber, to: node)
     }
   }
 
-  private mutating func change(_ follower: Int, to node: Int) throws {
-    // Nothing but the text of the cursor comes along.
-    let cursor = try #require(SwarmPosition(followers[follower].course.seen.description))
-    followers[follower].course = FeedReader(after: cursor, by: .lanes)
-    followers[follower].node = node
+  private mutating func reconnect(_ subscriber: Int, to node: Int) throws {
+    // Only the cursor string carries over.
+    let cursor = try #require(SwarmPosition(subscribers[subscriber].reader.seen.description))
+    subscribers[subscriber].reader = FeedReader(after: cursor, by: .lanes)
+    subscribers[subscriber].node = node
   }
 
-  /// Shows a follower some of what comes next; whether there was anything.
-  private mutating func show(_ follower: Int) -> Bool {
-    let node = nodes[followers[follower].node]
-    switch followers[follower].course.next(in: node.arrivals, before: node.arrivals.end) {
+  /// Delivers some pending bundles to a subscriber. Returns whether any were pending.
+  private mutating func deliver(_ subscriber: Int) -> Bool {
+    let node = nodes[subscribers[subscriber].node]
+    switch subscribers[subscriber].reader.next(in: node.arrivals, before: node.arrivals.end) {
     case .arrival:
-      if let bundle = followers[follower].course.take(from: node.arrivals) {
-        check(bundle, at: follower)
+      if let bundle = subscribers[subscriber].reader.read(from: node.arrivals) {
+        check(bundle, at: subscriber)
       }
     case .bundles:
-      let seen = followers[follower].course.seen
+      let seen = subscribers[subscriber].reader.seen
       let missing = node.disk.filter { seen[Self.lanes[$0.lane]] < $0.number }
       #expect(!missing.isEmpty)
       for bundle in missing.prefix(1 + random.next(below: 5)) {
         let part = PositionPart.lane(Self.lanes[bundle.lane])
-        if followers[follower].course.take(part, to: bundle.number, operationCount: 1) {
-          check(bundle, at: follower)
+        if subscribers[subscriber].reader.read(part, to: bundle.number, operationCount: 1) {
+          check(bundle, at: subscriber)
         }
       }
     case .end: return false
@@ -125,37 +125,37 @@ import Testing
     return true
   }
 
-  private mutating func check(_ bundle: Bundle, at follower: Int) {
-    let shown = followers[follower].shown
-    #expect(bundle.number == shown[bundle.lane] + 1, "lost, or shown twice")
-    #expect(zip(bundle.causes, shown).allSatisfy { $0 <= $1 }, "shown before its causes")
-    followers[follower].shown[bundle.lane] = bundle.number
+  private mutating func check(_ bundle: Bundle, at subscriber: Int) {
+    let delivered = subscribers[subscriber].delivered
+    #expect(bundle.number == delivered[bundle.lane] + 1, "lost, or shown twice")
+    #expect(zip(bundle.dependencies, delivered).allSatisfy { $0 <= $1 }, "shown before its causes")
+    subscribers[subscriber].delivered[bundle.lane] = bundle.number
   }
 
   private mutating func run(_ seed: UInt64) throws {
-    begin(seed)
+    setUp(seed)
     for _ in 0..<600 {
       let node = random.next(below: nodes.count)
-      let follower = random.next(below: followers.count)
+      let subscriber = random.next(below: subscribers.count)
       switch random.next(below: 40) {
       case 0..<10: write(at: node)
-      case 10..<25: spread(random.next(below: nodes.count), to: node)
-      case 25..<37: _ = show(follower)
-      case 37..<39: try change(follower, to: node)
+      case 10..<25: replicate(random.next(below: nodes.count), to: node)
+      case 25..<37: _ = deliver(subscriber)
+      case 37..<39: try reconnect(subscriber, to: node)
       default: try restart(node)
       }
     }
-    for _ in 0..<made.reduce(0, { $0 + $1.count }) {
-      for node in nodes.indices { for lane in made.indices { spread(lane, to: node) } }
+    for _ in 0..<written.reduce(0, { $0 + $1.count }) {
+      for node in nodes.indices { for lane in written.indices { replicate(lane, to: node) } }
     }
-    for follower in followers.indices {
-      while show(follower) {}
-      #expect(followers[follower].shown == made.map { UInt64($0.count) })
+    for subscriber in subscribers.indices {
+      while deliver(subscriber) {}
+      #expect(subscribers[subscriber].delivered == written.map { UInt64($0.count) })
     }
   }
 
   @Test(arguments: UInt64(1)...60)
-  func `each follower sees every bundle once, causes first`(seed: UInt64) throws {
+  func `each subscriber sees every bundle once, in causal order`(seed: UInt64) throws {
     var trial = self
     try trial.run(seed)
   }

@@ -58,7 +58,7 @@ extension World {
     else { return false }
     switch followers.clients[client].course.next(in: feed, before: feed.end) {
     case .arrival:
-      if let bundle = followers.clients[client].course.take(from: feed) { show(bundle, to: client) }
+      if let bundle = followers.clients[client].course.read(from: feed) { show(bundle, to: client) }
     case .bundles:
       let seen = followers.clients[client].course.seen
       let found = nodes[index].disk.bundles(after: seen, countMax: 5) ?? []
@@ -67,8 +67,8 @@ extension World {
       }
       for bundle in found {
         let (lane, number) = (bundle.header.lane, bundle.header.number)
-        guard feed.include(lane, number) else { break }
-        let isNew = followers.clients[client].course.take(
+        guard feed.contains(lane, number) else { break }
+        let isNew = followers.clients[client].course.read(
           .lane(lane), to: number, operationCount: bundle.operations.count)
         if isNew { show(bundle, to: client) }
       }

@@ -1,107 +1,106 @@
 package import Records
 
-/// Why a follower has to list anew.
+/// The reason a subscriber must list the current state again.
 package enum ResetReason: String, CaseIterable, Sendable {
-  /// What follows its cursor is not held here any more.
+  /// This node no longer has the history after the cursor.
   case expired
-  /// More follows its cursor than is read for one follower.
+  /// The backlog after the cursor exceeds the read limit per subscriber.
   case behind
-  /// Two lanes, or two versions of one, go by the name that its cursor has for them.
+  /// A lane id in the cursor matches two lanes, or two branches of one.
   case forked
 }
 
 /// One subscriber's reader of a node's change feed. It resumes after a cursor that any node has
 /// issued.
 ///
-/// The follower goes through this node's order of arrival, is shown what it has not seen, and
-/// passes over what it was shown elsewhere: its cursor may be ahead of this node, and may name
-/// lanes that nobody here knows. What is older than the arrivals that are kept is read from the
-/// disk first, where it lies in the same order.
+/// The reader follows this node's arrival order and skips entries that another node has delivered:
+/// the cursor may be ahead of this node, and may refer to lanes unknown here. Entries older than
+/// the buffered arrivals are read first from disk, which has the same order.
 ///
 /// ```
-/// behind what is kept: bundles from the disk ─► final blocks from the disk ─► arrivals ─► the end
-///          └─ not held, or too much ─► reset ─────────────────────────────────────────────┘
+/// older than the buffer: bundles from disk ─► final blocks from disk ─► arrivals ─► end
+///          └─ pruned, or too many ─► reset ──────────────────────────────────────────┘
 /// ```
 ///
 /// Invariants:
-/// - **F3** Everything that the follower wants is shown once, causes first, also when it changes
-///   nodes. Only a reset breaks that, and the follower is told.
+/// - **F3** Every subscribed entry is delivered exactly once, in causal order, even if the
+///   subscriber changes nodes. Only a reset breaks this, and the subscriber is notified of it.
 ///
 /// `ManyNodesTests` and the simulator's `events-come-once` check F3.
 package struct FeedReader: Sendable {
-  /// Operations that are read from the disk for a follower, beyond which it lists anew.
+  /// The maximum number of operations read from disk for a subscriber before it is reset.
   package static let operationsReadMax = 200_000
 
-  /// What comes next for a follower.
+  /// The reader's next action.
   package enum Step: Hashable, Sendable {
-    /// An arrival that is kept: `take` gives it.
+    /// Read a buffered arrival with `read`.
     case arrival
-    /// Bundles that are read from the disk, in the order in which they came: all that `seen` lacks.
+    /// Read all bundles after `seen` from disk, in arrival order.
     case bundles
-    /// Final blocks that are read from the disk, from the height of `seen` on.
+    /// Read final blocks from disk, starting at the height of `seen`.
     case blocks
-    /// Nothing: these parts of the history do not reach back to the cursor.
+    /// Reset the subscriber: these parts of the history cannot resume from the cursor.
     case reset(PositionParts, ResetReason)
-    /// Nothing more before the place that was asked about.
+    /// Nothing remains before the requested end offset.
     case end
   }
 
-  /// The parts of positions that it goes by.
+  /// The position parts that this reader tracks.
   package let parts: PositionParts
-  /// The follower's cursor: everything through it was shown, here or elsewhere, or is not wanted.
+  /// The subscriber's cursor: everything up to it was delivered by some node, or filtered out.
   package private(set) var seen: SwarmPosition
-  /// The next arrival; `nil` until it is known which one that is.
-  private var place: UInt64?
+  /// The offset of the next arrival; `nil` until it is looked up.
+  private var offset: UInt64?
   private var operationsRead = 0
 
-  /// Begins behind a cursor.
+  /// Starts after a cursor.
   package init(after cursor: SwarmPosition, by parts: PositionParts) {
     self.parts = parts
     seen = cursor.limited(to: parts)
   }
 
-  /// Whether the follower has seen elsewhere what is not yet here.
+  /// Returns whether the subscriber has seen entries that this node does not have yet.
   package func isAhead(of position: SwarmPosition) -> Bool {
     let position = position.limited(to: parts)
     if seen == position { return false }
-    var both = position
-    both.join(seen)
-    return both != position
+    var merged = position
+    merged.join(seen)
+    return merged != position
   }
 
-  /// Says what comes next, of what stands before `end`.
+  /// Returns the next action, considering only arrivals before `end`.
   package mutating func next<Content>(
     in arrivals: Arrivals<Content>, before end: UInt64
   ) -> Step {
-    if let place, place >= arrivals.first { return place < end ? .arrival : .end }
-    place = nil
-    if arrivals.isGone(after: seen, parts.intersection(.revision)) {
+    if let offset, offset >= arrivals.first { return offset < end ? .arrival : .end }
+    offset = nil
+    if arrivals.isEvicted(after: seen, parts.intersection(.revision)) {
       return .reset(.revision, .expired)
     }
     if parts.contains(.lanes) {
-      if arrivals.isDoubtful(seen) { return .reset(parts, .forked) }
+      if arrivals.isAmbiguous(seen) { return .reset(parts, .forked) }
       if operationsRead > FeedReader.operationsReadMax { return .reset(parts, .behind) }
-      if arrivals.isGone(after: seen, .lanes) { return .bundles }
+      if arrivals.isEvicted(after: seen, .lanes) { return .bundles }
     }
-    if arrivals.isGone(after: seen, parts.intersection(.height)) { return .blocks }
+    if arrivals.isEvicted(after: seen, parts.intersection(.height)) { return .blocks }
     operationsRead = 0
-    let next = arrivals.place(after: seen, parts)
-    place = next
+    let next = arrivals.offset(after: seen, parts)
+    offset = next
     return next < end ? .arrival : .end
   }
 
-  /// Goes past the next arrival; gives it if it is new to the follower.
-  package mutating func take<Content>(from arrivals: Arrivals<Content>) -> Content? {
-    guard let place else { preconditionFailure("nobody asked what comes next") }
-    let (part, number, content) = arrivals[place]
-    self.place = place + 1
+  /// Advances past the next arrival, and returns it if it is new to the subscriber.
+  package mutating func read<Content>(from arrivals: Arrivals<Content>) -> Content? {
+    guard let offset else { preconditionFailure("nobody asked what comes next") }
+    let (part, number, content) = arrivals[offset]
+    self.offset = offset + 1
     guard parts.contains(part.kind), arrivals.isNew(part, number, after: seen) else { return nil }
     seen.advance(part, to: number)
     return content
   }
 
-  /// Goes past something that was read from the disk; whether it is new to the follower.
-  package mutating func take(
+  /// Advances past an entry read from disk, and returns whether it is new to the subscriber.
+  package mutating func read(
     _ part: PositionPart, to number: UInt64, operationCount: Int
   ) -> Bool {
     operationsRead += operationCount
@@ -110,16 +109,16 @@ package struct FeedReader: Sendable {
     return true
   }
 
-  /// Goes on behind a position which has behind it all arrivals before `place`. After a reset that
-  /// is done for the parts that it named.
+  /// Seeks to a position that covers all arrivals before `offset`. After a reset, pass the parts
+  /// that were reset.
   package mutating func move(
-    _ moved: PositionParts, to position: SwarmPosition, before place: UInt64
+    _ moved: PositionParts, to position: SwarmPosition, before offset: UInt64
   ) {
     var next = position.limited(to: parts.intersection(moved))
     next.join(seen.limited(to: parts.subtracting(moved)))
     seen = next
     operationsRead = 0
-    // What is left out of one part may be new in another.
-    self.place = moved.isSuperset(of: parts) ? place : nil
+    // The skipped range may contain new arrivals of the other parts.
+    self.offset = moved.isSuperset(of: parts) ? offset : nil
   }
 }

@@ -1,15 +1,15 @@
 package import Records
 
-/// A part of positions that one kind of arrivals moves.
+/// One component of a position, advanced by one kind of arrival.
 package enum PositionPart: Hashable, Sendable {
-  /// How much there is of a lane.
+  /// The last bundle number of a lane.
   case lane(LaneID)
   /// The last final height.
   case height
-  /// The revision of the control state.
+  /// The control-plane revision.
   case revision
 
-  /// The parts among which it is.
+  /// The option that selects this part.
   package var kind: PositionParts {
     switch self {
     case .lane: .lanes
@@ -19,7 +19,7 @@ package enum PositionPart: Hashable, Sendable {
   }
 }
 
-/// The parts of positions that matter to somebody.
+/// A selection of position components.
 package struct PositionParts: OptionSet, Hashable, Sendable {
   package let rawValue: UInt8
 
@@ -27,16 +27,15 @@ package struct PositionParts: OptionSet, Hashable, Sendable {
     self.rawValue = rawValue
   }
 
-  /// The lanes.
   package static let lanes = PositionParts(rawValue: 1)
   /// The last final height.
   package static let height = PositionParts(rawValue: 2)
-  /// The revision of the control state.
+  /// The control-plane revision.
   package static let revision = PositionParts(rawValue: 4)
 }
 
 extension SwarmPosition {
-  /// How far a part is.
+  /// The value of one component.
   package subscript(part: PositionPart) -> UInt64 {
     switch part {
     case .lane(let lane): self[lane]
@@ -45,7 +44,7 @@ extension SwarmPosition {
     }
   }
 
-  /// Raises a part to `number` when that is further.
+  /// Raises a part to `number` if that is higher.
   package mutating func advance(_ part: PositionPart, to number: UInt64) {
     switch part {
     case .lane(let lane): advance(lane, to: number)
@@ -54,7 +53,7 @@ extension SwarmPosition {
     }
   }
 
-  /// The position with nothing but some parts.
+  /// Returns the position with all other parts cleared.
   package func limited(to parts: PositionParts) -> SwarmPosition {
     var position = self
     if !parts.contains(.lanes) { position.removeLanes() }

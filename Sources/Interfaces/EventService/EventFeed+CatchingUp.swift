@@ -92,7 +92,7 @@ extension EventFeed {
       subscription.course.next(in: arrivals, before: goal.place) == .arrival
     {
       effort -= 1
-      guard let occurrence = subscription.course.take(from: arrivals) else { continue }
+      guard let occurrence = subscription.course.read(from: arrivals) else { continue }
       add(occurrence, for: audience, to: &draft)
     }
     var isBookmarkDue = false
@@ -183,9 +183,9 @@ extension EventFeed {
     for bundle in bundles {
       let header = bundle.header
       // What has not been told to this thread comes with the arrivals.
-      guard arrivals.include(header.lane, header.number) else { break }
+      guard arrivals.contains(header.lane, header.number) else { break }
       hasNext = true
-      let isNew = subscription.course.take(
+      let isNew = subscription.course.read(
         .lane(header.lane), to: header.number, operationCount: header.operationCount)
       if isNew { add(FeedUpdate(.bundle(bundle)), for: subscription.audience, to: &draft) }
       guard draft.isFull else { continue }
@@ -208,7 +208,7 @@ extension EventFeed {
         let events = found.events.filter { $0.height > height && $0.height <= last }
         var draft = BatchDraft()
         feed.add(FeedUpdate(.block(events)), for: subscription.audience, to: &draft)
-        _ = subscription.course.take(.height, to: last, operationCount: events.count)
+        _ = subscription.course.read(.height, to: last, operationCount: events.count)
         if draft.count > 0 { _ = feed.give(draft, to: subscription) }
         return true
       }

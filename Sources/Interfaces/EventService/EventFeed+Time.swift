@@ -16,7 +16,7 @@ extension EventFeed {
     }
     let now = backend.now
     // Changes of members up to the revision of the last call have been told since.
-    arrivals.reach(revision: revisions.present)
+    arrivals.advance(revision: revisions.present)
     revisions.present = backend.controlPlane.controlRevision
     if let due = look?.at, due <= now { lookAround(at: now) }
     speak(at: now)
