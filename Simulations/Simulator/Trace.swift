@@ -109,7 +109,7 @@ extension GossipMessage {
     case .progress(let progress): LaneProgress.tag(progress) ^ 0x201
     case .proof(let proof): proof.first.digest.words.0 ^ 0x202
     case .lazy(let isLazy): isLazy ? 0x203 : 0x204
-    case .knowing(let voters, let message): voters.content ^ message.auditTag
+    case .withVoters(let voters, let message): voters.contentHash ^ message.auditTag
     }
   }
 
@@ -119,7 +119,7 @@ extension GossipMessage {
     case .progress(let progress): "progress \(LaneProgress.text(progress))"
     case .lazy(let isLazy): isLazy ? "lazy" : "not lazy"
     case .proof(let proof): "proof against \(proof.lane.digest.short)"
-    case .knowing(let voters, let message):
+    case .withVoters(let voters, let message):
       "\(message.traceText), voters by entry \(voters.index)"
     }
   }

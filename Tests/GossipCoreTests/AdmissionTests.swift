@@ -5,137 +5,137 @@ import Primitives
 import Records
 import Testing
 
-@Suite struct `Admission of bundles` {
+@Suite struct AdmissionTests {
   @Test func `bundles are applied in the order of their numbers`() {
-    var rig = Rig.connected()
-    let bundles = (0..<4).map { _ in rig.left.write() }
-    #expect(rig.receive(bundles[2], bundles[1]) == [])
-    #expect(rig.gossip.parkedCount == 2)
-    #expect(rig.receive(bundles[0]) == [1, 2, 3])
-    #expect(rig.receive(bundles[3]) == [4])
-    #expect(rig.gossip.parkedCount == 0)
-    #expect(rig.gossip.brokenInvariant == nil)
+    var harness = Harness.connected()
+    let bundles = (0..<4).map { _ in harness.left.write() }
+    #expect(harness.receive(bundles[2], bundles[1]) == [])
+    #expect(harness.gossip.parkedCount == 2)
+    #expect(harness.receive(bundles[0]) == [1, 2, 3])
+    #expect(harness.receive(bundles[3]) == [4])
+    #expect(harness.gossip.parkedCount == 0)
+    #expect(harness.gossip.brokenInvariant == nil)
   }
 
-  @Test func `a bundle that is held already is only counted`() {
-    var rig = Rig.connected()
-    let bundle = rig.left.write()
-    #expect(rig.receive(bundle, bundle) == [1])
-    #expect(rig.receive(bundle) == [])
-    #expect(rig.gossip.counters.duplicates == 2)
+  @Test func `a duplicate bundle is only counted`() {
+    var harness = Harness.connected()
+    let bundle = harness.left.write()
+    #expect(harness.receive(bundle, bundle) == [1])
+    #expect(harness.receive(bundle) == [])
+    #expect(harness.gossip.counters.duplicates == 2)
   }
 
   @Test func `a bundle waits for its context`() {
-    var rig = Rig.connected()
-    let cause = rig.right.write()
-    let effect = rig.left.write(
-      context: [rig.right.end], at: HybridTime(milliseconds: Place.wall, counter: 0))
-    #expect(rig.receive(effect) == [])
-    #expect(rig.receive(cause, from: rig.rightPeer) == [1, 1])
-    #expect(rig.effects.delivered.map(\.value.header.node) == [rig.right.node, rig.left.node])
+    var harness = Harness.connected()
+    let cause = harness.right.write()
+    let effect = harness.left.write(
+      context: [harness.right.end], at: HybridTime(milliseconds: Fixture.wall, counter: 0))
+    #expect(harness.receive(effect) == [])
+    #expect(harness.receive(cause, from: harness.rightPeer) == [1, 1])
+    #expect(harness.effects.delivered.map(\.value.header.node) == [harness.right.node, harness.left.node])
   }
 
-  @Test func `a bundle not later than its context is applied, here as everywhere`() {
-    var rig = Rig.connected()
-    let cause = rig.right.write(at: HybridTime(milliseconds: Place.wall, counter: 5))
-    let effect = rig.left.write(
-      context: [rig.right.end], at: HybridTime(milliseconds: Place.wall, counter: 5))
-    #expect(rig.receive(cause, from: rig.rightPeer) == [1])
-    #expect(rig.receive(effect) == [1])
-    #expect(rig.gossip.fault(of: rig.left.lane) == nil)
+  @Test func `a bundle is applied even if its timestamp is not after its context's`() {
+    var harness = Harness.connected()
+    let cause = harness.right.write(at: HybridTime(milliseconds: Fixture.wall, counter: 5))
+    let effect = harness.left.write(
+      context: [harness.right.end], at: HybridTime(milliseconds: Fixture.wall, counter: 5))
+    #expect(harness.receive(cause, from: harness.rightPeer) == [1])
+    #expect(harness.receive(effect) == [1])
+    #expect(harness.gossip.fault(of: harness.left.lane) == nil)
   }
 
   @Test func `a wrong sequence freezes the lane at its number`() {
-    var rig = Rig.connected()
-    let first = rig.left.write()
-    var other = rig.left
+    var harness = Harness.connected()
+    let first = harness.left.write()
+    var other = harness.left
     other.write("a", "b", "c")
-    let wrong = rig.left.write("x", skippingSequence: 3)
-    #expect(rig.receive(first, wrong) == [1])
-    #expect(rig.gossip.fault(of: rig.left.lane) == .invalidBundle(number: 2))
-    #expect(rig.gossip.counters.invalid == 1)
-    #expect(rig.receive(rig.left.write()) == [])
+    let wrong = harness.left.write("x", skippingSequence: 3)
+    #expect(harness.receive(first, wrong) == [1])
+    #expect(harness.gossip.fault(of: harness.left.lane) == .invalidBundle(number: 2))
+    #expect(harness.gossip.counters.invalid == 1)
+    #expect(harness.receive(harness.left.write()) == [])
   }
 
-  @Test func `a time that goes back freezes the lane`() {
-    var rig = Rig.connected()
-    let first = rig.left.write(at: HybridTime(milliseconds: Place.wall, counter: 9))
-    let second = rig.left.write(at: HybridTime(milliseconds: Place.wall, counter: 9))
-    #expect(rig.receive(first, second) == [1])
-    #expect(rig.gossip.fault(of: rig.left.lane) == .invalidBundle(number: 2))
+  @Test func `a non-increasing timestamp freezes the lane`() {
+    var harness = Harness.connected()
+    let first = harness.left.write(at: HybridTime(milliseconds: Fixture.wall, counter: 9))
+    let second = harness.left.write(at: HybridTime(milliseconds: Fixture.wall, counter: 9))
+    #expect(harness.receive(first, second) == [1])
+    #expect(harness.gossip.fault(of: harness.left.lane) == .invalidBundle(number: 2))
   }
 
-  @Test func `a bundle ahead of the time waits until that has come`() {
-    var rig = Rig.connected()
-    let bundle = rig.left.write(
-      at: HybridTime(milliseconds: Place.wall + 1 + 500 + 200, counter: 0))
-    #expect(rig.receive(bundle) == [])
-    #expect(rig.gossip.counters.future == 1)
-    #expect(rig.gossip.nextDeadline <= .origin + .milliseconds(201))
-    _ = rig.wait(until: 200)
-    #expect(rig.number(rig.left) == 0)
-    _ = rig.wait(until: 201)
-    #expect(rig.number(rig.left) == 1)
+  @Test func `a bundle from the future waits until it is within the clock skew bound`() {
+    var harness = Harness.connected()
+    let bundle = harness.left.write(
+      at: HybridTime(milliseconds: Fixture.wall + 1 + 500 + 200, counter: 0))
+    #expect(harness.receive(bundle) == [])
+    #expect(harness.gossip.counters.future == 1)
+    #expect(harness.gossip.nextDeadline <= .origin + .milliseconds(201))
+    _ = harness.wait(until: 200)
+    #expect(harness.number(harness.left) == 0)
+    _ = harness.wait(until: 201)
+    #expect(harness.number(harness.left) == 1)
   }
 
-  @Test func `a chain that does not name its predecessor is not applied`() {
-    var rig = Rig.connected()
-    var other = rig.left
-    let first = rig.left.write("one")
+  @Test func `a bundle with the wrong predecessor hash is not applied`() {
+    var harness = Harness.connected()
+    var other = harness.left
+    let first = harness.left.write("one")
     other.write("another")
     let second = other.write()
-    #expect(rig.receive(first, second) == [1])
-    #expect(rig.number(rig.left) == 1)
-    #expect(rig.effects.pulls.map(\.request.first) == [1], "the contradiction is asked for")
+    #expect(harness.receive(first, second) == [1])
+    #expect(harness.number(harness.left) == 1)
+    #expect(harness.effects.pulls.map(\.request.first) == [1], "the contradiction is asked for")
   }
 
-  @Test func `strangers and other swarms are counted and dropped`() {
-    var rig = Rig.connected()
-    var stranger = Author(9)
-    #expect(rig.receive(stranger.write()) == [])
-    let foreign = rig.right.write(swarm: SwarmID(named: "other", in: Place.cluster))
-    #expect(rig.receive(foreign) == [])
-    #expect(rig.gossip.counters.foreign == 2)
-    #expect(rig.gossip.head(of: stranger.lane) == nil)
+  @Test func `bundles of non-members and other swarms are counted and dropped`() {
+    var harness = Harness.connected()
+    var nonMember = Author(9)
+    #expect(harness.receive(nonMember.write()) == [])
+    let foreign = harness.right.write(swarm: SwarmID(named: "other", in: Fixture.cluster))
+    #expect(harness.receive(foreign) == [])
+    #expect(harness.gossip.counters.foreign == 2)
+    #expect(harness.gossip.head(of: nonMember.lane) == nil)
   }
 
-  @Test func `what is next takes the room of what is further on`() {
+  @Test func `the next bundle evicts a later parked one`() {
     var limits = GossipLimits()
     limits.parkedPerLaneMax = 2
-    var rig = Rig.connected(limits: limits)
-    rig.right.write()
-    let first = rig.left.write(
-      context: [rig.right.end], at: HybridTime(milliseconds: Place.wall, counter: 0))
-    let rest = (0..<3).map { _ in rig.left.write() }
-    #expect(rig.receive(rest[0], rest[1], rest[2]) == [])
-    #expect(rig.gossip.counters.parkedDropped == 1)
-    #expect(rig.receive(first) == [])
-    #expect(rig.gossip.counters.parkedDropped == 2)
-    #expect(rig.gossip.parkedCount == 2)
-    #expect(rig.gossip.brokenInvariant == nil)
+    var harness = Harness.connected(limits: limits)
+    harness.right.write()
+    let first = harness.left.write(
+      context: [harness.right.end], at: HybridTime(milliseconds: Fixture.wall, counter: 0))
+    let later = (0..<3).map { _ in harness.left.write() }
+    #expect(harness.receive(later[0], later[1], later[2]) == [])
+    #expect(harness.gossip.counters.parkedDropped == 1)
+    #expect(harness.receive(first) == [])
+    #expect(harness.gossip.counters.parkedDropped == 2)
+    #expect(harness.gossip.parkedCount == 2)
+    #expect(harness.gossip.brokenInvariant == nil)
   }
 
   @Test func `parked bytes stay within their bound`() {
     var limits = GossipLimits()
     limits.parkedBytesMax = 2_000
-    var rig = Rig.connected(limits: limits)
-    rig.left.write()
-    for _ in 0..<10 { _ = rig.receive(rig.left.write()) }
-    #expect(rig.gossip.parkedCount == 3)
-    #expect(rig.gossip.brokenInvariant == nil)
+    var harness = Harness.connected(limits: limits)
+    harness.left.write()
+    for _ in 0..<10 { _ = harness.receive(harness.left.write()) }
+    #expect(harness.gossip.parkedCount == 3)
+    #expect(harness.gossip.brokenInvariant == nil)
   }
 
-  @Test func `a bundle of the own lane that the node lost is reported`() {
-    var rig = Rig.connected()
-    #expect(rig.receive(rig.author.write()) == [])
-    #expect(rig.effects.ownLaneAhead == rig.author.end)
+  @Test func `a bundle that the node lost from its own lane is reported`() {
+    var harness = Harness.connected()
+    #expect(harness.receive(harness.author.write()) == [])
+    #expect(harness.effects.ownLaneAhead == harness.author.end)
   }
 
-  @Test func `a mere claim about the own lane makes the node ask and nothing more`() {
-    var rig = Rig.connected()
-    rig.tell(rig.author.lane, 40)
-    #expect(rig.effects.ownLaneAhead == nil)
-    #expect(rig.effects.pulls.map(\.request.lane) == [rig.author.lane])
-    #expect(rig.effects.pulls.map(\.request.first) == [1])
+  @Test func `an unproven claim about the node's own lane only triggers a pull`() {
+    var harness = Harness.connected()
+    harness.advertise(harness.author.lane, 40)
+    #expect(harness.effects.ownLaneAhead == nil)
+    #expect(harness.effects.pulls.map(\.request.lane) == [harness.author.lane])
+    #expect(harness.effects.pulls.map(\.request.first) == [1])
   }
 }

@@ -5,7 +5,7 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `Gossip messages on the wire` {
+@Suite struct MessageTests {
   static func messages() -> [GossipMessage] {
     var random = Xoshiro256(seed: 5, purpose: "messages")
     let progress = (0..<5).map { _ in
@@ -19,32 +19,32 @@ import Wire
     var other = one
     let proof = EquivocationProof(
       checking: one.write("a").value.signedHeader, against: other.write("b").value.signedHeader)
-    let voters = VotersMark(index: 1_000, content: 77)
+    let voters = VotersVersion(index: 1_000, contentHash: 77)
     let hello = GossipMessage.hello(
       .init(
-        version: GossipMessage.version, cluster: Place.cluster, swarm: Place.swarm,
+        version: GossipMessage.version, cluster: Fixture.cluster, swarm: Fixture.swarm,
         progress: progress))
     return [
       .lazy(true), .lazy(false),
-      hello, .knowing(voters, hello), .knowing(voters, .progress(progress)),
-      .hello(.init(version: 7, cluster: Place.cluster, swarm: Place.swarm, progress: [])),
+      hello, .withVoters(voters, hello), .withVoters(voters, .progress(progress)),
+      .hello(.init(version: 7, cluster: Fixture.cluster, swarm: Fixture.swarm, progress: [])),
       .progress(progress), .progress([]),
     ] + [proof.map { .proof($0) }].compactMap(\.self)
   }
 
-  @Test(arguments: messages()) func `every message comes back as it was`(
+  @Test(arguments: messages()) func `every message round-trips`(
     message: GossipMessage
   ) throws {
     #expect(try GossipMessage(decoding: message.encoded) == message)
   }
 
-  @Test func `only a greeting and progress are said knowing voters`() {
-    let voters = VotersMark(index: 1, content: 2)
-    let nested = GossipMessage.knowing(voters, .knowing(voters, .progress([])))
+  @Test func `only hello and progress messages can carry a voter set mark`() {
+    let voters = VotersVersion(index: 1, contentHash: 2)
+    let nested = GossipMessage.withVoters(voters, .withVoters(voters, .progress([])))
     #expect(throws: WireError.unknownTag(4)) { try GossipMessage(decoding: nested.encoded) }
   }
 
-  @Test(arguments: messages()) func `no beginning of a message is one`(message: GossipMessage) {
+  @Test(arguments: messages()) func `truncation and trailing bytes are rejected`(message: GossipMessage) {
     let bytes = message.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try GossipMessage(decoding: Array(bytes[..<count])) }
@@ -52,7 +52,7 @@ import Wire
     #expect(throws: WireError.trailingBytes) { try GossipMessage(decoding: bytes + [0]) }
   }
 
-  @Test(arguments: messages()) func `a changed byte is refused or is another message`(
+  @Test(arguments: messages()) func `a mutated message is rejected or decodes differently`(
     message: GossipMessage
   ) {
     var random = Xoshiro256(seed: 9, purpose: "mutations")
@@ -60,14 +60,14 @@ import Wire
     for index in bytes.indices {
       var changed = bytes
       changed[index] ^= UInt8(random.next(in: 1...255))
-      // Refused, or another message: one form for each.
+      // Rejection is valid; the encoding is canonical, so anything else must differ.
       if let other = try? GossipMessage(decoding: changed) {
         #expect(other != message, "byte \(index)")
       }
     }
   }
 
-  @Test func `progress out of order, synced beyond applied or of nothing is refused`() {
+  @Test func `progress that is unsorted, zero or synced beyond applied is rejected`() {
     let low = LaneID(digest: Digest(words: 1, 0, 0, 0))
     let high = LaneID(digest: Digest(words: 2, 0, 0, 0))
     func encoded(_ entries: [(LaneID, UInt64, UInt64)]) -> [UInt8] {
@@ -93,7 +93,7 @@ import Wire
     }
   }
 
-  @Test func `a proof of nothing is refused`() {
+  @Test func `a proof with identical headers is rejected`() {
     var one = Author(4)
     let header = one.write("a").value.signedHeader
     var writer = WireWriter()
@@ -105,13 +105,13 @@ import Wire
     #expect(throws: WireError.self) { try GossipMessage(decoding: message.bytes) }
   }
 
-  @Test func `an unknown tag is refused by name`() {
+  @Test func `an unknown tag is rejected and named in the error`() {
     #expect(throws: WireError.unknownTag(77)) { try GossipMessage(decoding: [77]) }
   }
 
-  @Test func `a pull request comes back as it was and no beginning of it is one`() throws {
+  @Test func `a pull request round-trips, and every truncation is rejected`() throws {
     let request = PullRequest(
-      swarm: Place.swarm, lane: Author(2).lane, first: 300, last: 70_000, bytesMax: 1 << 20)
+      swarm: Fixture.swarm, lane: Author(2).lane, first: 300, last: 70_000, bytesMax: 1 << 20)
     let bytes = request.encoded
     #expect(bytes.count <= PullRequest.encodedBytesMax)
     #expect(try PullRequest(decoding: bytes) == request)
@@ -120,11 +120,11 @@ import Wire
     }
   }
 
-  @Test(arguments: [(UInt64(0), UInt64(5)), (6, 5)]) func `an empty pull is refused`(
+  @Test(arguments: [(UInt64(0), UInt64(5)), (6, 5)]) func `an empty pull is rejected`(
     first: UInt64, last: UInt64
   ) {
     var writer = WireWriter()
-    writer.write(Place.swarm.identifier)
+    writer.write(Fixture.swarm.identifier)
     writer.write(Author(2).lane.digest)
     writer.writeVariable(first)
     writer.writeVariable(last)

@@ -149,9 +149,9 @@ extension World {
   func checkShown(_ message: GossipMessage, by index: Int) {
     let progress: [LaneProgress]
     switch message {
-    case .hello(let hello), .knowing(_, .hello(let hello)): progress = hello.progress
-    case .progress(let news), .knowing(_, .progress(let news)): progress = news
-    case .proof, .knowing, .lazy: return
+    case .hello(let hello), .withVoters(_, .hello(let hello)): progress = hello.progress
+    case .progress(let news), .withVoters(_, .progress(let news)): progress = news
+    case .proof, .withVoters, .lazy: return
     }
     guard liars[index] == nil else { return }
     let own = ownLane(of: index)

@@ -12,6 +12,6 @@ extension World {
     probes[.strangerRefused] += counters.foreign
     ledger.spread.deliveries += counters.applied
     ledger.spread.duplicates += counters.duplicates
-    ledger.spread.handedOn += counters.handedOn
+    ledger.spread.handedOn += counters.forwarded
   }
 }

@@ -22,8 +22,8 @@ extension World {
     checkShown(send.message, by: index)
     let content: Message.Content
     switch send.message {
-    case .hello, .knowing(_, .hello): content = .greeting(bytes)
-    case .progress, .proof, .knowing, .lazy: content = .control(bytes)
+    case .hello, .withVoters(_, .hello): content = .greeting(bytes)
+    case .progress, .proof, .withVoters, .lazy: content = .control(bytes)
     }
     post(content, index, to)
   }

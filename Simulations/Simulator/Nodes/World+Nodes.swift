@@ -300,7 +300,7 @@ extension World {
     return hasEvents
   }
 
-  private func load(_ wanted: GossipEffects.HeaderWanted, at index: Int) {
+  private func load(_ wanted: GossipEffects.HeaderRequest, at index: Int) {
     guard let stored = nodes[index].disk.held(wanted.position) else { return }
     probes[.headerLoaded] += 1
     let delay = TimeSpan.microseconds(diskRandom.next(in: 50...2_000))

@@ -4,7 +4,7 @@ internal import Primitives
 package import Records
 
 extension Gossip {
-  /// Takes bundles that a peer sent, or that the node itself held before its lanes were made again.
+  /// Receives bundles from a peer, or bundles that this node held before its lanes were rebuilt.
   package mutating func receive(
     _ bundles: [Verified<SignedBundle>], from peer: PeerIndex, _ arrival: BundleArrival,
     at now: Moment, into effects: inout GossipEffects
@@ -16,7 +16,8 @@ extension Gossip {
     if mayUnblock { applyParked(at: now, into: &effects) }
   }
 
-  /// Judges one bundle; true when a lane moved or froze: others may have waited for that.
+  /// Applies, parks or rejects a bundle. Returns true if its lane advanced or froze, which may
+  /// unblock parked bundles.
   private mutating func admit(
     _ bundle: Verified<SignedBundle>, from peer: PeerIndex, _ arrival: BundleArrival,
     at now: Moment, into effects: inout GossipEffects
@@ -28,8 +29,8 @@ extension Gossip {
     }
     guard let index = lane(of: header) else { return false }
     if lanes[index].fault != nil {
-      if let mayMove = admitAgreed(bundle, arrival, inLane: index) { return mayMove }
-      return contradict(lanes[index].refused, with: bundle, inLane: index, into: &effects)
+      if let mayAdvance = admitAgreed(bundle, arrival, inLane: index) { return mayAdvance }
+      return detectFork(lanes[index].refused, with: bundle, inLane: index, into: &effects)
     }
     if header.number <= lanes[index].number {
       compare(bundle.value.signedHeader, inLane: index, into: &effects)
@@ -40,36 +41,36 @@ extension Gossip {
       return false
     }
     if header.number == lanes[index].number + 1, header.previous != lanes[index].digest {
-      seekEvidence(inLane: index, at: lanes[index].number, from: peer, now, into: &effects)
+      requestEvidence(inLane: index, at: lanes[index].number, from: peer, now, into: &effects)
       return false
     }
     if header.number == lanes[index].number + 1,
       tryApply(bundle, inLane: index, at: now, into: &effects)
     {
-      handOn(bundle, from: peer, arrival, into: &effects)
+      forward(bundle, from: peer, arrival, into: &effects)
       return true
     }
     guard lanes[index].fault == nil else { return false }
     let parked = lanes[index].parked[header.number]?.bundle.value.signedHeader
-    if contradict(parked, with: bundle, inLane: index, into: &effects) { return true }
-    if park(bundle, inLane: index) { handOn(bundle, from: peer, arrival, into: &effects) }
+    if detectFork(parked, with: bundle, inLane: index, into: &effects) { return true }
+    if park(bundle, inLane: index) { forward(bundle, from: peer, arrival, into: &effects) }
     return false
   }
 
-  /// Freezes a lane of which two bundles for one place came, of which neither is applied; false
-  /// when they are no such two.
+  /// Freezes the lane if two different unapplied bundles have the same number, and returns whether
+  /// it forked.
   ///
-  /// Without this a node could be given a bundle that never becomes due, and everybody else another
-  /// one that honest lanes then build on: it would wait for those lanes for ever.
-  private mutating func contradict(
-    _ present: SignedHeader?, with bundle: Verified<SignedBundle>, inLane index: Int,
+  /// Otherwise an author could send this node a bundle that never becomes applicable, and all other
+  /// nodes one that honest lanes then depend on. This node would wait for those lanes forever.
+  private mutating func detectFork(
+    _ existing: SignedHeader?, with bundle: Verified<SignedBundle>, inLane index: Int,
     into effects: inout GossipEffects
   ) -> Bool {
-    guard let present, present.header.number == bundle.value.header.number,
-      present.digest != bundle.value.digest
+    guard let existing, existing.header.number == bundle.value.header.number,
+      existing.digest != bundle.value.digest
     else { return false }
-    take(
-      EquivocationProof(checking: present, against: bundle.value.signedHeader), into: &effects)
+    acceptProof(
+      EquivocationProof(checking: existing, against: bundle.value.signedHeader), into: &effects)
     return lanes[index].isForked
   }
 
@@ -77,7 +78,7 @@ extension Gossip {
     members.binarySearch(for: node) { $0 } != nil
   }
 
-  /// The index of a member's lane, which is listed now if it was not.
+  /// Returns the index of a member's lane, adding the lane if it is new.
   private mutating func lane(of header: BundleHeader) -> Int? {
     let origin = LaneState.Origin(node: header.node, epoch: header.epoch)
     if let index = laneIndexes[header.lane] {
@@ -90,7 +91,7 @@ extension Gossip {
     return lanes.count - 1
   }
 
-  /// What stands between a bundle and its lane.
+  /// The result of validating a lane's next bundle.
   private enum Verdict {
     case apply
     case wait
@@ -98,36 +99,38 @@ extension Gossip {
     case invalid
   }
 
-  private func judge(_ header: BundleHeader, inLane index: Int, at now: Moment) -> Verdict {
+  private func validate(_ header: BundleHeader, inLane index: Int, at now: Moment) -> Verdict {
     guard header.firstSequence == lanes[index].lastSequence + 1,
       header.firstTime > lanes[index].lastTime
     else { return .invalid }
     for position in header.context {
       guard let other = laneIndexes[position.lane] else { return .wait }
-      // Nodes may hold different bundles of a lane that forked: what depends on it need not wait
-      // for the one version that will never come here.
+      // Nodes may hold different branches of a forked lane, so a dependent bundle must not wait for
+      // a branch that will never arrive here.
       if lanes[other].isForked { continue }
       guard lanes[other].number >= position.number else { return .wait }
-      // Its time is not compared with theirs. Nodes know the times of different parts of a lane,
-      // and what one of them holds back all others build on. An honest node's clock has seen all
-      // that it names, and who stamps itself before its causes harms its own operations alone.
+      // The timestamp is not compared with those of the dependencies. Nodes know the timestamps of
+      // different parts of a lane, so one could hold back a bundle that all others build on. An
+      // honest node's clock is past all its dependencies, and a node that backdates a bundle harms
+      // only its own operations.
     }
     let limit = now.wallMilliseconds + limits.futureMillisecondsMax
     if header.lastTime.milliseconds > limit {
       let wait = TimeSpan.milliseconds(header.lastTime.milliseconds - limit)
-      // Not all of it at once: the time may jump ahead.
-      return .waitForClock(now.instant + min(wait, limits.clockPeriod))
+      // Wait in steps, because the wall clock may jump forward.
+      return .waitForClock(now.instant + min(wait, limits.clockCheckInterval))
     }
     return .apply
   }
 
-  /// Applies the bundle that follows the head, or freezes the lane, or leaves both as they are.
+  /// Applies the bundle that follows the head unless it must wait. Freezes the lane if it is
+  /// invalid.
   private mutating func tryApply(
     _ bundle: Verified<SignedBundle>, inLane index: Int, at now: Moment,
     into effects: inout GossipEffects
   ) -> Bool {
-    let verdict = judge(bundle.value.header, inLane: index, at: now)
-    lanes[index].heldUpSince = lanes[index].heldUpSince ?? now.instant
+    let verdict = validate(bundle.value.header, inLane: index, at: now)
+    lanes[index].blockedSince = lanes[index].blockedSince ?? now.instant
     switch verdict {
     case .wait:
       return false
@@ -137,7 +140,7 @@ extension Gossip {
       return false
     case .invalid:
       counters.invalid += 1
-      // Proof against its node is there already.
+      // An equivocation proof against the author already exists.
       if lanes[index].isForked { return false }
       freeze(index, .invalidBundle(number: bundle.value.header.number))
       lanes[index].refused = bundle.value.signedHeader
@@ -147,25 +150,25 @@ extension Gossip {
         with: bundle.value, keepingHeaders: limits.recentHeadersMax, tiles: &effects.tiles)
       thinOutline(ofLane: index)
       lanes[index].retryAt = nil
-      lanes[index].heldUpSince = nil
+      lanes[index].blockedSince = nil
       lanes[index].fruitlessPulls = 0
       lanes[index].pullNotBefore = min(lanes[index].pullNotBefore, now.instant)
       counters.applied += 1
       effects.delivered.append(bundle)
-      noteLag(ofLane: index, at: now)
+      updateLag(ofLane: index, at: now)
       scheduleDigest(at: now)
       return true
     }
   }
 
-  /// Applies parked bundles until none is due.
+  /// Applies parked bundles until none is ready.
   mutating func applyParked(at now: Moment, into effects: inout GossipEffects) {
     var progressed = true
     while progressed {
       progressed = false
       for index in lanes.indices {
         while let next = lanes[index].parked.entries.first,
-          next.key <= lanes[index].number + 1, lanes[index].canMove
+          next.key <= lanes[index].number + 1, lanes[index].canAdvance
         {
           if next.key <= lanes[index].number {
             unpark(next.key, inLane: index)
@@ -175,7 +178,7 @@ extension Gossip {
             unpark(next.key, inLane: index)
           } else if tryApply(next.value.bundle, inLane: index, at: now, into: &effects) {
             unpark(next.key, inLane: index)
-            settleAgreed(index)
+            clearAgreedIfReached(index)
             progressed = true
           } else {
             break
@@ -185,7 +188,7 @@ extension Gossip {
     }
   }
 
-  /// Keeps a bundle that is not due; false when it was kept already or there is no room.
+  /// Buffers a bundle that is not ready. Returns false if it is a duplicate or the buffer is full.
   private mutating func park(_ bundle: Verified<SignedBundle>, inLane index: Int) -> Bool {
     let number = bundle.value.header.number
     guard lanes[index].parked[number] == nil else {
@@ -194,11 +197,11 @@ extension Gossip {
     }
     let byteCount = bundle.value.header.bodyByteCount + 512
     let isNext = number == lanes[index].number + 1
-    let hasRoom =
+    let hasCapacity =
       lanes[index].parked.count < limits.parkedPerLaneMax
       && parkedBytes + byteCount <= limits.parkedBytesMax
-    if !hasRoom {
-      // The next bundle of a lane is worth more than one further on: it may be what others need.
+    if !hasCapacity {
+      // Prefer a lane's next bundle to a later one, because other bundles may depend on it.
       guard isNext, let last = lanes[index].parked.entries.last, last.value.byteCount >= byteCount
       else {
         counters.parkedDropped += 1
@@ -220,7 +223,7 @@ extension Gossip {
     lanes[index].parked[number] = nil
   }
 
-  /// Stops a lane for good and lets go of what it had parked.
+  /// Stops a lane permanently and drops its parked bundles.
   mutating func freeze(_ index: Int, _ fault: LaneFault) {
     lanes[index].fault = fault
     lanes[index].refused = nil

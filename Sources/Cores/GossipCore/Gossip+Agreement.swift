@@ -3,23 +3,22 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// How far a lane that forked goes on: to the bundle that validators have made final.
+/// The last finalized bundle of a forked lane, up to which the lane may still advance.
 struct AgreedEnd: Hashable, Sendable {
   let number: UInt64
   let digest: Digest
-  /// Whether what is parked leads from the head to that bundle.
+  /// Whether the parked bundles form a hash chain from the head to this bundle.
   var isChained = false
 }
 
-/// A lane that forked stands still on every node, wherever each happened to be when it learned of
-/// the fork. What has become final of it every node needs, and the digest of the last final bundle
-/// says which of the versions that is.
+/// Catch-up of forked lanes. Each node freezes a lane wherever it was on learning of the fork, but
+/// every node needs the finalized prefix. The digest of the last final bundle identifies the
+/// branch.
 extension Gossip {
-  /// Bundles of one lane that are kept until they lead to an agreed end.
+  /// The maximum number of bundles buffered per lane until they chain to an agreed end.
   static let agreedBundlesMax = 1_024
 
-  /// Takes note that a bundle is final, and with it everything before it in its lane: a forked lane
-  /// goes on up to there, and no further.
+  /// Records that a bundle and its predecessors are final. A forked lane advances exactly that far.
   package mutating func agree(on end: LanePosition, digest: Digest, at now: Moment) {
     guard let index = laneIndexes[end.lane], lanes[index].isForked,
       lanes[index].number < end.number,
@@ -28,16 +27,16 @@ extension Gossip {
     dropParked(ofLane: index)
     lanes[index].agreed = AgreedEnd(number: end.number, digest: digest)
     lanes[index].pullNotBefore = now.instant
-    noteLag(ofLane: index, at: now)
+    updateLag(ofLane: index, at: now)
   }
 
-  /// Takes note that another bundle than the one applied at a place is final: its lane forks, and
-  /// the other half of the proof is fetched from whoever holds it.
-  package mutating func doubt(_ position: LanePosition, at now: Moment) {
+  /// Records that the final bundle at a position differs from the applied one. The lane has forked,
+  /// so the other half of the proof is fetched from a peer.
+  package mutating func suspectFork(_ position: LanePosition, at now: Moment) {
     guard let index = laneIndexes[position.lane], lanes[index].fault == nil,
-      position.number <= lanes[index].number, lanes[index].doubted == nil
+      position.number <= lanes[index].number, lanes[index].suspectedFork == nil
     else { return }
-    lanes[index].doubted = position.number
+    lanes[index].suspectedFork = position.number
     lanes[index].pullNotBefore = now.instant
   }
 
@@ -46,28 +45,28 @@ extension Gossip {
     laneIndexes[lane].map { lanes[$0].isForked } ?? false
   }
 
-  /// When somebody is to be asked for evidence against a lane; `nil` when none is looked for, or
-  /// nobody is there to ask.
+  /// Returns the time of the next request for fork evidence; `nil` if none is needed or no peer can
+  /// serve it.
   func evidenceDue(ofLane index: Int) -> Instant? {
-    guard lanes[index].isDoubted, lanes[index].pull == nil, !witnesses(ofLane: index).isEmpty
+    guard lanes[index].isForkSuspected, lanes[index].pull == nil, !evidencePeers(ofLane: index).isEmpty
     else { return nil }
     return lanes[index].pullNotBefore
   }
 
-  /// Asks a peer for what it holds at a doubted place.
+  /// Pulls a peer's bundle at the position of a suspected fork.
   mutating func fetchEvidence(ofLane index: Int, at now: Moment, into effects: inout GossipEffects)
   {
     guard let due = evidenceDue(ofLane: index), due <= now.instant,
-      let number = lanes[index].doubted
+      let number = lanes[index].suspectedFork
     else { return }
-    let candidates = witnesses(ofLane: index)
+    let candidates = evidencePeers(ofLane: index)
     let peer = candidates[random.next(below: candidates.count)]
     startPull(ofLane: index, number...number, from: peer, now, into: &effects)
   }
 
-  /// Connected peers with room for a pull that hold a doubted place.
-  private func witnesses(ofLane index: Int) -> [PeerIndex] {
-    guard let number = lanes[index].doubted else { return [] }
+  /// Returns the connected peers that hold the suspected position and can accept another pull.
+  private func evidencePeers(ofLane index: Int) -> [PeerIndex] {
+    guard let number = lanes[index].suspectedFork else { return [] }
     let lane = lanes[index].lane
     return peers.filter { peer in
       peer.isConnected && peer.pullCount < limits.pullsPerPeerMax
@@ -75,11 +74,11 @@ extension Gossip {
     }.map(\.index)
   }
 
-  /// Takes a bundle of a forked lane that may lead to its agreed end; `nil` when it is no such
-  /// bundle, otherwise whether the lane can move now.
+  /// Buffers a bundle of a forked lane that may lead to the agreed end. Returns whether the lane
+  /// can now advance, or `nil` if the bundle does not qualify.
   ///
-  /// Only what was asked for: the lane's node could otherwise push versions without end over what
-  /// is here already.
+  /// Only pulled bundles qualify. Otherwise the author could keep overwriting the buffer by pushing
+  /// new branches.
   mutating func admitAgreed(
     _ bundle: Verified<SignedBundle>, _ arrival: BundleArrival, inLane index: Int
   ) -> Bool? {
@@ -105,12 +104,12 @@ extension Gossip {
       lanes[index].agreed?.isChained = true
       return true
     }
-    // Some of it is of another version: all of it is asked for again, from whomever chance picks.
+    // Some bundles belong to another branch, so pull all of them again from a random peer.
     dropParked(ofLane: index)
     return false
   }
 
-  /// Whether the parked bundles follow each other from the head to the agreed end.
+  /// Returns whether the parked bundles form a hash chain from the head to the agreed end.
   private func leadsToAgreedEnd(_ index: Int) -> Bool {
     var digest = lanes[index].digest
     for entry in lanes[index].parked.entries {
@@ -120,8 +119,8 @@ extension Gossip {
     return digest == lanes[index].agreed?.digest
   }
 
-  /// Ends the way to an agreed end once it is reached, or cannot be.
-  mutating func settleAgreed(_ index: Int) {
+  /// Clears the agreed end once the lane has reached it.
+  mutating func clearAgreedIfReached(_ index: Int) {
     guard let agreed = lanes[index].agreed, lanes[index].number >= agreed.number else { return }
     lanes[index].agreed = nil
     lanes[index].behindSince = nil

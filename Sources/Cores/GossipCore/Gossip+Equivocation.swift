@@ -3,7 +3,7 @@ internal import Primitives
 package import Records
 
 extension Gossip {
-  /// Compares a header with what is applied in its place.
+  /// Compares a header with the applied header of the same number.
   mutating func compare(
     _ other: SignedHeader, inLane index: Int, into effects: inout GossipEffects
   ) {
@@ -13,25 +13,25 @@ extension Gossip {
     if lanes[index].holds(other.digest, at: number) {
       counters.duplicates += 1
     } else if let own {
-      take(EquivocationProof(checking: own, against: other), into: &effects)
+      acceptProof(EquivocationProof(checking: own, against: other), into: &effects)
     } else {
       let position = LanePosition(lane: lanes[index].lane, number: number)
-      effects.headersWanted.append(.init(position: position, conflicting: other))
+      effects.headerRequests.append(.init(position: position, conflicting: other))
     }
   }
 
-  /// Takes a stored header that was wanted, with the one that contradicts it.
-  package mutating func complete(
+  /// Builds an equivocation proof from a requested stored header and the conflicting one.
+  package mutating func completeProof(
     _ stored: SignedHeader, against conflicting: SignedHeader, at now: Moment,
     into effects: inout GossipEffects
   ) {
-    take(EquivocationProof(checking: stored, against: conflicting), into: &effects)
+    acceptProof(EquivocationProof(checking: stored, against: conflicting), into: &effects)
     applyParked(at: now, into: &effects)
   }
 
-  /// Takes a proof of one's own or a peer's making: freezes the lane, stores and spreads it.
-  mutating func take(_ proof: EquivocationProof?, into effects: inout GossipEffects) {
-    // Anybody can make keys and let them contradict themselves: only members' lanes are listed.
+  /// Accepts a local or received proof: freezes the lane, then stores and broadcasts the proof.
+  mutating func acceptProof(_ proof: EquivocationProof?, into effects: inout GossipEffects) {
+    // Anyone can generate keys and equivocate with them, so only members' lanes are tracked.
     guard let proof, proof.first.header.swarm == swarm, isMember(proof.first.header.node)
     else { return }
     let index: Int
@@ -55,8 +55,8 @@ extension Gossip {
     }
   }
 
-  /// Asks a peer for its bundle in a place where its lane must differ from ours.
-  mutating func seekEvidence(
+  /// Pulls a peer's bundle at a number where its copy of the lane must differ from ours.
+  mutating func requestEvidence(
     inLane index: Int, at number: UInt64, from peer: PeerIndex, _ now: Moment,
     into effects: inout GossipEffects
   ) {

@@ -3,8 +3,8 @@ package import Primitives
 package import Records
 
 extension Gossip {
-  /// Takes note of a connection and greets the peer; its index is the next free one, or that of a
-  /// node met before.
+  /// Records a connection and sends a hello. The peer's index is the next free one, or its earlier
+  /// index.
   package mutating func connect(
     _ peer: PeerIndex, _ node: NodeID, at now: Moment, into effects: inout GossipEffects
   ) {
@@ -16,15 +16,15 @@ extension Gossip {
     let index = Int(peer.value)
     precondition(peers[index].node == node, "peer \(peer.value) is another node")
     peers[index].isConnected = true
-    peers[index].isGreeted = false
+    peers[index].hasHello = false
     peers[index].isEager = true
     peers[index].isLazy = false
-    peers[index].told.removeAll()
-    let progress = wholeProgress()
-    for entry in progress { peers[index].told[entry.lane] = entry }
+    peers[index].announced.removeAll()
+    let progress = fullProgress()
+    for entry in progress { peers[index].announced[entry.lane] = entry }
     let hello = GossipMessage.Hello(
       version: GossipMessage.version, cluster: cluster, swarm: swarm, progress: progress)
-    effects.sends.append(.init(peer: peer, message: statement(.hello(hello))))
+    effects.sends.append(.init(peer: peer, message: taggedWithVoters(.hello(hello))))
     for lane in lanes {
       if case .equivocation(let proof) = lane.fault {
         effects.sends.append(.init(peer: peer, message: .proof(proof)))
@@ -32,24 +32,24 @@ extension Gossip {
     }
   }
 
-  /// Takes note that a connection is gone; pulls at the peer end with it.
+  /// Records a lost connection and fails the pulls from that peer.
   package mutating func disconnect(
     _ peer: PeerIndex, at now: Moment, into effects: inout GossipEffects
   ) {
     guard Int(peer.value) < peers.count else { return }
     peers[Int(peer.value)].isConnected = false
     peers[Int(peer.value)].isLazy = false
-    peers[Int(peer.value)].isGreeted = false
+    peers[Int(peer.value)].hasHello = false
     for index in lanes.indices {
       if let pull = lanes[index].pull, pull.peer == peer {
         end(pull.identifier, .failed, at: now, into: &effects)
       }
-      noteLag(ofLane: index, at: now)
+      updateLag(ofLane: index, at: now)
     }
   }
 
-  /// The connected peers that have reported how far they hold the lanes.
-  package var greetedPeers: [NodeID] { peers.filter(\.isGreeted).map(\.node) }
+  /// The connected peers that have reported their frontier.
+  package var greetedPeers: [NodeID] { peers.filter(\.hasHello).map(\.node) }
 
   /// Makes a peer pull-only because its push channel is full, or eager again.
   package mutating func setEager(_ isEager: Bool, _ peer: PeerIndex) {
@@ -58,7 +58,7 @@ extension Gossip {
     peers[Int(peer.value)].isEager = isEager
   }
 
-  /// Takes a message of a connected peer.
+  /// Handles a message from a connected peer.
   package mutating func receive(
     _ message: GossipMessage, from peer: PeerIndex, at now: Moment,
     into effects: inout GossipEffects
@@ -66,25 +66,25 @@ extension Gossip {
     guard Int(peer.value) < peers.count, peers[Int(peer.value)].isConnected else { return }
     switch message {
     case .hello(let hello):
-      greet(hello, knowing: nil, from: peer, at: now, into: &effects)
+      receiveHello(hello, knowing: nil, from: peer, at: now, into: &effects)
     case .progress(let progress):
-      learn(progress, knowing: nil, from: peer, at: now, into: &effects)
-    case .knowing(let voters, .hello(let hello)):
-      greet(hello, knowing: voters, from: peer, at: now, into: &effects)
-    case .knowing(let voters, .progress(let progress)):
-      learn(progress, knowing: voters, from: peer, at: now, into: &effects)
-    case .knowing:
-      // Nothing else is decoded.
+      receiveProgress(progress, knowing: nil, from: peer, at: now, into: &effects)
+    case .withVoters(let voters, .hello(let hello)):
+      receiveHello(hello, knowing: voters, from: peer, at: now, into: &effects)
+    case .withVoters(let voters, .progress(let progress)):
+      receiveProgress(progress, knowing: voters, from: peer, at: now, into: &effects)
+    case .withVoters:
+      // The decoder accepts no other inner message.
       return
     case .lazy(let isLazy): peers[Int(peer.value)].isLazy = isLazy
     case .proof(let proof):
-      take(proof, into: &effects)
+      acceptProof(proof, into: &effects)
       applyParked(at: now, into: &effects)
     }
   }
 
-  private mutating func greet(
-    _ hello: GossipMessage.Hello, knowing voters: VotersMark?, from peer: PeerIndex,
+  private mutating func receiveHello(
+    _ hello: GossipMessage.Hello, knowing voters: VotersVersion?, from peer: PeerIndex,
     at now: Moment, into effects: inout GossipEffects
   ) {
     guard hello.version == GossipMessage.version else {
@@ -95,13 +95,13 @@ extension Gossip {
       effects.disconnects.append((peer, "belongs to another cluster"))
       return
     }
-    peers[Int(peer.value)].isGreeted = true
+    peers[Int(peer.value)].hasHello = true
     peers[Int(peer.value)].progress.removeAll()
     peers[Int(peer.value)].voters.removeAll()
     peers[Int(peer.value)].bases.removeAll()
     peers[Int(peer.value)].confirmed.removeAll()
-    learn(hello.progress, knowing: voters, from: peer, at: now, into: &effects)
-    // What a greeting shows is not on its way: pull it at once.
+    receiveProgress(hello.progress, knowing: voters, from: peer, at: now, into: &effects)
+    // No push is in flight for bundles announced in a hello, so pull them immediately.
     for entry in hello.progress {
       if let index = laneIndexes[entry.lane], lanes[index].behindSince != nil {
         lanes[index].behindSince = .origin
@@ -110,60 +110,60 @@ extension Gossip {
     }
   }
 
-  /// Sets by which word of the control log this node knows who votes.
-  package mutating func setVoters(_ mark: VotersMark?) {
+  /// Sets the Raft voter configuration that this node knows.
+  package mutating func setVoters(_ mark: VotersVersion?) {
     guard mark != voters else { return }
-    // Taken back: what was said knowing it is worth saying again.
+    // The configuration was rolled back, so resend the progress that was tagged with it.
     if let mark, let voters, mark.index <= voters.index {
-      for index in peers.indices { peers[index].told.removeAll() }
+      for index in peers.indices { peers[index].announced.removeAll() }
     }
     voters = mark
   }
 
-  private mutating func learn(
-    _ progress: [LaneProgress], knowing voters: VotersMark?, from peer: PeerIndex,
+  private mutating func receiveProgress(
+    _ progress: [LaneProgress], knowing voters: VotersVersion?, from peer: PeerIndex,
     at now: Moment, into effects: inout GossipEffects
   ) {
-    guard peers[Int(peer.value)].isGreeted else { return }
+    guard peers[Int(peer.value)].hasHello else { return }
     for entry in progress {
-      guard let index = laneIndexes[entry.lane] ?? listStranger(entry.lane) else { continue }
-      peers[Int(peer.value)].learn(entry, knowing: voters)
+      guard let index = laneIndexes[entry.lane] ?? addUnverifiedLane(entry.lane) else { continue }
+      peers[Int(peer.value)].merge(entry, knowing: voters)
       let number = lanes[index].number
       if entry.lane == ownLane && entry.applied > number {
-        // Anybody can claim that: only a bundle with our own signature is reason to stop.
-        seekEvidence(inLane: index, at: number + 1, from: peer, now, into: &effects)
+        // Any peer can claim this. Only a bundle with our own signature is a reason to stop.
+        requestEvidence(inLane: index, at: number + 1, from: peer, now, into: &effects)
       }
       if entry.applied <= number, let mark = lanes[index].mark(of: entry.applied),
         mark != entry.mark
       {
-        seekEvidence(inLane: index, at: entry.applied, from: peer, now, into: &effects)
+        requestEvidence(inLane: index, at: entry.applied, from: peer, now, into: &effects)
       }
-      noteLag(ofLane: index, at: now)
+      updateLag(ofLane: index, at: now)
     }
   }
 
-  /// Lists a lane that is known by name only, within a small bound: names are not signed.
-  private mutating func listStranger(_ lane: LaneID) -> Int? {
-    let strangers = lanes.indices.count { lanes[$0].origin == nil }
-    guard lanes.count < limits.lanesMax, strangers < 64 else { return nil }
+  /// Adds a lane known only by its id. The limit is small because ids are not signed.
+  private mutating func addUnverifiedLane(_ lane: LaneID) -> Int? {
+    let unverifiedCount = lanes.indices.count { lanes[$0].origin == nil }
+    guard lanes.count < limits.lanesMax, unverifiedCount < 64 else { return nil }
     laneIndexes[lane] = lanes.count
     lanes.append(LaneState(lane: lane, origin: nil))
     return lanes.count - 1
   }
 
-  /// Does what is due.
+  /// Runs the repairs and announcements that are due.
   package mutating func handleDeadline(at now: Moment, into effects: inout GossipEffects) {
     repair(at: now, into: &effects)
     if let due = digestDue, due <= now.instant { announceDelta(at: now, into: &effects) }
-    if fullDue <= now.instant {
-      fullDue = now.instant + limits.fullPeriod
+    if fullDigestDue <= now.instant {
+      fullDigestDue = now.instant + limits.fullDigestInterval
       announceAll(into: &effects)
     }
   }
 
-  /// When `handleDeadline` is due.
+  /// The time at which to call `handleDeadline`.
   package var nextDeadline: Instant {
-    var next = min(fullDue, digestDue ?? fullDue)
+    var next = min(fullDigestDue, digestDue ?? fullDigestDue)
     for index in lanes.indices {
       if let due = pullDue(ofLane: index) { next = min(next, due) }
       if let due = evidenceDue(ofLane: index) { next = min(next, due) }

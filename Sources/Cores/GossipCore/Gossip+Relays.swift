@@ -3,26 +3,26 @@ internal import Crypto
 internal import Primitives
 package import Records
 
-/// How bundles came from a peer.
+/// The way in which bundles arrived from a peer.
 package enum BundleArrival: Hashable, Sendable {
-  /// By its own doing: who has a duty hands them on.
+  /// Sent unrequested. A relay forwards them.
   case pushed
-  /// Because they were asked for: whoever lacks them pulls them as well.
+  /// Requested. They are not forwarded, because other nodes that lack them also pull.
   case pulled
 }
 
 extension Gossip {
-  /// Sets which way bundles go from now on.
+  /// Sets the relay routes for subsequent bundles.
   package mutating func setRoutes(_ routes: RelayRoutes) {
     self.routes = routes
   }
 
-  /// Sets who hears the whole frontier next; `nil` leaves it to chance.
-  package mutating func setComparePeer(_ node: NodeID?) {
-    comparePeer = node
+  /// Sets the next recipient of the full frontier; `nil` selects a random peer.
+  package mutating func setAntiEntropyPeer(_ node: NodeID?) {
+    antiEntropyPeer = node
   }
 
-  /// The peers that an own bundle is pushed to.
+  /// The peers to which local bundles are pushed.
   package var ownPushPeers: [PeerIndex] {
     guard let branches = routes.own else { return eagerPeers }
     var targets: [PeerIndex] = []
@@ -30,10 +30,10 @@ extension Gossip {
     return targets
   }
 
-  /// Hands a bundle on that has just become known, if that is this node's duty (G7).
+  /// Forwards a newly received bundle if this node is a relay for its author (G7).
   ///
-  /// It need not be durable here: its author had it on its disk before it let it go.
-  mutating func handOn(
+  /// The bundle need not be durable here, because its author persisted it before sending.
+  mutating func forward(
     _ bundle: Verified<SignedBundle>, from sender: PeerIndex, _ arrival: BundleArrival,
     into effects: inout GossipEffects
   ) {
@@ -51,12 +51,12 @@ extension Gossip {
         || (peers[Int(target.value)].progress[lane]?.applied ?? 0) >= header.number
     }
     guard !targets.isEmpty else { return }
-    counters.handedOn += UInt64(targets.count)
-    effects.handedOn.append(.init(peers: targets, bundle: bundle))
+    counters.forwarded += UInt64(targets.count)
+    effects.forwards.append(.init(peers: targets, bundle: bundle))
   }
 
-  /// The first peers of each branch that can take a push. A node that cannot is replaced by its
-  /// stand-in or, when that cannot either, by those behind it.
+  /// Collects the first peers of each branch that can accept a push. An unavailable node is
+  /// replaced by its stand-in or, failing that, by its children.
   private func collect(_ branches: [RelayBranch], into targets: inout [PeerIndex]) {
     for branch in branches {
       if let peer = readyPeer(branch.node) ?? branch.backup.flatMap(readyPeer) {
@@ -70,6 +70,6 @@ extension Gossip {
   private func readyPeer(_ node: NodeID) -> PeerIndex? {
     guard let index = peerIndexes[node] else { return nil }
     let peer = peers[index]
-    return peer.isConnected && peer.isGreeted && peer.isEager ? peer.index : nil
+    return peer.isConnected && peer.hasHello && peer.isEager ? peer.index : nil
   }
 }

@@ -3,10 +3,10 @@ internal import Primitives
 package import Records
 
 extension Gossip {
-  /// Notes whether some connected peer is ahead of us in a lane.
-  mutating func noteLag(ofLane index: Int, at now: Moment) {
+  /// Records whether any connected peer is ahead in a lane.
+  mutating func updateLag(ofLane index: Int, at now: Moment) {
     let lane = lanes[index].lane
-    let isBehind = isAnyone(aheadInLane: index, withRoom: false)
+    let isBehind = isAnyPeer(aheadInLane: index, pullable: false)
     if !isBehind || lanes[index].isStopped || lane == ownLane && lanes[index].agreed == nil {
       lanes[index].behindSince = nil
     } else if lanes[index].behindSince == nil {
@@ -14,19 +14,19 @@ extension Gossip {
     }
   }
 
-  /// How far connected peers say that they hold the lanes that this node lacks something of.
+  /// The durable progress that connected peers report for the lanes in which this node lags.
   package var frontierAhead: Frontier {
     var frontier = Frontier()
     for index in lanes.indices where lanes[index].behindSince != nil {
       let lane = lanes[index].lane
       for peer in peers where peer.isConnected {
-        if let said = peer.progress[lane] { frontier.advance(lane, to: said.synced) }
+        if let reported = peer.progress[lane] { frontier.advance(lane, to: reported.synced) }
       }
     }
     return frontier
   }
 
-  /// Starts the pulls that are due and gives up those that take too long.
+  /// Starts the pulls that are due and fails those that timed out.
   mutating func repair(at now: Moment, into effects: inout GossipEffects) {
     for index in lanes.indices {
       if let pull = lanes[index].pull, pull.deadline <= now.instant {
@@ -47,8 +47,8 @@ extension Gossip {
     }
   }
 
-  /// From the first missing bundle to the last missing one that the peer holds. What is parked in
-  /// between comes again: that costs bytes, a pull per gap would cost a round trip each.
+  /// Returns the range from the first missing bundle to the last missing one that the peer holds.
+  /// Parked bundles in between are fetched again, which costs bytes but saves a round trip per gap.
   private func missingRange(ofLane index: Int, upTo peer: PeerIndex) -> ClosedRange<UInt64> {
     let lane = lanes[index]
     var first = lane.number + 1
@@ -56,7 +56,7 @@ extension Gossip {
       while first < agreed.number, lane.parked[first] != nil { first += 1 }
       return first...min(agreed.number, first + limits.pullBundlesMax - 1)
     }
-    if lane.isHeldUp { return first...first }
+    if lane.isBlocked { return first...first }
     let held = peers[Int(peer.value)].progress[lane.lane]?.applied ?? first
     var last = min(max(held, first), first + limits.pullBundlesMax - 1)
     for parked in lane.parked.entries.reversed() where parked.key == last && last > first {
@@ -65,50 +65,51 @@ extension Gossip {
     return first...last
   }
 
-  /// When a lane is to be pulled; `nil` when it is not behind, forked, is being pulled, or when all
-  /// who are ahead are busy with other pulls: the end of one of those is reason to look again.
+  /// Returns the time of a lane's next pull. Returns `nil` if the lane is caught up, stopped or
+  /// being pulled, or if all peers that are ahead are busy; the end of a pull triggers another
+  /// check.
   func pullDue(ofLane index: Int) -> Instant? {
     guard let since = lanes[index].behindSince, lanes[index].pull == nil, !lanes[index].isStopped
     else { return nil }
-    guard isAnyone(aheadInLane: index, withRoom: true) else { return nil }
-    // The next bundle is here and waits for another lane or the clock, or breaks a rule. Pulling it
-    // again brings nothing, unless its author gave others another one: seldom is often enough.
+    guard isAnyPeer(aheadInLane: index, pullable: true) else { return nil }
+    // The next bundle may be here but invalid, or waiting for another lane or the clock. Pulling it
+    // again helps only if its author equivocated, so retry rarely.
     let notBefore = lanes[index].pullNotBefore
-    if lanes[index].isHeldUp && lanes[index].agreed == nil {
-      return max((lanes[index].heldUpSince ?? since) + limits.pullBackoffMax, notBefore)
+    if lanes[index].isBlocked && lanes[index].agreed == nil {
+      return max((lanes[index].blockedSince ?? since) + limits.pullBackoffMax, notBefore)
     }
     return max(since + limits.pullDelay, notBefore)
   }
 
-  /// A connected peer that is ahead in the lane and has room for a pull, by chance.
+  /// Returns a random connected peer that is ahead in the lane and can accept a pull.
   private mutating func choosePeer(forLane index: Int) -> PeerIndex? {
-    let candidates = peers.indices.filter { isPeer($0, aheadInLane: index, withRoom: true) }
+    let candidates = peers.indices.filter { isPeer($0, aheadInLane: index, pullable: true) }
     return candidates.isEmpty ? nil : peers[candidates[random.next(below: candidates.count)]].index
   }
 
-  private func isAnyone(aheadInLane index: Int, withRoom: Bool) -> Bool {
-    for peer in peers.indices where isPeer(peer, aheadInLane: index, withRoom: withRoom) {
+  private func isAnyPeer(aheadInLane index: Int, pullable: Bool) -> Bool {
+    for peer in peers.indices where isPeer(peer, aheadInLane: index, pullable: pullable) {
       return true
     }
     return false
   }
 
-  /// Whether a connected peer is ahead in a lane and, if asked, can be pulled from: it has room and
-  /// holds what comes next here (G8).
-  private func isPeer(_ peer: Int, aheadInLane index: Int, withRoom: Bool) -> Bool {
+  /// Returns whether a connected peer is ahead in a lane. With `pullable`, it must also be below
+  /// its pull limit and still hold the next bundle (G8).
+  private func isPeer(_ peer: Int, aheadInLane index: Int, pullable: Bool) -> Bool {
     guard peers[peer].isConnected,
-      !withRoom || peers[peer].pullCount < limits.pullsPerPeerMax
+      !pullable || peers[peer].pullCount < limits.pullsPerPeerMax
     else { return false }
     let lane = lanes[index].lane
     return (peers[peer].progress[lane]?.applied ?? 0) > lanes[index].number
-      && (!withRoom || (peers[peer].bases[lane] ?? 0) <= lanes[index].number)
+      && (!pullable || (peers[peer].bases[lane] ?? 0) <= lanes[index].number)
   }
 
-  /// Whether peers are ahead, and all of them have let go of what comes next here.
-  func isOutOfReach(_ index: Int) -> Bool {
+  /// Returns whether peers are ahead and all of them have pruned the next bundle.
+  func needsSnapshot(_ index: Int) -> Bool {
     guard lanes[index].behindSince != nil, !lanes[index].isForked else { return false }
     let lane = lanes[index].lane
-    for peer in peers.indices where isPeer(peer, aheadInLane: index, withRoom: false) {
+    for peer in peers.indices where isPeer(peer, aheadInLane: index, pullable: false) {
       if (peers[peer].bases[lane] ?? 0) <= lanes[index].number { return false }
     }
     return true
@@ -129,10 +130,10 @@ extension Gossip {
         request: PullRequest(
           swarm: swarm, lane: lanes[index].lane, first: range.lowerBound, last: range.upperBound,
           bytesMax: UInt32(limits.pullBytesMax))))
-    pullStart[identifier] = lanes[index].gained
+    gainedAtPullStart[identifier] = lanes[index].gained
   }
 
-  /// Takes note that a pull is over; its bundles have been received before.
+  /// Records the end of a pull, after its bundles were received.
   package mutating func end(
     _ pull: PullID, _ outcome: PullOutcome, at now: Moment, into effects: inout GossipEffects
   ) {
@@ -141,10 +142,11 @@ extension Gossip {
     else { return }
     lanes[index].pull = nil
     peers[Int(state.peer.value)].pullCount -= 1
-    let before = pullStart[pull] ?? 0
-    pullStart[pull] = nil
+    let before = gainedAtPullStart[pull] ?? 0
+    gainedAtPullStart[pull] = nil
     if case .refused(let base) = outcome {
-      // Others are asked at once; it says so itself, so it harms nobody by lying.
+      // Other peers are tried immediately. The peer reports only its own base, so a false one is
+      // harmless.
       counters.pullsRefused += 1
       let lane = lanes[index].lane
       let known = peers[Int(state.peer.value)].bases[lane] ?? 0
@@ -159,12 +161,12 @@ extension Gossip {
       counters.pullsFruitless += 1
       let doublings = min(lanes[index].fruitlessPulls, 16)
       lanes[index].fruitlessPulls += 1
-      let pause = limits.pullBackoffMin * (1 << UInt64(doublings))
-      lanes[index].pullNotBefore = now.instant + min(pause, limits.pullBackoffMax)
+      let backoff = limits.pullBackoffMin * (1 << UInt64(doublings))
+      lanes[index].pullNotBefore = now.instant + min(backoff, limits.pullBackoffMax)
     }
-    noteLag(ofLane: index, at: now)
+    updateLag(ofLane: index, at: now)
     if lanes[index].behindSince != nil && lanes[index].gained > before {
-      // A lane far behind goes on at once: the delay is for pushes that may still come.
+      // A lagging lane continues immediately: the delay only waits for pushes in flight.
       lanes[index].behindSince = .origin
     }
   }

@@ -4,91 +4,88 @@ internal import Merkle
 package import Primitives
 package import Records
 
-/// Gossip replication of signed lanes: push to every member, and anti-entropy for what is missing.
+/// Gossip replication of signed lanes: push to every member, with anti-entropy for missed bundles.
 ///
-/// Purpose: every node ends with every bundle of every lane, whatever is lost on the way, and no
-/// node ever takes two different bundles for one place of a lane.
+/// Purpose: every node eventually has every bundle of every lane despite message loss, and no node
+/// ever accepts two different bundles for one lane position.
 ///
-/// Design: an own bundle is pushed once to every connected peer (direct dissemination: with full
-/// membership it costs no redundant copy), or to the first hops of a tree that the owner plans;
-/// whoever has a duty in an origin's tree hands its bundles on. What pushes miss is repaired from
-/// *progress* messages, the vector clock of a node in pieces: after every sync to the origins of
-/// what was synced (an acknowledgement), every 50 ms to three random peers (the lazy half of
-/// Plumtree, Leitão, Pereira and Rodrigues 2007), once a second in full to one: to the partner that
-/// the owner names, or to one by chance. A node that sees a peer ahead for longer than a push takes
-/// pulls the range. There is no Merkle walk: lanes are contiguous, so numbers say all.
+/// Design: a local bundle is pushed once to every connected peer (direct dissemination, which sends
+/// no redundant copy under full membership), or to the first hops of a relay tree that the caller
+/// plans. The relays in an origin's tree forward its bundles. Missed pushes are repaired through
+/// *progress* messages, which carry parts of a node's vector clock. They are sent after every sync
+/// to the origins of the synced bundles (an acknowledgement), every 50 ms to three random peers
+/// (the lazy half of Plumtree, Leitão, Pereira and Rodrigues 2007), and once a second in full to
+/// one peer, chosen by the caller or at random. A node that sees a peer ahead for longer than a
+/// push takes pulls the range. There is no Merkle walk: lanes are contiguous, so numbers suffice.
 ///
-/// Delivery is causal: a bundle is applied when the previous one of its lane and everything in its
-/// context is; until then it is parked, within bounds, and pulled again when dropped.
+/// Delivery is causal: a bundle is applied after its predecessor and its whole context. Until then
+/// it is parked in a bounded buffer, and pulled again if dropped.
 ///
 /// ```
 ///            forged, foreign            wrong number     context missing, ahead of the clock
 /// received ─────────────────► refused ┌──────────────► parked ──────────┐
-///     │                               │                  ▲              │ what it waited for came
-///     └──► verified ──► next of lane? ┴─► rules kept? ───┘              ▼
+///     │                               │                  ▲              │ unblocked
+///     └──► verified ──► next in lane? ┴─► valid? ────────┘              ▼
 ///                            │                 │ no                 applied ──► synced
-///                            │ same place,     ▼
+///                            │ same number,    ▼
 ///                            │ other digest   lane frozen (invalid bundle)
 ///                            └──────────────► lane frozen (equivocation, with proof)
 /// ```
 ///
 /// Invariants:
-/// - G1: the applied part of a lane is a chain: numbers without gaps from 1, or from where the
-///   lane's base ends, each naming the digest before.
-/// - G2: whatever is applied has its whole context applied, and a later time than its predecessor;
-///   lanes that are proven to fork are left out of this.
-/// - G3: a lane's applied part never shrinks or changes; a frozen lane never moves, but a forked
-///   one up to an end that others agreed on.
-/// - G4: of its own lane a node tells and sends only what is durable.
+/// - G1: the applied part of a lane is a hash chain, numbered contiguously from 1 or from the
+///   lane's base.
+/// - G2: every applied bundle has its whole context applied, and a later time than its predecessor.
+///   Lanes proven to have forked are exempt.
+/// - G3: a lane's applied part never shrinks or changes. A frozen lane never advances, except a
+///   forked one up to its agreed end.
+/// - G4: a node announces and sends only the durable part of its own lane.
 /// - G5: `synced <= number` for every lane.
 /// - G6: parked bundles stay within `GossipLimits`.
-/// - G7: a bundle of another node is handed on when it is first applied or parked, and only when
-///   its origin or this node's parent in the origin's tree pushed it.
-/// - G8: nobody is asked for what it said to have let go of.
+/// - G7: another node's bundle is forwarded when it is first applied or parked, and only if its
+///   origin or this node's parent in the origin's tree pushed it.
+/// - G8: no pull requests bundles that the peer has reported as pruned.
 ///
 /// The simulator checks G2 (`causal-order`) and G4 (`shown-is-durable`). `RelayTests` checks G7,
 /// and `BaseTests` checks G8.
 package struct Gossip: Sendable {
   /// This node.
   package let node: NodeID
-  /// The cluster.
   package let cluster: ClusterID
   /// The swarm whose lanes these are.
   package let swarm: SwarmID
-  /// The bounds and periods.
   package let limits: GossipLimits
   /// The lane this node writes.
   package let ownLane: LaneID
   var lanes: [LaneState]
   var laneIndexes: SortedMap<LaneID, Int>
   var peers: [PeerState] = []
-  /// By which word this node knows who votes; `nil` where the rules in force do not tell peers.
-  package internal(set) var voters: VotersMark?
-  /// The index of each peer met, by node.
+  /// The known voter configuration; `nil` if the active protocol version does not send it to peers.
+  package internal(set) var voters: VotersVersion?
+  /// The index of each known peer.
   var peerIndexes = SortedMap<NodeID, Int>()
-  /// Which way bundles go.
   var routes = RelayRoutes.direct
-  /// Who hears the whole frontier next; by chance when nobody is named.
-  var comparePeer: NodeID?
+  /// The next recipient of the full frontier; `nil` selects a random peer.
+  var antiEntropyPeer: NodeID?
   var members: [NodeID] = []
   var random: Xoshiro256
-  /// Bytes that are parked, and of those kept for agreed ends.
+  /// The size of the parked bundles. Those kept for agreed ends count in `agreedBytes` instead.
   var parkedBytes = 0
   var agreedBytes = 0
   var nextPull: UInt64 = 1
-  /// Per pull under way: what the lane had gained when it began, to tell whether it was worth it.
-  var pullStart = SortedMap<PullID, UInt64>()
+  /// The lane's `gained` count at the start of each in-flight pull, to detect pulls without
+  /// progress.
+  var gainedAtPullStart = SortedMap<PullID, UInt64>()
   /// The last `GossipMessage.lazy`; `nil` while none was needed.
   var isOwnLaneLazy: Bool?
   var digestDue: Instant?
-  /// The end of the period of the last digest.
+  /// The end of the interval after the last digest.
   var digestNotBefore = Instant.origin
-  var fullDue: Instant
-  /// What was counted.
+  var fullDigestDue: Instant
   package internal(set) var counters = GossipCounters()
 
-  /// Makes the gossip of a node from what storage holds: every lane, and the proofs, whose lanes
-  /// stay frozen. The seed is for the choice of peers.
+  /// Restores the state from the stored lanes and equivocation proofs. Lanes with a proof stay
+  /// frozen. `seed` drives peer selection.
   package init(
     node: NodeID, epoch: Identifier<LaneEpoch>, cluster: ClusterID, swarm: SwarmID,
     lanes stored: [RestoredLane],
@@ -107,7 +104,7 @@ package struct Gossip: Sendable {
       lanes.append(LaneState(lane: ownLane, origin: .init(node: node, epoch: epoch)))
     }
     random = Xoshiro256(seed: seed, purpose: "gossip")
-    fullDue = .origin
+    fullDigestDue = .origin
     for proof in proofs {
       let index = laneIndexes[proof.lane] ?? lanes.count
       if index == lanes.count {
@@ -121,33 +118,33 @@ package struct Gossip: Sendable {
     }
   }
 
-  /// Sets whose lanes are accepted: every member, this node included.
+  /// Sets the nodes whose lanes are accepted: every member, including this node.
   package mutating func setMembers(_ nodes: [NodeID]) {
     members = nodes.sorted()
   }
 
   // MARK: Reading
 
-  /// How far every lane is applied.
+  /// The last applied bundle of every lane.
   package var frontier: Frontier {
     var frontier = Frontier()
     for index in lanes.indices { frontier[lanes[index].lane] = lanes[index].number }
     return frontier
   }
 
-  /// How far every lane survives a crash of this node.
+  /// The last locally durable bundle of every lane.
   package var syncedFrontier: Frontier {
     var frontier = Frontier()
     for index in lanes.indices { frontier[lanes[index].lane] = lanes[index].synced }
     return frontier
   }
 
-  /// The ends of all lanes that hold something, in ascending order of lane.
+  /// The heads of all non-empty lanes, sorted by lane.
   package var heads: [LaneHead] {
     laneIndexes.entries.compactMap { lanes[$0.value].head }
   }
 
-  /// Why `lane` is frozen; `nil` when it is not.
+  /// Returns the reason `lane` is frozen, or `nil` if it is not.
   package func fault(of lane: LaneID) -> LaneFault? {
     laneIndexes[lane].flatMap { lanes[$0].fault }
   }
@@ -159,37 +156,37 @@ package struct Gossip: Sendable {
     }
   }
 
-  /// The head of one lane; `nil` when nothing of it is held.
+  /// Returns the head of a lane, or `nil` if it is empty or unknown.
   package func head(of lane: LaneID) -> LaneHead? {
     laneIndexes[lane].flatMap { lanes[$0].head }
   }
 
-  /// How far `lane` survives a crash of this node.
+  /// Returns the last locally durable bundle number of `lane`.
   package func synced(_ lane: LaneID) -> UInt64 {
     laneIndexes[lane].map { lanes[$0].synced } ?? 0
   }
 
-  /// How far `lane` survives a crash of the peer `node`, as it last said; 0 when what it said is of
-  /// other bundles than those held here.
+  /// Returns the last bundle number of `lane` that the peer `node` reported durable, or 0 if its
+  /// report refers to other bundles than the local ones.
   ///
-  /// Of the own lane a peer cannot hold more than this node does, unless this node's database went
-  /// back in time: numbers alone would then vouch for bundles that the peer never saw.
+  /// A peer cannot hold more of the local lane than this node, unless this node's database was
+  /// rolled back. Numbers alone would then acknowledge bundles that the peer never saw.
   package func synced(_ lane: LaneID, at node: NodeID) -> UInt64 {
-    guard let peer = peerIndexes[node], let said = peers[peer].progress[lane],
-      let index = laneIndexes[lane], said.applied > 0
+    guard let peer = peerIndexes[node], let reported = peers[peer].progress[lane],
+      let index = laneIndexes[lane], reported.applied > 0
     else { return 0 }
-    guard said.applied <= lanes[index].number else { return lane == ownLane ? 0 : said.synced }
-    if let mark = lanes[index].mark(of: said.applied) { return mark == said.mark ? said.synced : 0 }
-    return peers[peer].confirmed[lane] == said.applied ? said.synced : 0
+    guard reported.applied <= lanes[index].number else { return lane == ownLane ? 0 : reported.synced }
+    if let mark = lanes[index].mark(of: reported.applied) { return mark == reported.mark ? reported.synced : 0 }
+    return peers[peer].confirmed[lane] == reported.applied ? reported.synced : 0
   }
 
-  /// How far `lane` survives a crash of the voter `node`, as far as it counts toward a quorum of
-  /// the voters that this node knows: what was said by who knew of later voters, or of others,
-  /// says nothing about the majority that counts. The same voters under a later index do count: a
-  /// node that starts from a snapshot of the Raft log knows them by the snapshot's index.
-  package func vouched(_ lane: LaneID, by node: NodeID) -> UInt64 {
-    if let voters, let peer = peerIndexes[node], let said = peers[peer].voters[lane],
-      said.index >= voters.index, said.content != voters.content
+  /// Returns the last bundle number of `lane` that is durable on the voter `node` and counts toward
+  /// a quorum of the known voters. A report made under a later or conflicting configuration proves
+  /// nothing about that majority. The same voters under a later index do count: a node that starts
+  /// from a Raft snapshot knows them by the snapshot's index.
+  package func quorumSynced(_ lane: LaneID, by node: NodeID) -> UInt64 {
+    if let voters, let peer = peerIndexes[node], let reported = peers[peer].voters[lane],
+      reported.index >= voters.index, reported.contentHash != voters.contentHash
     {
       return 0
     }
@@ -207,19 +204,18 @@ package struct Gossip: Sendable {
     return peers[index].isLazy
   }
 
-  /// Connected peers to which own bundles are pushed.
+  /// The connected peers to which local bundles are pushed.
   package var eagerPeers: [PeerIndex] {
-    peers.indices.filter { peers[$0].isConnected && peers[$0].isGreeted && peers[$0].isEager }
+    peers.indices.filter { peers[$0].isConnected && peers[$0].hasHello && peers[$0].isEager }
       .map { peers[$0].index }
   }
 
-  /// Lanes of which every connected peer that is ahead has let go of what comes next here: only a
-  /// snapshot leads on.
-  package var lanesOutOfReach: [LaneID] {
-    lanes.indices.filter { isOutOfReach($0) }.map { lanes[$0].lane }
+  /// Lanes whose next bundle was pruned by every connected peer that is ahead.
+  package var lanesNeedingSnapshot: [LaneID] {
+    lanes.indices.filter { needsSnapshot($0) }.map { lanes[$0].lane }
   }
 
-  /// Whether `node` has refused a pull because it deleted what comes next here of `lane`.
+  /// Whether `node` has refused a pull because it pruned the next bundle of `lane`.
   package func isDeleted(_ lane: LaneID, at node: NodeID) -> Bool {
     guard let peer = peerIndexes[node], let index = laneIndexes[lane] else { return false }
     return peers[peer].bases[lane] ?? 0 > lanes[index].number
@@ -230,12 +226,12 @@ package struct Gossip: Sendable {
     lanes.reduce(0) { $0 + $1.parked.count }
   }
 
-  /// The time of the last operation of the own lane.
+  /// The time of the last operation in the local lane.
   package var lastOwnTime: HybridTime {
     laneIndexes[ownLane].map { lanes[$0].lastTime } ?? .zero
   }
 
-  /// The latest time at which a lane ends, of those that end by then, in milliseconds since 1970.
+  /// Returns the latest lane head time that is not after `milliseconds` since 1970.
   package func latestTime(notAfter milliseconds: UInt64) -> HybridTime {
     var latest = HybridTime.zero
     for index in lanes.indices where lanes[index].lastTime.milliseconds <= milliseconds {
@@ -244,21 +240,21 @@ package struct Gossip: Sendable {
     return latest
   }
 
-  /// The context of the next own bundle, which is stamped `time`: how far the lanes are applied
-  /// that moved since `told`, which is what the contexts of earlier own bundles add up to.
-  package func contextDelta(since told: Frontier, before time: HybridTime) -> [LanePosition] {
+  /// Returns the context for the next local bundle, stamped `time`: the heads of the lanes that
+  /// advanced since `declared`, the union of the contexts of earlier local bundles.
+  package func contextDelta(since declared: Frontier, before time: HybridTime) -> [LanePosition] {
     var context: [LanePosition] = []
     for (lane, index) in laneIndexes.entries where lane != ownLane {
-      if lanes[index].number > told[lane], lanes[index].lastTime < time {
+      if lanes[index].number > declared[lane], lanes[index].lastTime < time {
         context.append(LanePosition(lane: lane, number: lanes[index].number))
       }
     }
     return Array(context.prefix(BundleLimits.contextMax))
   }
 
-  // MARK: Own lane and durability
+  // MARK: Local lane and durability
 
-  /// Applies a bundle that this node has just made; it becomes known to others once durable.
+  /// Applies a bundle that this node just created. Peers learn of it once it is durable.
   package mutating func appendOwn(
     _ bundle: Verified<SignedBundle>, at now: Moment, into effects: inout GossipEffects
   ) {
@@ -271,7 +267,7 @@ package struct Gossip: Sendable {
     effects.delivered.append(bundle)
   }
 
-  /// Takes note that lanes are durable up to these places, and acknowledges them.
+  /// Records that lanes are durable up to these positions, and acknowledges them.
   package mutating func markSynced(
     _ positions: [LanePosition], at now: Moment, into effects: inout GossipEffects
   ) {

@@ -3,9 +3,8 @@ package import Crypto
 package import Primitives
 package import Records
 
-/// A pull under way, named by a number that is never used twice.
+/// The identifier of a pull; never reused.
 package struct PullID: Hashable, Comparable, Sendable {
-  /// The number.
   package let value: UInt64
 
   package init(_ value: UInt64) {
@@ -15,49 +14,41 @@ package struct PullID: Hashable, Comparable, Sendable {
   package static func < (left: PullID, right: PullID) -> Bool { left.value < right.value }
 }
 
-/// How a pull ended.
+/// The result of a pull.
 package enum PullOutcome: Hashable, Sendable {
-  /// The peer sent all it wanted to send.
+  /// The peer finished its response.
   case complete
-  /// The connection broke, the peer refused or took too long, or it sent what is no bundle.
+  /// The connection failed, or the peer refused, timed out or sent a malformed bundle.
   case failed
   /// The peer does not hold the lane up to this number.
   case refused(base: UInt64)
 }
 
-/// What gossip asks its owner to do.
+/// The effects that the caller of `Gossip` must perform.
 package struct GossipEffects: Sendable {
   /// A message for one peer, on the control channel.
   package struct Send: Sendable {
-    /// The peer.
     package let peer: PeerIndex
-    /// The message.
     package let message: GossipMessage
   }
 
   /// A pull to start.
   package struct Pull: Sendable {
-    /// Its name.
     package let identifier: PullID
-    /// Who is asked.
     package let peer: PeerIndex
-    /// What is asked.
     package let request: PullRequest
   }
 
-  /// A stored header that is wanted to complete a proof.
-  package struct HeaderWanted: Sendable {
-    /// The place.
+  /// A request to read a stored header that completes an equivocation proof.
+  package struct HeaderRequest: Sendable {
     package let position: LanePosition
-    /// The header that contradicts what is stored there.
+    /// The header that conflicts with the stored one.
     package let conflicting: SignedHeader
   }
 
-  /// A bundle of another node to be pushed on.
-  package struct HandedOn: Sendable {
-    /// The peers.
+  /// Another node's bundle to forward.
+  package struct Forward: Sendable {
     package let peers: [PeerIndex]
-    /// The bundle.
     package let bundle: Verified<SignedBundle>
   }
 
@@ -65,10 +56,9 @@ package struct GossipEffects: Sendable {
   package var sends: [Send] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
-  /// Pulls to start.
   package var pulls: [Pull] = []
-  /// Bundles to be pushed on, in order.
-  package var handedOn: [HandedOn] = []
+  /// Bundles to forward, in order.
+  package var forwards: [Forward] = []
   /// Bundles that are now part of this node's history, in causal order.
   package var delivered: [Verified<SignedBundle>] = []
   /// Tiles that the delivered bundles closed.
@@ -76,48 +66,47 @@ package struct GossipEffects: Sendable {
   /// Proofs found or received for the first time: to be stored.
   package var proofs: [EquivocationProof] = []
   /// Headers to be read from the log.
-  package var headersWanted: [HeaderWanted] = []
-  /// A peer holds more of this node's own lane than the node itself: its database went back in
-  /// time, and writing on would fork the lane.
+  package var headerRequests: [HeaderRequest] = []
+  /// Set if a peer holds more of the local lane than this node: the database was rolled back, and
+  /// further writes would fork the lane.
   package var ownLaneAhead: LanePosition?
 
   package init() {}
 
-  /// Whether nothing is asked for.
   package var isEmpty: Bool {
-    sends.isEmpty && disconnects.isEmpty && pulls.isEmpty && handedOn.isEmpty && delivered.isEmpty
-      && tiles.isEmpty && proofs.isEmpty && headersWanted.isEmpty && ownLaneAhead == nil
+    sends.isEmpty && disconnects.isEmpty && pulls.isEmpty && forwards.isEmpty && delivered.isEmpty
+      && tiles.isEmpty && proofs.isEmpty && headerRequests.isEmpty && ownLaneAhead == nil
   }
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects and keeps the capacity.
   package mutating func removeAll() {
     sends.clear()
     disconnects.clear()
     pulls.clear()
-    handedOn.clear()
+    forwards.clear()
     delivered.clear()
     tiles.clear()
     proofs.clear()
-    headersWanted.clear()
+    headerRequests.clear()
     ownLaneAhead = nil
   }
 }
 
-/// What gossip counted since it was made; for metrics.
+/// Cumulative counters for gossip metrics.
 package struct GossipCounters: Hashable, Sendable {
   package var applied: UInt64 = 0
   package var duplicates: UInt64 = 0
   package var parked: UInt64 = 0
-  /// Bundles dropped because too many waited; they are pulled again.
+  /// Bundles dropped because the buffer was full; they are pulled again.
   package var parkedDropped: UInt64 = 0
   package var foreign: UInt64 = 0
   package var invalid: UInt64 = 0
-  /// Bundles delayed because they are stamped ahead of the time.
+  /// Bundles delayed because their timestamp is in the future.
   package var future: UInt64 = 0
-  package var handedOn: UInt64 = 0
+  package var forwarded: UInt64 = 0
   package var pulls: UInt64 = 0
   package var pullsFruitless: UInt64 = 0
-  /// Pulls that a peer refused because it has let go of what was asked for.
+  /// Pulls refused because the peer has pruned the range.
   package var pullsRefused: UInt64 = 0
   package var equivocations: UInt64 = 0
   /// Times a peer became pull-only because its push channel was full.
@@ -147,6 +136,6 @@ extension GossipCounters: MetricSource {
     "swarmoracle_pushes_blocked_total": Metric(
       "Times a slow peer was switched to pull-only replication.", \.pushesBlocked),
     "swarmoracle_bundles_handed_on_total": Metric(
-      "Copies of other nodes' bundles forwarded as a relay.", \.handedOn),
+      "Copies of other nodes' bundles forwarded as a relay.", \.forwarded),
   ]
 }

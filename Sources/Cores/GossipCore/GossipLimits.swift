@@ -1,42 +1,40 @@
 package import Primitives
 
-/// The bounds and periods of gossip: every one of them can be changed by who makes the core.
+/// The configurable limits and intervals of gossip.
 package struct GossipLimits: Hashable, Sendable {
-  /// How often a node tells others which lanes moved.
-  package var digestPeriod = TimeSpan.milliseconds(50)
-  /// How often it goes on to those who have not heard yet, while nothing more moves.
-  package var digestRestPeriod = TimeSpan.milliseconds(150)
-  /// How many peers hear each such digest.
+  /// The interval between digests, which announce the lanes that advanced.
+  package var digestInterval = TimeSpan.milliseconds(50)
+  /// The interval between digests to the remaining peers while no lane advances.
+  package var digestIdleInterval = TimeSpan.milliseconds(150)
+  /// The number of peers that receive each digest.
   package var digestFanout = 3
-  /// How often a node sends its whole frontier to one peer, so that lost digests do no harm.
-  package var fullPeriod = TimeSpan.seconds(1)
-  /// How long a lane may lag behind what a peer announced before it is pulled: pushes come first.
+  /// The interval at which one peer is sent the full frontier, which makes up for lost digests.
+  package var fullDigestInterval = TimeSpan.seconds(1)
+  /// The time that a lagging lane waits for a push before it is pulled.
   package var pullDelay = TimeSpan.milliseconds(40)
-  /// How long a pull may take before another peer is asked.
+  /// The time after which a pull fails and another peer is tried.
   package var pullTimeout = TimeSpan.seconds(10)
-  /// The first pause after a pull that brought nothing; doubles up to `pullBackoffMax`.
+  /// The initial backoff after a pull without progress; doubles up to `pullBackoffMax`.
   package var pullBackoffMin = TimeSpan.milliseconds(100)
-  /// The longest pause after pulls that brought nothing.
   package var pullBackoffMax = TimeSpan.seconds(5)
-  /// Pulls under way at one peer.
+  /// The maximum number of in-flight pulls per peer.
   package var pullsPerPeerMax = 4
-  /// Bundles asked for in one pull.
+  /// The maximum number of bundles per pull.
   package var pullBundlesMax: UInt64 = 1_024
-  /// Bytes asked for in one pull.
+  /// The maximum number of bytes per pull.
   package var pullBytesMax = 1 << 20
-  /// Bundles parked per lane: received, but not yet due.
+  /// The maximum number of bundles per lane that are received but cannot be applied yet.
   package var parkedPerLaneMax = 256
   /// Bytes of bundles parked in all lanes.
   package var parkedBytesMax = 16 << 20
-  /// Bytes of bundles of forked lanes that are kept until they lead to an agreed end, apart from
-  /// what others may have parked: more than one block lacks.
+  /// The buffer size for bundles of forked lanes until they chain to an agreed end. It is separate
+  /// from `parkedBytesMax`, and exceeds the bundles that one block can need.
   package var agreedBytesMax = 64 << 20
-  /// Lanes known in all.
   package var lanesMax = 512
-  /// How far ahead of the time a bundle may be stamped before it is delayed.
+  /// The maximum lead of a bundle's timestamp over the clock before the bundle is delayed.
   package var futureMillisecondsMax: UInt64 = 500
-  /// How often it is looked at whether the time of a delayed bundle has come.
-  package var clockPeriod = TimeSpan.seconds(1)
+  /// The interval at which a delayed bundle's timestamp is checked again.
+  package var clockCheckInterval = TimeSpan.seconds(1)
   /// Recent signed headers kept per lane: the other half of an equivocation proof.
   package var recentHeadersMax = 64
 

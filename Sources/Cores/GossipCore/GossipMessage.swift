@@ -1,19 +1,18 @@
 package import Records
 package import Wire
 
-/// How far a node holds one lane, as it tells a peer.
+/// A node's replication progress in one lane, as reported to a peer.
 package struct LaneProgress: Hashable, Sendable {
-  /// The lane.
   package let lane: LaneID
-  /// The last bundle applied; of its own lane a node tells only what is durable.
+  /// The last applied bundle; for the sender's own lane, the last durable one.
   package let applied: UInt64
-  /// The last bundle that survives a crash of the node: this one counts toward quorums.
+  /// The last durable bundle, which counts toward quorums.
   package let synced: UInt64
-  /// The first word of the digest of the last applied header: two nodes that hold different
-  /// bundles in one place see it here, although their numbers agree.
+  /// The first word of the last applied header's digest. It reveals when two nodes hold different
+  /// bundles with the same number.
   package let mark: UInt64
 
-  /// States progress; what is synced was applied.
+  /// Requires `synced <= applied`.
   package init(lane: LaneID, applied: UInt64, synced: UInt64, mark: UInt64) {
     precondition(synced <= applied, "G5: synced \(synced) beyond applied \(applied)")
     self.lane = lane
@@ -23,42 +22,42 @@ package struct LaneProgress: Hashable, Sendable {
   }
 }
 
-/// By which word of the control log a node knows who votes.
-package struct VotersMark: Hashable, Sendable {
-  /// The entry that says so; 0 for what the genesis document says.
+/// The identity of a voter configuration in the Raft log.
+package struct VotersVersion: Hashable, Sendable {
+  /// The index of the configuration entry; 0 for the genesis configuration.
   package let index: UInt64
-  /// A hash of what it says: until it is committed another entry may take its place.
-  package let content: UInt64
+  /// The configuration's hash, needed because an uncommitted entry can be overwritten.
+  package let contentHash: UInt64
 
-  package init(index: UInt64, content: UInt64) {
+  package init(index: UInt64, contentHash: UInt64) {
     self.index = index
-    self.content = content
+    self.contentHash = contentHash
   }
 }
 
-/// What two nodes say to each other about lanes, besides the bundles themselves.
+/// A gossip control message. Bundles are sent separately.
 package enum GossipMessage: Hashable, Sendable {
-  /// The first message on a connection: who is speaking for what, and the whole frontier.
+  /// The first message on a connection, with the sender's cluster, swarm and full frontier.
   case hello(Hello)
-  /// Lanes that moved since the speaker last said so, or all of them: digest and
-  /// acknowledgement in one.
+  /// The lanes that advanced since the sender's last report, or all lanes. Serves as both digest
+  /// and acknowledgement.
   case progress([LaneProgress])
   /// Proof that a lane forked.
   indirect case proof(EquivocationProof)
-  /// A greeting or progress, said by who knows these voters; from rules 2 on.
-  indirect case knowing(VotersMark, GossipMessage)
-  /// A hint, from rules 7 on: whether acknowledgements of the sender's bundles may be delayed.
+  /// A hello or progress message tagged with the sender's voter configuration; since protocol
+  /// version 2.
+  indirect case withVoters(VotersVersion, GossipMessage)
+  /// A hint, since protocol version 7: whether acknowledgements of the sender's bundles may be
+  /// delayed.
   case lazy(Bool)
 
-  /// What a connection starts with.
+  /// The handshake of a connection.
   package struct Hello: Hashable, Sendable {
-    /// The version of the protocol that the speaker speaks.
+    /// The sender's gossip protocol version.
     package let version: UInt16
-    /// The cluster.
     package let cluster: ClusterID
-    /// The swarm.
     package let swarm: SwarmID
-    /// The whole frontier.
+    /// The full frontier.
     package let progress: [LaneProgress]
 
     package init(version: UInt16, cluster: ClusterID, swarm: SwarmID, progress: [LaneProgress]) {
@@ -69,7 +68,7 @@ package enum GossipMessage: Hashable, Sendable {
     }
   }
 
-  /// The version of the protocol spoken here.
+  /// The gossip protocol version of this build.
   package static let version: UInt16 = 1
 
   /// The largest encoded message that is accepted, in bytes.
@@ -91,10 +90,10 @@ extension GossipMessage: WireCodable {
     case .proof(let proof):
       writer.write(UInt8(3))
       writer.writeBytes(proof.encoded)
-    case .knowing(let voters, let message):
+    case .withVoters(let voters, let message):
       writer.write(UInt8(4))
       writer.writeVariable(voters.index)
-      writer.write(voters.content)
+      writer.write(voters.contentHash)
       message.encode(into: &writer)
     case .lazy(let isLazy): writer.write(UInt8(isLazy ? 5 : 6))
     }
@@ -104,7 +103,7 @@ extension GossipMessage: WireCodable {
     let tag = try cursor.readUInt8(span)
     switch tag {
     case 1, 2:
-      self = try GossipMessage.decodeStatement(tag, span, at: &cursor)
+      self = try GossipMessage.decodeHelloOrProgress(tag, span, at: &cursor)
     case 3:
       let bytes = try cursor.readBytes(span, limit: 2 * BundleLimits.headerBytesMax + 256)
       guard let proof = try EquivocationProof.decode(bytes) else {
@@ -113,9 +112,9 @@ extension GossipMessage: WireCodable {
       self = .proof(proof)
     case 4:
       let index = try cursor.readVariable(span)
-      let voters = VotersMark(index: index, content: try cursor.readUInt64(span))
+      let voters = VotersVersion(index: index, contentHash: try cursor.readUInt64(span))
       let inner = try cursor.readUInt8(span)
-      self = .knowing(voters, try GossipMessage.decodeStatement(inner, span, at: &cursor))
+      self = .withVoters(voters, try GossipMessage.decodeHelloOrProgress(inner, span, at: &cursor))
     case 5, 6: self = .lazy(tag == 5)
     // open set: tags of later versions
     default:
@@ -123,8 +122,8 @@ extension GossipMessage: WireCodable {
     }
   }
 
-  /// Reads what follows the tag of a greeting or of progress.
-  private static func decodeStatement(
+  /// Decodes the payload of a hello or progress message.
+  private static func decodeHelloOrProgress(
     _ tag: UInt8, _ span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> GossipMessage {
     if tag == 2 { return .progress(try decodeProgress(span, at: &cursor)) }
@@ -166,23 +165,19 @@ extension GossipMessage: WireCodable {
   }
 }
 
-/// A request for a range of bundles of one lane, answered by as many of them as fit, in order.
+/// A request for a range of one lane's bundles. The response has as many as fit, in order.
 package struct PullRequest: Hashable, Sendable, WireCodable {
-  /// The swarm.
   package let swarm: SwarmID
-  /// The lane.
   package let lane: LaneID
-  /// The first bundle wanted.
   package let first: UInt64
-  /// The last bundle wanted.
   package let last: UInt64
-  /// How many bytes the answer may have; at least one bundle is sent when there is one.
+  /// The maximum response size. At least one bundle is sent if any exists.
   package let bytesMax: UInt32
 
   /// The largest encoded request that is accepted, in bytes.
   package static let encodedBytesMax = 128
 
-  /// Asks for `first...last` of `lane`.
+  /// Requests `first...last` of `lane`.
   package init(swarm: SwarmID, lane: LaneID, first: UInt64, last: UInt64, bytesMax: UInt32) {
     precondition(first > 0 && first <= last, "empty pull \(first)...\(last)")
     self.swarm = swarm
@@ -211,9 +206,9 @@ package struct PullRequest: Hashable, Sendable, WireCodable {
   }
 }
 
-/// The one frame by which a pull is refused: the node does not hold what was asked for.
+/// The single response frame of a node that does not hold the requested range.
 ///
-/// It stands where a bundle would and begins with a zero, which no bundle does.
+/// It is sent instead of a bundle and starts with a zero byte, which no bundle does.
 package struct PullRefusal: Hashable, Sendable, WireCodable {
   /// The number up to which the lane is not held.
   package let base: UInt64
@@ -221,13 +216,12 @@ package struct PullRefusal: Hashable, Sendable, WireCodable {
   /// The longest encoded refusal, in bytes.
   package static let encodedBytesMax = 11
 
-  /// Says from where on the lane is held.
   package init(base: UInt64) {
     precondition(base > 0, "a pull is refused by who holds the lane from its beginning")
     self.base = base
   }
 
-  /// Whether a frame of an answer is a refusal rather than a bundle.
+  /// Returns whether a response frame is a refusal rather than a bundle.
   package static func isRefusal(_ frame: [UInt8]) -> Bool { frame.first == 0 }
 
   package func encode(into writer: inout WireWriter) {

@@ -4,22 +4,22 @@ internal import Merkle
 internal import Primitives
 package import Records
 
-/// Why a lane does not move any more.
+/// The reason a lane is frozen.
 package enum LaneFault: Hashable, Sendable {
-  /// Its node signed two bundles for one place.
-  // Apart from the value: proofs are large, and nearly every lane is free of them.
+  /// The author signed two bundles with the same number.
+  // Indirect because proofs are large and almost no lane has one.
   indirect case equivocation(EquivocationProof)
-  /// Its next bundle breaks a rule that every node checks alike; nothing after it can count.
+  /// The next bundle fails a check that is the same on every node, so no later bundle is valid.
   case invalidBundle(number: UInt64)
 }
 
-/// What a node holds of one lane.
+/// The local replication state of one lane.
 struct LaneState: Sendable {
   let lane: LaneID
-  /// Whose lane it is; unknown while the lane is known by name only.
+  /// The lane's author; `nil` while only the lane id is known.
   var origin: Origin?
-  /// The place after which this node holds the lane, and that bundle's digest: zeros when it holds
-  /// the lane from its beginning. What lies at or below it is final and not held here.
+  /// The number and digest of the bundle after which the lane is stored; zeros if it is complete.
+  /// Bundles up to the base are final and not stored here.
   private(set) var base: (number: UInt64, digest: Digest) = (0, .zero)
   /// The number, sequence, time and digest of the last applied bundle; zeros before the first.
   var number: UInt64 = 0
@@ -28,43 +28,43 @@ struct LaneState: Sendable {
   var digest = Digest.zero
   /// The tree over all applied headers.
   var range = MountainRange()
-  /// The last bundle that survives a crash.
+  /// The last durable bundle.
   var synced: UInt64 = 0
-  /// How old the applied bundles after the base are, and marks to notice others in their places.
+  /// The times of the applied bundles after the base, and digest prefixes (marks) to detect forks.
   var outline = LaneOutline()
   /// The latest signed headers, oldest first: the other half of an equivocation proof.
   var recentHeaders: [SignedHeader] = []
-  /// Bundles that are not due yet, by number.
+  /// Bundles that cannot be applied yet, by number.
   var parked = SortedMap<UInt64, ParkedBundle>()
-  /// Why the lane is frozen, if it is.
+  /// The reason the lane is frozen, if it is.
   var fault: LaneFault?
-  /// The header that froze the lane by breaking a rule: half of a proof, should others have been
-  /// given another bundle for its place.
+  /// The invalid header that froze the lane. It is half of an equivocation proof if other nodes
+  /// received a different bundle with its number.
   var refused: SignedHeader?
 
-  /// How far the lane goes on in spite of a fork.
+  /// The bundle up to which the lane advances despite a fork.
   var agreed: AgreedEnd?
-  /// An applied place at which others have made another bundle final: evidence is fetched for it.
-  var doubted: UInt64?
+  /// An applied number at which a different bundle was finalized. Evidence is fetched for it.
+  var suspectedFork: UInt64?
 
-  /// Since when the next bundle is here without being applied.
-  var heldUpSince: Instant?
-  /// When it is looked at again whether the time of a parked bundle has come.
+  /// The time since which the next bundle has been present but not applied.
+  var blockedSince: Instant?
+  /// The time at which to recheck a parked bundle with a future timestamp.
   var retryAt: Instant?
 
   // Repair.
-  /// Since when some peer is known to be ahead.
+  /// The time since which a peer is known to be ahead.
   var behindSince: Instant?
-  /// The pull under way, whom it asks and when it is given up.
+  /// The pull in flight.
   var pull: (identifier: PullID, peer: PeerIndex, deadline: Instant)?
   /// No pull before this instant.
   var pullNotBefore = Instant.origin
-  /// Counts bundles that were applied or parked: what a pull gained.
+  /// The number of bundles applied or parked so far, which measures a pull's progress.
   var gained: UInt64 = 0
-  /// Pulls in a row that brought nothing.
+  /// The number of consecutive pulls without progress.
   var fruitlessPulls = 0
 
-  /// The node and the life of its database that a lane belongs to.
+  /// The node and database incarnation that own a lane.
   struct Origin: Hashable, Sendable {
     let node: NodeID
     let epoch: Identifier<LaneEpoch>
@@ -89,13 +89,13 @@ struct LaneState: Sendable {
     outline = lane.outline
   }
 
-  /// The first word of the digest of an applied bundle; `nil` when it lies below the base, or so
-  /// far back that only the disk knows.
+  /// Returns the first word of an applied bundle's digest; `nil` if it is below the base or no
+  /// longer in memory.
   func mark(of number: UInt64) -> UInt64? {
     number == base.number ? base.digest.words.0 : outline.fingerprint(of: number)
   }
 
-  /// Lets go of everything up to an applied bundle.
+  /// Prunes everything up to an applied bundle.
   mutating func moveBase(to head: LaneHead) {
     precondition(
       head.lane == lane && head.number <= synced && head.number > base.number
@@ -113,20 +113,20 @@ struct LaneState: Sendable {
     return false
   }
 
-  /// Whether bundles can be applied: the lane is free of faults, or known to lead where others
-  /// agree that it counts.
-  var canMove: Bool { fault == nil || (agreed?.isChained ?? false) }
+  /// Whether bundles can be applied: the lane has no fault, or its parked bundles chain to the
+  /// agreed end.
+  var canAdvance: Bool { fault == nil || (agreed?.isChained ?? false) }
 
-  /// Whether the lane stands still for good, as far as is known.
+  /// Whether the lane is forked and has no agreed end to reach.
   var isStopped: Bool { isForked && agreed == nil }
 
-  /// Whether evidence is looked for that the lane forks.
-  var isDoubted: Bool { doubted != nil && fault == nil }
+  /// Whether evidence of a fork is being fetched.
+  var isForkSuspected: Bool { suspectedFork != nil && fault == nil }
 
-  /// Whether the next bundle is here and cannot be applied, now or ever.
-  var isHeldUp: Bool { refused != nil || parked.entries.first?.key == number + 1 }
+  /// Whether the next bundle is present but waiting or invalid.
+  var isBlocked: Bool { refused != nil || parked.entries.first?.key == number + 1 }
 
-  /// The lane's name as messages for people show it.
+  /// The short lane id for diagnostics.
   var name: String { lane.digest.short }
 
   /// The end of the lane; `nil` before its first bundle.
@@ -137,7 +137,7 @@ struct LaneState: Sendable {
       lastSequence: lastSequence, lastTime: lastTime, digest: digest, range: range)
   }
 
-  /// Takes the bundle that follows the head and reports the tiles it closes.
+  /// Applies the bundle that follows the head, and appends the tiles that it completes.
   mutating func advance(
     with bundle: SignedBundle, keepingHeaders recentMax: Int, tiles: inout [LaneTile]
   ) {
@@ -160,11 +160,11 @@ struct LaneState: Sendable {
     recentHeaders.append(bundle.signedHeader)
   }
 
-  /// Whether the bundle applied at `number` is known to have this digest; below the base, where
-  /// nothing is held to compare with, whoever holds it finds the fork.
+  /// Returns whether the bundle applied at `number` is known to have this digest. Below the base it
+  /// returns true, and leaves fork detection to nodes that still hold the bundle.
   ///
-  /// By the whole digest wherever it is in memory: two headers of one author that agree in their
-  /// marks alone take only some 2^32 attempts to make.
+  /// Compares the full digest if it is in memory, because an author can produce two headers with
+  /// equal marks in about 2^32 attempts.
   func holds(_ other: Digest, at number: UInt64) -> Bool {
     if number == self.number { return digest == other }
     if number == base.number { return base.digest == other }
@@ -180,11 +180,11 @@ struct LaneState: Sendable {
   }
 }
 
-/// A bundle that waits for what comes before it.
+/// A bundle that waits for its dependencies.
 struct ParkedBundle: Sendable {
   let bundle: Verified<SignedBundle>
-  /// An estimate of the memory it takes.
+  /// The estimated memory use.
   let byteCount: Int
-  /// Whether it is kept for an agreed end, with room of its own.
+  /// Whether the bundle is kept for an agreed end, which has a separate budget.
   var isAgreed = false
 }

@@ -2,29 +2,28 @@ internal import CoreKit
 internal import Primitives
 internal import Records
 
-/// What a node knows of one peer.
+/// The gossip state of one peer.
 struct PeerState: Sendable {
   let index: PeerIndex
   let node: NodeID
   var isConnected = false
-  /// Whether the peer's hello has come on this connection.
-  var isGreeted = false
-  /// Whether own bundles are pushed; when not, the peer pulls them.
+  /// Whether the peer's hello has arrived on this connection.
+  var hasHello = false
+  /// Whether local bundles are pushed to the peer; otherwise it pulls them.
   var isEager = true
-  /// Whether the peer has said on this connection that no write waits for acknowledgements.
+  /// Whether the peer has reported on this connection that no write waits for acknowledgements.
   var isLazy = false
-  /// What the peer last said of each lane.
+  /// The peer's last reported progress in each lane.
   var progress = SortedMap<LaneID, LaneProgress>()
-  /// Which voters the peer knew when it said how far each lane is synced.
-  var voters = SortedMap<LaneID, VotersMark>()
-  /// Per lane, a place where the peer was found to hold the same bundle as this node, which has
-  /// forgotten the mark since.
+  /// The voter configuration under which the peer reported each lane's durable progress.
+  var voters = SortedMap<LaneID, VotersVersion>()
+  /// Per lane, a number at which the peer's mark matched before this node dropped its own mark.
   var confirmed = SortedMap<LaneID, UInt64>()
-  /// What the peer was last told of each lane on this connection.
-  var told = SortedMap<LaneID, LaneProgress>()
-  /// Per lane, the number up to which the peer said that it does not hold it.
+  /// The progress last sent to the peer on this connection.
+  var announced = SortedMap<LaneID, LaneProgress>()
+  /// Per lane, the number up to which the peer reported that it has no bundles.
   var bases = SortedMap<LaneID, UInt64>()
-  /// Pulls under way at the peer.
+  /// The number of in-flight pulls from the peer.
   var pullCount = 0
 
   init(index: PeerIndex, node: NodeID) {
@@ -32,21 +31,21 @@ struct PeerState: Sendable {
     self.node = node
   }
 
-  /// Takes news that may arrive late or twice: nothing goes back.
-  mutating func learn(_ news: LaneProgress, knowing mark: VotersMark?) {
-    guard let known = progress[news.lane] else {
-      progress[news.lane] = news
-      voters[news.lane] = mark
+  /// Merges a report that may be late or duplicated. Progress never regresses.
+  mutating func merge(_ update: LaneProgress, knowing mark: VotersVersion?) {
+    guard let known = progress[update.lane] else {
+      progress[update.lane] = update
+      voters[update.lane] = mark
       return
     }
-    // Of the same said twice the earlier word counts: that it knew of no later voters then. Other
-    // voters may have taken the place of those, at the same index.
+    // For equal progress, keep the earlier configuration: it shows that the peer knew no later
+    // voters then. At the same index, another configuration may have replaced it.
     let isEarlier =
-      news.synced == known.synced && mark?.index ?? 0 <= voters[news.lane]?.index ?? 0
-    if news.synced > known.synced || isEarlier { voters[news.lane] = mark }
-    let isAhead = news.applied >= known.applied
-    progress[news.lane] = LaneProgress(
-      lane: news.lane, applied: max(known.applied, news.applied),
-      synced: max(known.synced, news.synced), mark: isAhead ? news.mark : known.mark)
+      update.synced == known.synced && mark?.index ?? 0 <= voters[update.lane]?.index ?? 0
+    if update.synced > known.synced || isEarlier { voters[update.lane] = mark }
+    let isAhead = update.applied >= known.applied
+    progress[update.lane] = LaneProgress(
+      lane: update.lane, applied: max(known.applied, update.applied),
+      synced: max(known.synced, update.synced), mark: isAhead ? update.mark : known.mark)
   }
 }

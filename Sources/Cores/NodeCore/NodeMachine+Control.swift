@@ -47,9 +47,9 @@ extension NodeMachine {
     let halves = [current.voters, current.outgoing].filter { !$0.isEmpty }
     cluster.voterSets = halves.map { half in half.compactMap { control.node(of: $0) } }
     if cluster.voterSets.isEmpty { cluster.voterSets = [configuration.founders] }
-    cluster.voters = VotersMark(
+    cluster.voters = VotersVersion(
       index: control.raft.configurationIndex,
-      content: Blake2b.hash(current.encoded, .controlVoters).words.0)
+      contentHash: Blake2b.hash(current.encoded, .controlVoters).words.0)
     cluster.changes += 1
   }
 
@@ -65,7 +65,7 @@ extension NodeMachine {
     let current = control.hasBeenCurrent ? swarm : nil
     view.voterSets = current?.voterSets ?? []
     view.changes = current?.version ?? .max
-    view.voters = VotersMark(index: view.changes, content: view.changes)
+    view.voters = VotersVersion(index: view.changes, contentHash: view.changes)
     return view
   }
 
@@ -133,8 +133,8 @@ extension NodeMachine {
     for place in swarms.indices where numbers[place] == nil {
       swarms[place].hasNews = true
       switch effects.control.comparePeer {
-      case .node(let node): swarms[place].gossip.setComparePeer(node)
-      case .random: swarms[place].gossip.setComparePeer(nil)
+      case .node(let node): swarms[place].gossip.setAntiEntropyPeer(node)
+      case .random: swarms[place].gossip.setAntiEntropyPeer(nil)
       case nil: break
       }
       if let routes = effects.control.routes { swarms[place].gossip.setRoutes(routes) }

@@ -142,7 +142,7 @@ package enum SwarmStart {
       seed: Entropy.digest().words.0)
     swarm.gossipLimits.parkedBytesMax = settings.limits.parkedBytes
     // Every message wakes two nodes, and there may be many idle swarms.
-    if !setup.isMain { swarm.gossipLimits.fullPeriod = .seconds(5) }
+    if !setup.isMain { swarm.gossipLimits.fullDigestInterval = .seconds(5) }
     swarm.pruning = SwarmHost.pruning(settings)
     // Where members may not be away for long, who lacks something has to find out soon.
     swarm.reachPeriod = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))

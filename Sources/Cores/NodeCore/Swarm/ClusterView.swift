@@ -10,7 +10,7 @@ package struct ClusterView: Hashable, Sendable {
   /// change, every quorum shares a node with every quorum before and after.
   package var voterSets: [[NodeID]] = []
   /// The name of that configuration.
-  package var voters = VotersMark(index: 0, content: 0)
+  package var voters = VotersVersion(index: 0, contentHash: 0)
   /// How often voters or roles have changed.
   package var changes: UInt64 = 0
   /// The rules in force for the control state.

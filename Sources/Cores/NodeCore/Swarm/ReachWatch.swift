@@ -39,7 +39,7 @@ extension SwarmMachine {
   mutating func watchReach(at now: Moment, into effects: inout SwarmEffects) {
     guard let due = reach.due, due <= now.instant else { return }
     // A node that is cut off from most sees few who could have what it lacks.
-    let lanes = (isMajorityConnected ? gossip.lanesOutOfReach : []).filter {
+    let lanes = (isMajorityConnected ? gossip.lanesNeedingSnapshot : []).filter {
       isFinalBeyond($0) || isDeletedByMajority($0)
     }
     if reach.handleDeadline(isOutOfReach: !lanes.isEmpty, at: now) {

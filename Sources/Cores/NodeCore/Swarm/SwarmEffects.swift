@@ -59,7 +59,7 @@ package struct SwarmEffects: Sendable {
   /// Pulls to start.
   package var pulls: [GossipEffects.Pull] = []
   /// Headers to be read from the log.
-  package var headersWanted: [GossipEffects.HeaderWanted] = []
+  package var headersWanted: [GossipEffects.HeaderRequest] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
   /// Answers at rest to be read together; applying waits for the first of them.

@@ -42,7 +42,7 @@ extension SwarmMachine {
     var least = cluster.voterSets.isEmpty ? 0 : UInt64.max
     for voters in cluster.voterSets {
       var numbers = voters.map { voter in
-        voter == node ? gossip.synced(lane) : gossip.vouched(lane, by: voter)
+        voter == node ? gossip.synced(lane) : gossip.quorumSynced(lane, by: voter)
       }
       numbers.sort(by: >)
       least = min(least, numbers[numbers.count / 2])

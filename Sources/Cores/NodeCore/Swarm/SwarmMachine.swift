@@ -201,7 +201,7 @@ package struct SwarmMachine: ProtocolCore {
     case .pushBlocked(let peer): gossip.setEager(false, peer)
     case .pushReady(let peer): gossip.setEager(true, peer)
     case .routes(let routes): gossip.setRoutes(routes)
-    case .comparePeer(let node): gossip.setComparePeer(node)
+    case .comparePeer(let node): gossip.setAntiEntropyPeer(node)
     case .submit(let write, let operations, let level, let deadline, let writer):
       submit(write, operations, level, deadline, by: writer, into: &effects)
     case .follow(let write, let position, let level, let deadline):
@@ -211,7 +211,7 @@ package struct SwarmMachine: ProtocolCore {
       markDurable(through: sequence, at: now, into: &effects)
     case .syncAwaited: lazySync.suspend(at: now.instant)
     case .headerLoaded(let stored, let conflicting):
-      gossip.complete(stored, against: conflicting, at: now, into: &gossipEffects)
+      gossip.completeProof(stored, against: conflicting, at: now, into: &gossipEffects)
     case .answersFound(let found): take(found)
     case .expired(let page): nextExpired = page
     case .snapshotKept(let cut): pruner?.keep(cut, at: now)
@@ -311,7 +311,7 @@ package struct SwarmMachine: ProtocolCore {
         on: LanePosition(lane: end.lane, number: end.number), digest: end.digest, at: now)
     }
     guard let found = finality?.contradiction else { return }
-    gossip.doubt(found.position, at: now)
+    gossip.suspectFork(found.position, at: now)
     // Not without the proof: lanes that build on what is taken out could never go on.
     guard gossip.isForked(found.position.lane) else { return }
     effects.withdrawal = LanePosition(lane: found.position.lane, number: found.after)
@@ -323,10 +323,10 @@ package struct SwarmMachine: ProtocolCore {
     effects.sends.append(contentsOf: gossipEffects.sends)
     effects.disconnects.append(contentsOf: gossipEffects.disconnects)
     effects.pulls.append(contentsOf: gossipEffects.pulls)
-    for handed in gossipEffects.handedOn {
+    for handed in gossipEffects.forwards {
       effects.pushes.append(.init(peers: handed.peers, bytes: handed.bundle.value.encoded))
     }
-    effects.headersWanted.append(contentsOf: gossipEffects.headersWanted)
+    effects.headersWanted.append(contentsOf: gossipEffects.headerRequests)
     if let position = gossipEffects.ownLaneAhead {
       effects.notices.append(.ownLaneAhead(position))
     }

@@ -29,7 +29,7 @@ extension SwarmHost: MetricSource {
       \.machine.answersLate),
     "swarmoracle_lanes_out_of_reach": Metric(
       "Lanes whose next bundles have been pruned by every peer that is ahead.",
-      \.machine.gossip.lanesOutOfReach.count),
+      \.machine.gossip.lanesNeedingSnapshot.count),
     "swarmoracle_repairs": Metric(
       "Repairs in the node's repair history, at most 64.", \.repairCount),
     "swarmoracle_bundles_pruned_total": Metric(

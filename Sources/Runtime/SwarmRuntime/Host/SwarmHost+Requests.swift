@@ -143,7 +143,7 @@ extension SwarmHost {
   }
 
   /// Reads a stored header that contradicts one just seen.
-  func load(_ wanted: GossipEffects.HeaderWanted) {
+  func load(_ wanted: GossipEffects.HeaderRequest) {
     let inbox = stores?.inbox
     let position = wanted.position
     let conflicting = wanted.conflicting
