@@ -3,190 +3,190 @@ import Primitives
 import Records
 import Testing
 
-/// The seeds that a test of a whole cluster tries. More are for the simulator.
+/// The seeds for whole-cluster tests. The simulator runs more.
 enum Seeds {
   static let few: ClosedRange<UInt64> = 1...3
   static let many: ClosedRange<UInt64> = 1...5
 }
 
-@Suite struct `Finding out who is gone` {
-  @Test(arguments: Seeds.many) func `one of twenty is killed, and all know within 2.5 seconds`(
+@Suite struct DetectionTests {
+  @Test(arguments: Seeds.many) func `twenty nodes all detect one crash within 2.5 seconds`(
     seed: UInt64
   ) throws {
-    var world = World(20, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    #expect(world.isOneView)
-    let start = world.now
-    world.kill(7)
-    let found = try #require(
-      world.run(until: start + .seconds(10)) { $0.allBelieve(.down, of: 7) })
-    #expect(found.since(start) < .milliseconds(2_500))
-    #expect(world.downs(since: start, except: [7]) == [])
-    #expect(world.problems == [])
-    #expect(world.largestDatagram <= MembershipMessage.datagramBytesMax)
+    var cluster = TestCluster(20, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    #expect(cluster.isConverged)
+    let start = cluster.now
+    cluster.kill(7)
+    let detected = try #require(
+      cluster.run(until: start + .seconds(10)) { $0.allSee(.down, of: 7) })
+    #expect(detected.since(start) < .milliseconds(2_500))
+    #expect(cluster.downReports(since: start, except: [7]) == [])
+    #expect(cluster.violations == [])
+    #expect(cluster.largestDatagram <= MembershipMessage.datagramBytesMax)
   }
 
-  @Test(arguments: [3, 5, 10]) func `small clusters find a kill within 2.5 seconds`(
+  @Test(arguments: [3, 5, 10]) func `small clusters detect a crash within 2.5 seconds`(
     size: Int
   ) throws {
     for seed in Seeds.few {
-      var world = World(size, seed: seed)
-      world.isChecking = seed == 1
-      world.boot()
-      let start = world.now
-      world.kill(1)
-      let found = try #require(
-        world.run(until: start + .seconds(10)) { $0.allBelieve(.down, of: 1) })
-      #expect(found.since(start) < .milliseconds(2_500))
-      #expect(world.downs(since: start, except: [1]) == [])
-      #expect(world.problems == [])
+      var cluster = TestCluster(size, seed: seed)
+      cluster.isChecking = seed == 1
+      cluster.boot()
+      let start = cluster.now
+      cluster.kill(1)
+      let detected = try #require(
+        cluster.run(until: start + .seconds(10)) { $0.allSee(.down, of: 1) })
+      #expect(detected.since(start) < .milliseconds(2_500))
+      #expect(cluster.downReports(since: start, except: [1]) == [])
+      #expect(cluster.violations == [])
     }
   }
 
   @Test(arguments: Seeds.few.prefix(1))
-  func `thirty seconds at half loss bury nobody, and a kill is found`(
+  func `30 seconds of 50% loss cause no false positive, and a crash is still detected`(
     seed: UInt64
   ) throws {
-    var world = World(20, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    let start = world.now
-    world.weather.loss = Ratio(1, in: 2)
-    world.weather.retransmission = 2_000
-    world.run(for: .seconds(30))
-    #expect(world.downs(since: start) == [])
-    // The weather did test them: suspicions there were.
-    #expect(world.nodes.allSatisfy { $0.core.counters.suspicionsRefuted > 0 })
-    let killed = world.now
-    world.kill(7)
-    let found = try #require(
-      world.run(until: killed + .seconds(60)) { $0.allBelieve(.down, of: 7) })
-    #expect(found.since(killed) < .seconds(40))
-    #expect(world.downs(since: start, except: [7]) == [])
-    #expect(world.problems == [])
+    var cluster = TestCluster(20, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    let start = cluster.now
+    cluster.network.loss = Ratio(1, in: 2)
+    cluster.network.retransmission = 2_000
+    cluster.run(for: .seconds(30))
+    #expect(cluster.downReports(since: start) == [])
+    // The packet loss did cause suspicions.
+    #expect(cluster.nodes.allSatisfy { $0.core.counters.suspicionsRefuted > 0 })
+    let killed = cluster.now
+    cluster.kill(7)
+    let detected = try #require(
+      cluster.run(until: killed + .seconds(60)) { $0.allSee(.down, of: 7) })
+    #expect(detected.since(killed) < .seconds(40))
+    #expect(cluster.downReports(since: start, except: [7]) == [])
+    #expect(cluster.violations == [])
   }
 
-  @Test(arguments: [3, 5, 10]) func `half loss buries nobody in small clusters either`(
+  @Test(arguments: [3, 5, 10]) func `50% loss causes no false positive in small clusters either`(
     size: Int
   ) {
     for seed in Seeds.few {
-      var world = World(size, seed: seed)
-      world.isChecking = seed == 1
-      world.boot()
-      let start = world.now
-      world.weather.loss = Ratio(1, in: 2)
-      world.weather.retransmission = 2_000
-      world.run(for: .seconds(30))
-      #expect(world.downs(since: start) == [])
+      var cluster = TestCluster(size, seed: seed)
+      cluster.isChecking = seed == 1
+      cluster.boot()
+      let start = cluster.now
+      cluster.network.loss = Ratio(1, in: 2)
+      cluster.network.retransmission = 2_000
+      cluster.run(for: .seconds(30))
+      #expect(cluster.downReports(since: start) == [])
     }
   }
 
-  @Test(arguments: Seeds.few) func `hints of the host make it faster still`(seed: UInt64) throws {
-    var world = World(5, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    let start = world.now
-    world.kill(2)
-    for place in [0, 1, 3, 4] { world.step(place, .crashHint(world.nodes[2].id)) }
-    #expect(world.allBelieve(.suspect, of: 2))
-    let found = try #require(
-      world.run(until: start + .seconds(10)) { $0.allBelieve(.down, of: 2) })
-    #expect(found.since(start) < .milliseconds(1_000))
+  @Test(arguments: Seeds.few) func `crash hints from the host speed up detection`(seed: UInt64) throws {
+    var cluster = TestCluster(5, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    let start = cluster.now
+    cluster.kill(2)
+    for index in [0, 1, 3, 4] { cluster.step(index, .crashHint(cluster.nodes[2].id)) }
+    #expect(cluster.allSee(.suspect, of: 2))
+    let detected = try #require(
+      cluster.run(until: start + .seconds(10)) { $0.allSee(.down, of: 2) })
+    #expect(detected.since(start) < .milliseconds(1_000))
   }
 
   @Test func `a false hint is refuted`() {
-    var world = World(5, seed: 3)
-    world.isChecking = true
-    world.boot()
-    let start = world.now
-    world.step(0, .crashHint(world.nodes[2].id))
-    #expect(world.state(of: 2, at: 0) == .suspect)
-    world.run(for: .seconds(2))
-    #expect(world.downs(since: start) == [])
-    #expect(world.isOneView)
+    var cluster = TestCluster(5, seed: 3)
+    cluster.isChecking = true
+    cluster.boot()
+    let start = cluster.now
+    cluster.step(0, .crashHint(cluster.nodes[2].id))
+    #expect(cluster.state(of: 2, at: 0) == .suspect)
+    cluster.run(for: .seconds(2))
+    #expect(cluster.downReports(since: start) == [])
+    #expect(cluster.isConverged)
   }
 
-  @Test(arguments: Seeds.few) func `a connection that is gone is made up for by others`(
+  @Test(arguments: Seeds.few) func `indirect probes compensate for a lost connection`(
     seed: UInt64
   ) {
-    var world = World(5, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    let start = world.now
-    world.disconnect(0, 1)
-    world.run(for: .seconds(20))
-    #expect(world.downs(since: start) == [])
-    #expect(world.isOneView)
-    #expect(world.nodes[0].core.counters.probesRescued > 0)
+    var cluster = TestCluster(5, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    let start = cluster.now
+    cluster.disconnect(0, 1)
+    cluster.run(for: .seconds(20))
+    #expect(cluster.downReports(since: start) == [])
+    #expect(cluster.isConverged)
+    #expect(cluster.nodes[0].core.counters.probesRescued > 0)
   }
 
-  @Test(arguments: Seeds.few) func `a node that leaves is known to have left within a second`(
+  @Test(arguments: Seeds.few) func `a graceful leave reaches all nodes within a second`(
     seed: UInt64
   ) throws {
-    var world = World(20, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    let start = world.now
-    world.step(3, .leave)
-    world.kill(3)
+    var cluster = TestCluster(20, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    let start = cluster.now
+    cluster.step(3, .leave)
+    cluster.kill(3)
     let known = try #require(
-      world.run(until: start + .seconds(10)) { $0.allBelieve(.left, of: 3) })
+      cluster.run(until: start + .seconds(10)) { $0.allSee(.left, of: 3) })
     #expect(known.since(start) < .seconds(1))
-    world.run(for: .seconds(5))
-    #expect(world.allBelieve(.left, of: 3))
-    #expect(world.downs(since: start) == [])
-    for node in world.nodes where node.isRunning {
+    cluster.run(for: .seconds(5))
+    #expect(cluster.allSee(.left, of: 3))
+    #expect(cluster.downReports(since: start) == [])
+    for node in cluster.nodes where node.isRunning {
       #expect(!node.changes.contains { $0.at >= start && $0.change.new == .suspect })
     }
-    world.restart(3)
-    world.run(for: .seconds(2))
-    #expect(world.isOneView)
-    #expect(world.problems == [])
+    cluster.restart(3)
+    cluster.run(for: .seconds(2))
+    #expect(cluster.isConverged)
+    #expect(cluster.violations == [])
   }
 
-  @Test(arguments: Seeds.few) func `a node that stood still blames nobody when it goes on`(
+  @Test(arguments: Seeds.few) func `a paused node declares no peer down when it resumes`(
     seed: UInt64
   ) {
-    var world = World(10, seed: seed)
-    world.isChecking = seed == 1
-    world.boot()
-    let start = world.now
-    world.pause(4, for: .seconds(20))
-    world.run(for: .seconds(20))
-    #expect(world.allBelieve(.down, of: 4))
-    world.run(for: .seconds(10))
-    #expect(world.downs(since: start, except: [4]) == [])
-    #expect(world.isOneView)
-    #expect(world.nodes[4].core.counters.stalls > 0)
-    #expect(world.problems == [])
+    var cluster = TestCluster(10, seed: seed)
+    cluster.isChecking = seed == 1
+    cluster.boot()
+    let start = cluster.now
+    cluster.pause(4, for: .seconds(20))
+    cluster.run(for: .seconds(20))
+    #expect(cluster.allSee(.down, of: 4))
+    cluster.run(for: .seconds(10))
+    #expect(cluster.downReports(since: start, except: [4]) == [])
+    #expect(cluster.isConverged)
+    #expect(cluster.nodes[4].core.counters.stalls > 0)
+    #expect(cluster.violations == [])
   }
 
-  @Test func `a round asks everybody once, and idle nodes send two datagrams per period`() {
-    var world = World(20, seed: 11)
-    world.isChecking = true
-    world.boot(for: .seconds(20))
-    let sent = world.datagrams
-    let wakes = world.nodes.map(\.wakes)
-    world.run(for: .seconds(20))
+  @Test func `a round probes each member once, and idle nodes send two datagrams per period`() {
+    var cluster = TestCluster(20, seed: 11)
+    cluster.isChecking = true
+    cluster.boot(for: .seconds(20))
+    let sent = cluster.datagrams
+    let wakeups = cluster.nodes.map(\.wakeups)
+    cluster.run(for: .seconds(20))
     // 100 periods of 20 nodes.
-    let perPeriod = (world.datagrams - sent) * 100 / (100 * 20)
+    let perPeriod = (cluster.datagrams - sent) * 100 / (100 * 20)
     #expect((190...205).contains(perPeriod))
-    for (place, node) in world.nodes.enumerated() {
-      #expect(node.wakes - wakes[place] <= 250, "node \(place)")
+    for (index, node) in cluster.nodes.enumerated() {
+      #expect(node.wakeups - wakeups[index] <= 250, "node \(index)")
       #expect(node.core.health == 1)
       #expect(node.core.queuedUpdates == 0)
     }
   }
 
-  @Test func `two runs of one seed are the same, and another seed's is another`() {
+  @Test func `runs are identical for one seed and differ between seeds`() {
     func run(_ seed: UInt64) -> [UInt64] {
-      var world = World(8, seed: seed)
-      world.isChecking = seed == 1
-      world.weather.loss = Ratio(1, in: 3)
-      world.boot(for: .seconds(10))
-      return [UInt64(world.datagrams)] + world.nodes.map(\.core.counters.suspicions)
-        + world.nodes.map { UInt64($0.wakes) }
+      var cluster = TestCluster(8, seed: seed)
+      cluster.isChecking = seed == 1
+      cluster.network.loss = Ratio(1, in: 3)
+      cluster.boot(for: .seconds(10))
+      return [UInt64(cluster.datagrams)] + cluster.nodes.map(\.core.counters.suspicions)
+        + cluster.nodes.map { UInt64($0.wakeups) }
     }
     #expect(run(1) == run(1))
     #expect(run(1) != run(2))

@@ -4,7 +4,7 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `Membership messages on the wire` {
+@Suite struct MessageTests {
   private static let anna = NodeID(key: Digest(words: 1, 2, 3, 4))
   private static let bert = NodeID(key: Digest(words: 5, 6, 7, 8))
   private static let annaBytes =
@@ -18,14 +18,15 @@ import Wire
       protocolVersion: 258)
   }
 
-  /// One message per kind and update, with the bytes that are promised to other versions.
+  /// Returns examples of every message and update kind, with the golden bytes that other versions
+  /// rely on.
   static func examples() -> [(MembershipMessage, String)] {
     func message(
       _ body: MembershipMessage.Body, _ updates: [MembershipUpdate] = []
     ) -> MembershipMessage {
       MembershipMessage(incarnation: 300, load: 9, body: body, updates: updates)
     }
-    let head = "ac020900"
+    let header = "ac020900"
     let updates = [
       MembershipUpdate(node: anna, incarnation: 1, claim: .suspect(by: bert)),
       MembershipUpdate(node: anna, incarnation: 2, claim: .down),
@@ -37,33 +38,33 @@ import Wire
     return [
       (
         message(.ping(sequence: 5, target: anna, incarnation: 6)),
-        "01" + "05" + annaBytes + "06" + head + "00"
+        "01" + "05" + annaBytes + "06" + header + "00"
       ),
       (
         message(
           .pingRequest(sequence: 200, target: bert, incarnation: 0, waitMilliseconds: 513)),
-        "02" + "c801" + bertBytes + "00" + "0102" + head + "00"
+        "02" + "c801" + bertBytes + "00" + "0102" + header + "00"
       ),
-      (message(.ack(sequence: 0, target: anna)), "03" + "00" + annaBytes + head + "00"),
+      (message(.ack(sequence: 0, target: anna)), "03" + "00" + annaBytes + header + "00"),
       (
         message(.nack(sequence: 1, reason: .wrongDestination)),
-        "04" + "01" + "02" + head + "00"
+        "04" + "01" + "02" + header + "00"
       ),
       (
-        message(.news, updates),
-        "05" + head + "03" + "02" + annaBytes + "01" + bertBytes + "03" + annaBytes + "02" + "04"
+        message(.gossip, updates),
+        "05" + header + "03" + "02" + annaBytes + "01" + bertBytes + "03" + annaBytes + "02" + "04"
           + bertBytes + "8001"
       ),
       (
         message(.exchange(wantsReply: true), [alive].compactMap(\.self)),
-        "06" + head + "01" + "01" + annaBytes + "07" + "03613a31" + "0168" + "026575" + "00" + "01"
+        "06" + header + "01" + "01" + annaBytes + "07" + "03613a31" + "0168" + "026575" + "00" + "01"
           + "0201"
       ),
-      (message(.exchange(wantsReply: false)), "07" + head + "00"),
+      (message(.exchange(wantsReply: false)), "07" + header + "00"),
     ]
   }
 
-  @Test(arguments: 0..<7) func `a message has the promised bytes and comes back as it was`(
+  @Test(arguments: 0..<7) func `a message encodes to its golden bytes and round-trips`(
     kind: Int
   ) throws {
     let (message, bytes) = Self.examples()[kind]
@@ -71,7 +72,7 @@ import Wire
     #expect(try MembershipMessage(decoding: message.encoded) == message)
   }
 
-  @Test(arguments: 0..<7) func `no beginning of a message is one`(kind: Int) {
+  @Test(arguments: 0..<7) func `a truncated message or one with trailing bytes is rejected`(kind: Int) {
     let bytes = Self.examples()[kind].0.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try MembershipMessage(decoding: Array(bytes[..<count])) }
@@ -79,7 +80,7 @@ import Wire
     #expect(throws: WireError.trailingBytes) { try MembershipMessage(decoding: bytes + [0]) }
   }
 
-  @Test(arguments: 0..<7) func `a changed byte is refused or is another message`(kind: Int) {
+  @Test(arguments: 0..<7) func `a mutated message is rejected or decodes to a different one`(kind: Int) {
     var random = Xoshiro256(seed: UInt64(kind), purpose: "mutations")
     let (message, _) = Self.examples()[kind]
     let bytes = message.encoded
@@ -88,7 +89,7 @@ import Wire
         var changed = bytes
         changed[index] ^= UInt8(random.next(in: 1...255))
         if let other = try? MembershipMessage(decoding: changed) {
-          // One form for each value.
+          // The encoding is canonical.
           #expect(other != message && other.encoded == changed, "byte \(index)")
         }
       }
@@ -106,7 +107,7 @@ import Wire
     }
   }
 
-  /// Why what was written is refused; `nil` when it is not.
+  /// Returns the error from decoding the written bytes, or `nil` if they decode.
   private static func refusal(_ write: (inout WireWriter) -> Void) -> WireError? {
     var writer = WireWriter()
     write(&writer)
@@ -118,9 +119,9 @@ import Wire
     }
   }
 
-  @Test func `heads beyond their limits are refused`() {
+  @Test func `headers beyond their limits are rejected`() {
     #expect(Self.refusal { $0.write(UInt8(77)) } == .unknownTag(77))
-    func head(_ incarnation: UInt64, updates: Int) -> WireError? {
+    func header(_ incarnation: UInt64, updates: Int) -> WireError? {
       Self.refusal {
         $0.write(UInt8(5))
         $0.writeVariable(incarnation)
@@ -128,14 +129,14 @@ import Wire
         $0.writeVariable(UInt64(updates))
       }
     }
-    #expect(head(1, updates: 0) == nil)
-    #expect(head(0, updates: 0) == .invalid("a message without an incarnation"))
-    #expect(head(MembershipUpdate.incarnationMax + 1, updates: 0) == .overLimit)
-    #expect(head(1, updates: MembershipMessage.updatesMax + 1) == .overLimit)
-    #expect(head(1, updates: 2_000) == .truncated)
+    #expect(header(1, updates: 0) == nil)
+    #expect(header(0, updates: 0) == .invalid("a message without an incarnation"))
+    #expect(header(MembershipUpdate.incarnationMax + 1, updates: 0) == .overLimit)
+    #expect(header(1, updates: MembershipMessage.updatesMax + 1) == .overLimit)
+    #expect(header(1, updates: 2_000) == .truncated)
   }
 
-  @Test func `updates beyond their limits are refused`() {
+  @Test func `updates beyond their limits are rejected`() {
     func update(_ tag: UInt8, _ incarnation: UInt64) -> WireError? {
       Self.refusal {
         $0.write(UInt8(5))
@@ -150,11 +151,11 @@ import Wire
     #expect(update(3, 1) == nil)
     #expect(update(3, 0) == .invalid("an update without an incarnation"))
     #expect(update(3, MembershipUpdate.incarnationMax + 1) == .overLimit)
-    // Removal is the owner's word and not for the wire.
+    // Removal is a local event from the core's owner and has no wire encoding.
     #expect(update(5, 1) == .unknownTag(5))
   }
 
-  @Test func `texts are at most as long as they may be`() {
+  @Test func `attribute strings are limited in length`() {
     func attributes(_ address: Int, _ api: Int, _ region: Int, _ zone: Int) -> MemberAttributes? {
       MemberAttributes(
         address: String(repeating: "a", count: address),

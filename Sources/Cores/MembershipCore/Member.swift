@@ -1,20 +1,20 @@
 package import Primitives
 package import Records
 
-/// What a node believes of a member.
+/// A member's state according to the local failure detector.
 package enum MemberState: UInt8, Hashable, Sendable, CaseIterable {
-  /// It answers.
+  /// Responds to probes.
   case alive = 1
-  /// It did not answer somebody, and has time to object.
+  /// Failed a probe, and can still refute the suspicion.
   case suspect = 2
-  /// It did not object in time, or was never heard of: incarnation 0.
+  /// Did not refute a suspicion in time, or was never seen (incarnation 0).
   case down = 3
-  /// It said that it goes.
+  /// Announced its departure.
   case left = 4
-  /// The owner removed it from the cluster; final.
+  /// Removed from the cluster by the caller; gossip cannot undo this.
   case removed = 5
 
-  /// Whether the member takes part: suspicion alone changes nothing.
+  /// Whether the member counts as live. A suspect still does.
   package var isPresent: Bool {
     switch self {
     case .alive, .suspect: true
@@ -25,21 +25,18 @@ package enum MemberState: UInt8, Hashable, Sendable, CaseIterable {
 
 /// One member as a node sees it.
 package struct Member: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// What is believed of it.
   package var state: MemberState
-  /// The number by which it outvotes what is said of it; 0 while it was never heard of.
+  /// The number that the member raises to refute claims about it; 0 if it was never seen.
   package var incarnation: UInt64
-  /// What it last said of itself, or what the owner knew beforehand.
+  /// The attributes that the member last announced, or else those that the caller supplied.
   package var attributes: MemberAttributes
-  /// How loaded it last said it is; in whatever unit the owners agree on.
+  /// The last reported load, in a unit that the caller defines.
   package var load: UInt16
-  /// Since when the state holds, by this node's clock.
+  /// The local time of the last state change.
   package var since: Instant
-  /// Whether there is a connection to it.
   package var isConnected: Bool
-  /// The smoothed time of a question and its answer; `nil` before the first one.
+  /// The smoothed round-trip time; `nil` before the first sample.
   package var roundTrip: TimeSpan?
 
   package init(
@@ -57,11 +54,10 @@ package struct Member: Hashable, Sendable {
   }
 }
 
-/// A member as the owner lists it: from the genesis document or the control log.
+/// A member as listed in the genesis file or the Raft log.
 package struct KnownMember: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// What is known of it before it speaks for itself.
+  /// The attributes to use until the member announces its own.
   package let attributes: MemberAttributes
 
   package init(node: NodeID, attributes: MemberAttributes) {

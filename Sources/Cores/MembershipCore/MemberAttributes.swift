@@ -1,46 +1,45 @@
 package import Wire
 
-/// What a member does in the cluster.
+/// A member's role in the cluster.
 package enum MemberRole: UInt8, Hashable, Sendable, CaseIterable {
-  /// Votes in the control log, or is to.
+  /// A current or intended Raft voter.
   case voter = 0
-  /// Holds everything and does not vote.
+  /// A full replica without a vote.
   case learner = 1
-  /// Serves agents far away and is never chosen as a relay.
+  /// Serves remote agents and is never chosen as a relay.
   case edge = 2
 }
 
-/// What a node says of itself; it holds for one incarnation.
+/// The metadata that a node announces, valid for one incarnation.
 package struct MemberAttributes: Hashable, Sendable {
   /// The longest transport address, in bytes of UTF-8.
   package static let addressBytesMax = 128
-  /// The longest address of the agents' interface, in bytes of UTF-8.
+  /// The longest API address, in bytes of UTF-8.
   package static let apiAddressBytesMax = 256
   /// The longest name of a region or zone, in bytes of UTF-8.
-  package static let placeBytesMax = 32
+  package static let locationBytesMax = 32
 
-  /// Where the node's peers reach it.
+  /// The address that peers connect to.
   package let address: String
-  /// Where its agents reach it.
+  /// The address that agents connect to.
   package let apiAddress: String
-  /// The region it stands in; empty when there is only one.
+  /// Empty in a single-region cluster.
   package let region: String
-  /// The part of the region that fails as one.
+  /// The failure domain within the region.
   package let zone: String
-  /// What it does.
   package let role: MemberRole
-  /// The newest version of the protocol between nodes that it speaks.
+  /// The highest peer protocol version that the node supports.
   package let protocolVersion: UInt16
 
-  /// Joins the parts; `nil` when a text is longer than its limit.
+  /// Fails if a string exceeds its limit.
   package init?(
     address: String, apiAddress: String, region: String, zone: String, role: MemberRole,
     protocolVersion: UInt16
   ) {
     guard address.utf8.count <= MemberAttributes.addressBytesMax,
       apiAddress.utf8.count <= MemberAttributes.apiAddressBytesMax,
-      region.utf8.count <= MemberAttributes.placeBytesMax,
-      zone.utf8.count <= MemberAttributes.placeBytesMax
+      region.utf8.count <= MemberAttributes.locationBytesMax,
+      zone.utf8.count <= MemberAttributes.locationBytesMax
     else { return nil }
     self.address = address
     self.apiAddress = apiAddress
@@ -64,21 +63,21 @@ extension MemberAttributes: WireCodable {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     address = try cursor.readText(span, limit: MemberAttributes.addressBytesMax)
     apiAddress = try cursor.readText(span, limit: MemberAttributes.apiAddressBytesMax)
-    region = try cursor.readText(span, limit: MemberAttributes.placeBytesMax)
-    zone = try cursor.readText(span, limit: MemberAttributes.placeBytesMax)
+    region = try cursor.readText(span, limit: MemberAttributes.locationBytesMax)
+    zone = try cursor.readText(span, limit: MemberAttributes.locationBytesMax)
     let tag = try cursor.readUInt8(span)
     guard let role = MemberRole(rawValue: tag) else { throw .unknownTag(tag) }
     self.role = role
     protocolVersion = try cursor.readUInt16(span)
   }
 
-  /// What is known of a node of which nothing is known.
+  /// Placeholder attributes for an unknown node.
   static var empty: MemberAttributes? {
     MemberAttributes(
       address: "", apiAddress: "", region: "", zone: "", role: .learner, protocolVersion: 0)
   }
 
-  /// How many bytes the canonical form takes.
+  /// The size of the canonical encoding.
   var byteCount: Int {
     WireWriter.byteCount(ofBytes: address.utf8.count)
       + WireWriter.byteCount(ofBytes: apiAddress.utf8.count)

@@ -1,61 +1,61 @@
 internal import Primitives
 internal import Records
 
-/// A suspicion under way.
+/// An active suspicion of a member.
 struct Suspicion: Sendable {
-  /// When it began here.
+  /// The local start time.
   var start: Instant
-  /// Who did not get an answer, in the order in which this node heard of it.
+  /// The nodes whose probes failed, in the order that their reports arrived.
   var accusers: [NodeID]
-  /// Whether the member's host said that its process is gone.
-  var isHinted = false
-  /// Whether this node has asked the member itself, over the reliable channel.
+  /// Whether the member's host reported that no process is listening.
+  var hasCrashHint = false
+  /// Whether this node has pinged the member over the reliable channel.
   var isChecked = false
-  /// Whether the member was heard meanwhile.
+  /// Whether the member has sent a message since the suspicion started.
   var isContradicted = false
 }
 
-/// What a node knows of one other member.
+/// The local state of one other member.
 struct MemberEntry: Sendable {
   let node: NodeID
   var state = MemberState.down
   var incarnation: UInt64 = 0
   var attributes: MemberAttributes
-  /// The incarnation under which the attributes were announced; 0 for the owner's.
+  /// The incarnation under which the attributes were announced; 0 if the caller supplied them.
   var attributesIncarnation: UInt64 = 0
   var load: UInt16 = 0
   var since: Instant
   var isConnected: Bool
-  /// When something came from it, or about it in answer to a question.
+  /// The time of the last message from the member, or of an indirect ack for it.
   var lastHeard: Instant?
-  /// Whether it last spoke under an older incarnation than others know of it.
-  var isBehind = false
+  /// Whether its last message had a lower incarnation than the one known for it.
+  var hasStaleIncarnation = false
   var roundTrip = RoundTrip()
-  /// There is one exactly while the state is `suspect`.
+  /// Set exactly while the state is `suspect`.
   var suspicion: Suspicion?
   var announceDue: Instant
-  var announcePause: TimeSpan
-  /// When it was last told, unasked, what is believed of it.
-  var toldAt: Instant?
-  /// When it was last sent the whole state on its request.
+  var announceBackoff: TimeSpan
+  /// The last time that the member was sent its own record unrequested.
+  var reconciledAt: Instant?
+  /// The last time that the member was sent the full state on request.
   var exchangedAt: Instant?
 
-  init(_ known: KnownMember, isConnected: Bool, at now: Instant, pause: TimeSpan) {
+  init(_ known: KnownMember, isConnected: Bool, at now: Instant, backoff: TimeSpan) {
     node = known.node
     attributes = known.attributes
     since = now
     self.isConnected = isConnected
-    announceDue = now + pause
-    announcePause = pause
+    announceDue = now + backoff
+    announceBackoff = backoff
   }
 
-  /// Whether it is spoken to although it is down.
-  var isAnnouncedTo: Bool { isConnected && state == .down }
+  /// Whether the member is down but connected, and so is pinged periodically.
+  var needsAnnounce: Bool { isConnected && state == .down }
 
-  /// Whether it may be spoken to and asked.
+  /// Whether the member is connected and live.
   var isReachable: Bool { isConnected && state.isPresent }
 
-  /// What is to be said of it; `nil` when that is nothing or incomplete.
+  /// The update that describes the member's state; `nil` if there is none or it is incomplete.
   var record: MembershipUpdate? {
     guard incarnation > 0 else { return nil }
     switch state {
@@ -74,7 +74,7 @@ struct MemberEntry: Sendable {
     }
   }
 
-  /// What it said of itself, as far as it is known.
+  /// The member's last known `alive` update.
   var announcement: MembershipUpdate? {
     guard attributesIncarnation > 0 else { return nil }
     return MembershipUpdate(

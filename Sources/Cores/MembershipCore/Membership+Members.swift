@@ -1,15 +1,15 @@
 internal import Primitives
 internal import Records
 
-/// Who may be a member, who is connected, and what this node says of itself.
+/// The member list, connections and the local incarnation.
 extension Membership {
-  /// Takes the owner's list. Who is new is down until heard of; who is missing is forgotten.
+  /// Replaces the member list. New members start as down, and unlisted ones are dropped.
   mutating func setMembers(_ members: [KnownMember], at now: Instant) {
     if exchangeDue == nil {
       exchangeDue =
         now
         + TimeSpan(
-          nanoseconds: random.next(below: max(1, limits.exchangePeriod.nanoseconds)))
+          nanoseconds: random.next(below: max(1, limits.exchangeInterval.nanoseconds)))
     }
     var listed = members.filter { $0.node != node }.sorted { $0.node < $1.node }
     if listed.count > MembershipLimits.membersMax {
@@ -33,7 +33,7 @@ extension Membership {
       } else {
         kept.append(
           MemberEntry(
-            member, isConnected: isConnected(member.node), at: now, pause: limits.announceMin))
+            member, isConnected: isConnected(member.node), at: now, backoff: limits.announceMin))
       }
     }
     for entry in old { forget(entry, keepingIn: &kept, at: now) }
@@ -41,7 +41,7 @@ extension Membership {
     queue = queue.filter { $0.update.node == node || index(of: $0.update.node) != nil }
   }
 
-  /// Drops an entry that is not listed any more, unless it says that the node was removed.
+  /// Drops an unlisted entry unless it records a removal.
   private mutating func forget(
     _ entry: MemberEntry, keepingIn kept: inout [MemberEntry], at now: Instant
   ) {
@@ -49,43 +49,43 @@ extension Membership {
       kept.append(entry)
     } else if entry.state.isPresent {
       leaveRound(entry.node)
-      noteViewChanged(at: now)
+      recordViewChange(at: now)
     }
   }
 
-  /// Marks a node as removed for good, whether it was listed or not.
+  /// Marks a node as removed, whether or not it is listed.
   mutating func remove(
     _ removed: NodeID, at now: Instant, into effects: inout MembershipEffects
   ) {
     guard removed != node else { return }
-    var place = position(of: removed)
-    if place == entries.count || entries[place].node != removed {
-      guard let nothing = MemberAttributes.empty else { return }
+    var slot = position(of: removed)
+    if slot == entries.count || entries[slot].node != removed {
+      guard let placeholder = MemberAttributes.empty else { return }
       entries.insert(
         MemberEntry(
-          KnownMember(node: removed, attributes: nothing), isConnected: isConnected(removed),
-          at: now, pause: limits.announceMin), at: place)
+          KnownMember(node: removed, attributes: placeholder), isConnected: isConnected(removed),
+          at: now, backoff: limits.announceMin), at: slot)
     }
-    if entries[place].state != .removed { setState(.removed, at: place, now, into: &effects) }
+    if entries[slot].state != .removed { setState(.removed, at: slot, now, into: &effects) }
     queue.removeAll { $0.update.node == removed }
     relays.removeAll { $0.target == removed || $0.requester == removed }
     while entries.count(where: { $0.state == .removed }) > MembershipLimits.removedMax {
-      place =
+      slot =
         entries.indices.filter { entries[$0].state == .removed }
-        .min { entries[$0].since < entries[$1].since } ?? place
-      entries.remove(at: place)
+        .min { entries[$0].since < entries[$1].since } ?? slot
+      entries.remove(at: slot)
       counters.overflows += 1
     }
   }
 
-  /// Takes a removal back: nothing is believed of the node but that it is down until heard of.
+  /// Undoes a removal. The node's state is reset to down until it is seen again.
   mutating func restore(
     _ restored: NodeID, at now: Instant, into effects: inout MembershipEffects
   ) {
     guard let index = index(of: restored), entries[index].state == .removed else { return }
     entries[index] = MemberEntry(
       KnownMember(node: restored, attributes: entries[index].attributes),
-      isConnected: isConnected(restored), at: now, pause: limits.announceMin)
+      isConnected: isConnected(restored), at: now, backoff: limits.announceMin)
     effects.changes.append(
       MembershipEffects.Change(node: restored, old: .removed, new: .down, incarnation: 0))
   }
@@ -93,7 +93,7 @@ extension Membership {
   /// Whether there is a connection to a node, listed or not.
   func isConnected(_ peer: NodeID) -> Bool { connections.contains(peer) }
 
-  /// Takes note of a connection and pushes the whole state; the other side does the same.
+  /// Records a connection and pushes the full state; the peer does the same.
   mutating func connect(
     _ peer: NodeID, at now: Instant, into effects: inout MembershipEffects
   ) {
@@ -105,27 +105,27 @@ extension Membership {
     connections.append(peer)
     guard let index = index(of: peer) else { return }
     entries[index].isConnected = true
-    entries[index].announcePause = limits.announceMin
+    entries[index].announceBackoff = limits.announceMin
     entries[index].announceDue = now + limits.announceMin
     exchange(with: index, wantsReply: false, into: &effects)
   }
 
-  /// Takes note that a connection is gone: the member is asked next, by others.
+  /// Records a lost connection and prioritizes an indirect probe of the member.
   mutating func disconnect(_ peer: NodeID, at now: Instant) {
     connections.removeAll { $0 == peer }
     guard let index = index(of: peer) else { return }
     entries[index].isConnected = false
-    if entries[index].state == .alive { hurry(peer) }
+    if entries[index].state == .alive { prioritizeProbe(peer) }
   }
 
-  /// Says good-bye over every connection, and nothing after that.
+  /// Announces the departure on every connection and stops sending.
   mutating func leave(at now: Instant, into effects: inout MembershipEffects) {
     guard !hasLeft else { return }
     if incarnation > 0 {
-      let farewell = MembershipUpdate(node: node, incarnation: incarnation, claim: .left)
+      let update = MembershipUpdate(node: node, incarnation: incarnation, claim: .left)
       for index in entries.indices where entries[index].isConnected {
         guard entries[index].state != .removed else { continue }
-        emit(.news, [farewell], to: index, over: .reliable, into: &effects)
+        emit(.gossip, [update], to: index, over: .reliable, into: &effects)
       }
     }
     hasLeft = true
@@ -135,34 +135,34 @@ extension Membership {
     queue.removeAll()
   }
 
-  // MARK: The own incarnation
+  // MARK: Local incarnation
 
-  /// Wants an incarnation that outvotes `rival`; it is announced as soon as it is durable.
-  mutating func raise(above rival: UInt64, at now: Instant) {
+  /// Requests an incarnation above `claimed`, which is announced once it is durable.
+  mutating func raiseIncarnation(above claimed: UInt64, at now: Instant) {
     guard !hasLeft else { return }
-    guard rival < MembershipUpdate.incarnationMax / 4 else {
+    guard claimed < MembershipUpdate.incarnationMax / 4 else {
       counters.overflows += 1
       return
     }
-    wantedIncarnation = max(wantedIncarnation, rival + 1)
-    takeIncarnation(at: now)
+    wantedIncarnation = max(wantedIncarnation, claimed + 1)
+    adoptIncarnation(at: now)
   }
 
   /// Announces the wanted incarnation if it is durable.
-  private mutating func takeIncarnation(at now: Instant) {
+  private mutating func adoptIncarnation(at now: Instant) {
     guard wantedIncarnation > incarnation, wantedIncarnation <= durableIncarnation else { return }
     incarnation = wantedIncarnation
     attributes = wantedAttributes
     enqueue(ownRecord, at: now)
   }
 
-  /// Takes note of a reservation; with the first one the node begins to speak.
+  /// Handles a durable reservation. The first one activates the node.
   mutating func announceIncarnation(at now: Instant, into effects: inout MembershipEffects) {
     let isFirst = incarnation == 0
-    takeIncarnation(at: now)
-    guard isFirst, isSpeaking else { return }
+    adoptIncarnation(at: now)
+    guard isFirst, isActive else { return }
     since = now
-    lastHeardAnybody = now
+    lastContact = now
     // Nodes that start together do not probe together.
     let phase = TimeSpan(nanoseconds: random.next(below: max(1, period.nanoseconds)))
     nextProbe = order.isEmpty ? nil : now + phase
@@ -171,7 +171,7 @@ extension Membership {
     }
   }
 
-  /// Asks for incarnations to be reserved before they are needed.
+  /// Requests the reservation of more incarnations before they run out.
   mutating func reserveIncarnations(into effects: inout MembershipEffects) {
     let isLow = requestedIncarnation < wantedIncarnation + limits.incarnationReserve / 2
     guard isLow, !hasLeft else { return }
@@ -179,7 +179,7 @@ extension Membership {
     effects.persistIncarnation = requestedIncarnation
   }
 
-  /// What this node says of itself.
+  /// This node's `alive` update.
   var ownRecord: MembershipUpdate {
     MembershipUpdate(node: node, incarnation: incarnation, claim: .alive(attributes))
   }

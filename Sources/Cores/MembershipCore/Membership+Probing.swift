@@ -1,46 +1,46 @@
 internal import Primitives
 internal import Records
 
-/// Asking members whether they are alive, for oneself and for others.
+/// Direct and indirect probes, including those on behalf of other nodes.
 extension Membership {
-  /// How often a member is probed by a healthy node.
+  /// The protocol period: the interval between a healthy node's probes.
   var period: TimeSpan {
     let size = UInt64(order.count + 1)
     guard size > limits.periodMembers else { return limits.period }
     return min(limits.period.scaled(by: size, over: limits.periodMembers), limits.periodMax)
   }
 
-  /// What the own times are multiplied by, from 1.
+  /// Lifeguard's local health multiplier for timeouts; at least 1.
   var healthFactor: UInt64 { UInt64(healthScore + 1) }
 
-  /// Doubts the own node more, or less.
+  /// Adjusts the local health score. Higher is less healthy.
   mutating func adjustHealth(by delta: Int) {
     healthScore = min(max(healthScore + delta, 0), limits.healthMax - 1)
   }
 
   // MARK: The order of probes
 
-  /// Puts a member that became present at a random place of what is left of the round.
+  /// Inserts a newly live member at a random index in the rest of the round.
   mutating func enterRound(_ member: NodeID, at now: Instant) {
-    let place = orderPosition + random.next(below: order.count - orderPosition + 1)
-    order.insert(member, at: place)
-    // It does not know yet what this node's clock shows.
-    hurry(member)
+    let slot = orderPosition + random.next(below: order.count - orderPosition + 1)
+    order.insert(member, at: slot)
+    // The member has no sample of this node's clock yet.
+    prioritizeProbe(member)
     if nextProbe == nil && probe == nil { nextProbe = now }
   }
 
-  /// Takes a member out of the round.
+  /// Removes a member from the round.
   mutating func leaveRound(_ member: NodeID) {
-    if let place = order.firstIndex(of: member) {
-      order.remove(at: place)
-      if place < orderPosition { orderPosition -= 1 }
+    if let slot = order.firstIndex(of: member) {
+      order.remove(at: slot)
+      if slot < orderPosition { orderPosition -= 1 }
     }
     urgent.removeAll { $0 == member }
-    if probe?.target == member, probe?.phase != .answered { probe?.phase = .answered }
+    if probe?.target == member, probe?.phase != .acked { probe?.phase = .acked }
   }
 
-  /// Lets a present member be asked next, whoever's turn it is.
-  mutating func hurry(_ member: NodeID) {
+  /// Queues a live member to be probed out of turn.
+  mutating func prioritizeProbe(_ member: NodeID) {
     guard !urgent.contains(member) else { return }
     guard urgent.count < MembershipLimits.membersMax else {
       counters.overflows += 1
@@ -50,7 +50,7 @@ extension Membership {
   }
 
   private mutating func nextTarget() -> NodeID? {
-    // Every other probe keeps to the round: whoever nobody talks of must get a turn.
+    // Every other probe follows the round, so that urgent probes cannot starve a member.
     isUrgentTurn.toggle()
     if isUrgentTurn, !urgent.isEmpty { return urgent.removeFirst() }
     guard !order.isEmpty else { return nil }
@@ -62,30 +62,30 @@ extension Membership {
     return order[orderPosition - 1]
   }
 
-  // MARK: Own probes
+  // MARK: Local probes
 
-  /// When the probe under way, or the next one, wants attention.
+  /// The next deadline of the current probe, or the start of the next one.
   var probeDeadline: Instant? {
     guard let probe else { return nextProbe }
     switch probe.phase {
-    case .direct: return min(probe.helpDue, probe.end)
+    case .direct: return min(probe.indirectDue, probe.end)
     case .indirect: return probe.end
-    case .answered: return probe.periodEnd
+    case .acked: return probe.periodEnd
     }
   }
 
-  /// Does what the probe's times demand.
+  /// Handles the probe deadlines that have passed.
   mutating func advanceProbe(at now: Instant, into effects: inout MembershipEffects) {
-    if let probe, (probe.phase == .answered ? probe.periodEnd : probe.end) <= now {
-      if probe.phase != .answered { failProbe(probe, at: now, into: &effects) }
-      if !probe.isAnsweredDirectly, !probe.witnesses.isEmpty {
+    if let probe, (probe.phase == .acked ? probe.periodEnd : probe.end) <= now {
+      if probe.phase != .acked { failProbe(probe, at: now, into: &effects) }
+      if !probe.isAckedDirectly, !probe.witnesses.isEmpty {
         effects.brokenLinks.append(.init(node: probe.target, relays: probe.witnesses))
       }
       self.probe = nil
       nextProbe = now
     }
-    if let probe, probe.phase == .direct, probe.helpDue <= now {
-      askForHelp(at: now, into: &effects)
+    if let probe, probe.phase == .direct, probe.indirectDue <= now {
+      startIndirectProbe(at: now, into: &effects)
     }
     if probe == nil, let nextProbe, nextProbe <= now { startProbe(at: now, into: &effects) }
   }
@@ -95,25 +95,25 @@ extension Membership {
     guard let target = nextTarget(), let index = index(of: target) else { return }
     counters.probes += 1
     let entry = entries[index]
-    let answerTime = entry.roundTrip.answerTime(limits) * healthFactor
-    let wait = max(period * healthFactor, answerTime.scaled(by: 5, over: 2))
-    let sequence = takeSequence()
+    let ackTimeout = entry.roundTrip.ackTimeout(limits) * healthFactor
+    let wait = max(period * healthFactor, ackTimeout.scaled(by: 5, over: 2))
+    let sequence = allocateSequence()
     probe = Probe(
       sequence: sequence, target: target, start: now,
-      helpDue: entry.isConnected ? now + answerTime : now, end: now + wait,
+      indirectDue: entry.isConnected ? now + ackTimeout : now, end: now + wait,
       periodEnd: now + period * healthFactor)
     if entry.isConnected {
       send(.ping(entry, sequence), to: index, over: .datagram, into: &effects)
     } else {
-      askForHelp(at: now, into: &effects)
+      startIndirectProbe(at: now, into: &effects)
     }
   }
 
-  private mutating func askForHelp(at now: Instant, into effects: inout MembershipEffects) {
+  private mutating func startIndirectProbe(at now: Instant, into effects: inout MembershipEffects) {
     guard var probe, let index = index(of: probe.target) else { return }
     let target = probe.target
     let helpers = pickReachable(limits.helpersMax) { $0.state == .alive && $0.node != target }
-    // A half of what is left: the refusal has to come back in the other half.
+    // Half of the remaining time, so that a nack can return in the other half.
     let wait = probe.end.since(now).nanoseconds / 2_000_000
     let milliseconds = UInt16(clamping: max(wait, 1))
     for helper in helpers {
@@ -128,77 +128,77 @@ extension Membership {
     probe.helpers = helpers.map { entries[$0].node }
     probe.hadHelpers = !helpers.isEmpty
     self.probe = probe
-    lateQuestions.append((probe.sequence, target, probe.start))
-    if lateQuestions.count > 8 { lateQuestions.removeFirst() }
+    overduePings.append((probe.sequence, target, probe.start))
+    if overduePings.count > 8 { overduePings.removeFirst() }
   }
 
   private mutating func failProbe(
     _ probe: Probe, at now: Instant, into effects: inout MembershipEffects
   ) {
     counters.probesFailed += 1
-    // Who was asked for help owes a refusal at least; when none comes, the fault may be here.
+    // Every helper owes at least a nack, so missing ones suggest a local fault.
     adjustHealth(by: probe.hadHelpers ? probe.helpers.count : 1)
     guard let index = index(of: probe.target) else { return }
     accuse(index, at: now, into: &effects)
-    if now.since(lastHeardAnybody) >= limits.silence {
+    if now.since(lastContact) >= limits.isolationTimeout {
       for index in entries.indices where entries[index].state == .alive {
         accuse(index, at: now, into: &effects)
       }
     }
   }
 
-  /// Takes an answer to a question of this node's, or of somebody who asked this node to ask.
-  mutating func takeAck(
+  /// Handles an ack for a local or relayed probe.
+  mutating func receiveAck(
     _ sequence: UInt64, of target: NodeID, from index: Int, over channel: MembershipChannel,
     at now: Instant, into effects: inout MembershipEffects
   ) {
     let sender = entries[index].node
-    if let place = lateQuestions.firstIndex(where: { $0.sequence == sequence }),
-      sender == target, channel == .datagram, lateQuestions[place].node == sender
+    if let slot = overduePings.firstIndex(where: { $0.sequence == sequence }),
+      sender == target, channel == .datagram, overduePings[slot].node == sender
     {
-      entries[index].roundTrip.take(now.since(lateQuestions[place].at))
-      lateQuestions.remove(at: place)
-      effects.hasMeasured = true
+      entries[index].roundTrip.record(now.since(overduePings[slot].at))
+      overduePings.remove(at: slot)
+      effects.hasRoundTripSample = true
     }
     if let probe, probe.sequence == sequence, probe.target == target {
       guard sender == target || probe.helpers.contains(sender) else { return }
       if sender == target {
-        self.probe?.isAnsweredDirectly = true
-        effects.hasMeasured = true
+        self.probe?.isAckedDirectly = true
+        effects.hasRoundTripSample = true
       } else if !probe.witnesses.contains(sender) {
         self.probe?.witnesses.append(sender)
       }
-      answerProbe(probe, from: index, over: channel, at: now)
-    } else if let place = relays.firstIndex(where: { $0.sequence == sequence }),
-      relays[place].target == sender, target == sender
+      completeProbe(probe, from: index, over: channel, at: now)
+    } else if let slot = relays.firstIndex(where: { $0.sequence == sequence }),
+      relays[slot].target == sender, target == sender
     {
-      let relay = relays.remove(at: place)
+      let relay = relays.remove(at: slot)
       guard let requester = self.index(of: relay.requester) else { return }
       send(
         .ack(sequence: relay.requesterSequence, target: target), to: requester, over: .datagram,
-        about: entries[index].incarnation == relay.known ? nil : index, into: &effects)
+        about: entries[index].incarnation == relay.knownIncarnation ? nil : index, into: &effects)
     } else if sequence != 0 {
-      counters.unasked += 1
+      counters.unsolicited += 1
     }
   }
 
-  private mutating func answerProbe(
+  private mutating func completeProbe(
     _ probe: Probe, from index: Int, over channel: MembershipChannel, at now: Instant
   ) {
-    guard probe.phase != .answered else { return }
+    guard probe.phase != .acked else { return }
     if let target = self.index(of: probe.target) { entries[target].lastHeard = now }
-    self.probe?.phase = .answered
+    self.probe?.phase = .acked
     if probe.phase == .direct && channel == .datagram {
-      entries[index].roundTrip.take(now.since(probe.start))
+      entries[index].roundTrip.record(now.since(probe.start))
       adjustHealth(by: -1)
     } else {
       counters.probesRescued += 1
     }
   }
 
-  /// Takes a refusal of a helper, or of somebody who is not whom the question was for.
-  mutating func takeNack(
-    _ sequence: UInt64, _ reason: MembershipMessage.Refusal, from index: Int, at now: Instant,
+  /// Handles a nack from a helper, or from a node that received a misdirected ping.
+  mutating func receiveNack(
+    _ sequence: UInt64, _ reason: MembershipMessage.NackReason, from index: Int, at now: Instant,
     into effects: inout MembershipEffects
   ) {
     let sender = entries[index].node
@@ -206,15 +206,15 @@ extension Membership {
     guard let probe, probe.sequence == sequence else { return }
     self.probe?.helpers.removeAll { $0 == sender }
     if sender == probe.target && probe.phase == .direct {
-      askForHelp(at: now, into: &effects)
+      startIndirectProbe(at: now, into: &effects)
     }
   }
 
-  // MARK: Probes for others
+  // MARK: Relayed probes
 
-  /// Asks a member for another node.
+  /// Pings a member on behalf of another node.
   mutating func relay(
-    _ sequence: UInt64, to target: NodeID, knowing known: UInt64, waitMilliseconds: UInt16,
+    _ sequence: UInt64, to target: NodeID, knownIncarnation known: UInt64, waitMilliseconds: UInt16,
     for requester: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
     guard let index = index(of: target), entries[index].state != .removed,
@@ -226,16 +226,16 @@ extension Membership {
         into: &effects)
       return
     }
-    let own = takeSequence()
+    let localSequence = allocateSequence()
     relays.append(
       Relay(
-        sequence: own, target: target, requester: entries[requester].node,
-        requesterSequence: sequence, known: known,
+        sequence: localSequence, target: target, requester: entries[requester].node,
+        requesterSequence: sequence, knownIncarnation: known,
         due: now + .milliseconds(UInt64(max(waitMilliseconds, 1)))))
-    send(.ping(entries[index], own), to: index, over: .datagram, into: &effects)
+    send(.ping(entries[index], localSequence), to: index, over: .datagram, into: &effects)
   }
 
-  /// Tells those who waited long enough that no answer came.
+  /// Sends a nack for each relayed probe that has timed out.
   mutating func expireRelays(at now: Instant, into effects: inout MembershipEffects) {
     guard !relays.isEmpty else { return }
     for relay in relays where relay.due <= now {
@@ -249,7 +249,7 @@ extension Membership {
 }
 
 extension MembershipMessage.Body {
-  /// The question to a member itself.
+  /// Returns a direct ping for a member.
   static func ping(_ entry: MemberEntry, _ sequence: UInt64) -> MembershipMessage.Body {
     .ping(
       sequence: sequence, target: entry.node, incarnation: entry.attributesIncarnation)

@@ -1,18 +1,18 @@
 package import Primitives
 package import Records
 
-/// What the owner reads.
+/// Queries of the membership view.
 extension Membership {
   /// Every member, this node and removed ones included, in ascending order of node.
   package var members: [Member] {
     var members = entries.map(Membership.member)
-    let place = position(of: node)
-    members.insert(own, at: place)
+    let slot = position(of: node)
+    members.insert(localMember, at: slot)
     return members
   }
 
   /// This node; down until its first incarnation is durable.
-  package var own: Member {
+  package var localMember: Member {
     let state: MemberState = hasLeft ? .left : incarnation > 0 ? .alive : .down
     return Member(
       node: node, state: state, incarnation: incarnation, attributes: attributes, load: load,
@@ -20,9 +20,9 @@ extension Membership {
   }
 
   /// One member; `nil` when it is not listed.
-  package func member(_ wanted: NodeID) -> Member? {
-    if wanted == node { return own }
-    return index(of: wanted).map { Membership.member(entries[$0]) }
+  package func member(_ id: NodeID) -> Member? {
+    if id == node { return localMember }
+    return index(of: id).map { Membership.member(entries[$0]) }
   }
 
   private static func member(_ entry: MemberEntry) -> Member {
@@ -32,10 +32,10 @@ extension Membership {
       isConnected: entry.isConnected, roundTrip: entry.roundTrip.smoothed)
   }
 
-  /// Who takes part, this node included, in ascending order: alive or only suspected.
+  /// The alive and suspected members, including this node, sorted.
   package var present: [NodeID] {
     var nodes = entries.filter(\.state.isPresent).map(\.node)
-    if isSpeaking { nodes.insert(node, at: nodes.firstIndex { $0 > node } ?? nodes.count) }
+    if isActive { nodes.insert(node, at: nodes.firstIndex { $0 > node } ?? nodes.count) }
     return nodes
   }
 
@@ -48,12 +48,12 @@ extension Membership {
     return times.sorted().prefix(voters.count / 2 + 1).last ?? .zero
   }
 
-  /// How many members are in a state, this node included.
+  /// Returns the number of members in a state, including this node.
   package func count(_ state: MemberState) -> Int {
-    entries.count { $0.state == state } + (own.state == state ? 1 : 0)
+    entries.count { $0.state == state } + (localMember.state == state ? 1 : 0)
   }
 
-  /// A number that is the same on all nodes whose `present` is, and hardly ever otherwise.
+  /// A hash of `present`, for comparing views between nodes.
   package var viewHash: UInt64 {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     // A hash is meant to wrap.
@@ -70,13 +70,13 @@ extension Membership {
     return hash
   }
 
-  /// How much this node doubts itself, from 1, which is not at all, to `limits.healthMax`.
+  /// The local health multiplier, from 1 (healthy) to `limits.healthMax`.
   package var health: Int { healthScore + 1 }
 
-  /// How often one member is probed now, health included.
+  /// The current probe interval, scaled by local health.
   package var probePeriod: TimeSpan { period * healthFactor }
 
-  /// Updates that are still being spread.
+  /// The number of updates still being disseminated.
   package var queuedUpdates: Int { queue.count }
 
   /// The first numbered invariant that does not hold; for the simulator, after every step.
@@ -92,12 +92,12 @@ extension Membership {
       }
     }
     if order.count != presentCount { return "M6: a round of \(order.count)" }
-    for place in order.indices {
-      guard let index = index(of: order[place]), entries[index].state.isPresent else {
-        return "M6: \(order[place].key.short) has a place in the round"
+    for slot in order.indices {
+      guard let index = index(of: order[slot]), entries[index].state.isPresent else {
+        return "M6: \(order[slot].key.short) has a place in the round"
       }
-      for earlier in 0..<place where order[earlier] == order[place] {
-        return "M6: \(order[place].key.short) has two places in the round"
+      for earlier in 0..<slot where order[earlier] == order[slot] {
+        return "M6: \(order[slot].key.short) has two places in the round"
       }
     }
     if orderPosition > order.count { return "M6: place \(orderPosition) of \(order.count)" }

@@ -1,9 +1,9 @@
 internal import Primitives
 internal import Records
 
-/// Suspecting members, and what becomes of suspicions.
+/// The suspicion mechanism.
 extension Membership {
-  /// The shortest suspicion of a healthy node.
+  /// The minimum suspicion timeout on a healthy node.
   var suspicionMin: TimeSpan {
     let size = UInt64(max(order.count + 1, 10))
     let logarithm = Scale.decimalLogarithm(size)
@@ -13,22 +13,22 @@ extension Membership {
     return (step * limits.suspicionFactor).scaled(by: logarithm, over: 1_024)
   }
 
-  /// How long suspicions last now.
-  var suspicionTimes: SuspicionTimes {
-    let looked = min(limits.confirmationsMax, entries.count { $0.state == .alive })
-    return SuspicionTimes(
-      shortest: suspicionMin, maxFactor: limits.suspicionMaxFactor, looked: looked,
+  /// The current suspicion timeouts.
+  var suspicionTimeouts: SuspicionTimeouts {
+    let expected = min(limits.confirmationsMax, entries.count { $0.state == .alive })
+    return SuspicionTimeouts(
+      shortest: suspicionMin, maxFactor: limits.suspicionMaxFactor, expected: expected,
       health: healthFactor)
   }
 
-  /// Suspects a member that did not answer this node, and tells it so over the reliable channel.
+  /// Suspects a member that failed a local probe, and notifies it over the reliable channel.
   mutating func accuse(_ index: Int, at now: Instant, into effects: inout MembershipEffects) {
     guard entries[index].state.isPresent else { return }
     suspect(index, entries[index].incarnation, by: node, at: now, into: &effects)
     send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)
   }
 
-  /// Takes a suspicion of some incarnation: it begins, or is confirmed, or is old.
+  /// Starts or confirms a suspicion of an incarnation, or ignores a stale one.
   mutating func suspect(
     _ index: Int, _ incarnation: UInt64, by accuser: NodeID, at now: Instant,
     into effects: inout MembershipEffects
@@ -57,28 +57,28 @@ extension Membership {
     enqueue(claim, at: now)
     let size = UInt64(order.count + 1)
     if accuser != node, random.chance(Ratio(min(limits.checkers, size), in: size)) {
-      hurry(entry.node)
+      prioritizeProbe(entry.node)
     }
   }
 
-  /// Takes the word of a member's host that its process is gone.
-  mutating func hint(_ peer: NodeID, at now: Instant, into effects: inout MembershipEffects) {
-    guard let index = index(of: peer), entries[index].state.isPresent, isSpeaking else { return }
+  /// Handles a report from a member's host that no process is listening.
+  mutating func handleCrashHint(_ peer: NodeID, at now: Instant, into effects: inout MembershipEffects) {
+    guard let index = index(of: peer), entries[index].state.isPresent, isActive else { return }
     suspect(index, entries[index].incarnation, by: node, at: now, into: &effects)
-    if entries[index].suspicion?.isHinted == false {
-      entries[index].suspicion?.isHinted = true
+    if entries[index].suspicion?.hasCrashHint == false {
+      entries[index].suspicion?.hasCrashHint = true
       entries[index].suspicion?.start = now
     }
   }
 
-  /// Checks suspicions in their first third, and ends those that ran out.
+  /// Pings suspects within the first third of their timeout, and resolves expired suspicions.
   mutating func reviewSuspicions(at now: Instant, into effects: inout MembershipEffects) {
     guard entries.contains(where: { $0.suspicion != nil }) else { return }
-    let times = suspicionTimes
+    let timeouts = suspicionTimeouts
     for index in entries.indices {
-      guard var suspicion = entries[index].suspicion, times.deadline(of: suspicion) <= now
+      guard var suspicion = entries[index].suspicion, timeouts.deadline(of: suspicion) <= now
       else { continue }
-      if times.end(of: suspicion) > now {
+      if timeouts.end(of: suspicion) > now {
         entries[index].suspicion?.isChecked = true
         send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)
       } else if let heard = entries[index].lastHeard, heard > suspicion.start {
@@ -86,7 +86,7 @@ extension Membership {
         suspicion.start = now
         suspicion.isChecked = false
         suspicion.isContradicted = false
-        suspicion.isHinted = false
+        suspicion.hasCrashHint = false
         entries[index].suspicion = suspicion
       } else {
         counters.downs += 1
@@ -95,7 +95,7 @@ extension Membership {
     }
   }
 
-  /// Believes that a member is down.
+  /// Marks a member as down and disseminates that.
   mutating func setDown(
     _ index: Int, _ incarnation: UInt64, at now: Instant, into effects: inout MembershipEffects
   ) {
@@ -105,35 +105,35 @@ extension Membership {
       MembershipUpdate(node: entries[index].node, incarnation: incarnation, claim: .down), at: now)
   }
 
-  /// Speaks to members that are down, ever more rarely and for ever: whoever is there objects.
+  /// Pings down members indefinitely with exponential backoff, so that a live one can refute.
   mutating func announceToDown(at now: Instant, into effects: inout MembershipEffects) {
-    let down = entries.count(where: \.isAnnouncedTo)
+    let down = entries.count(where: \.needsAnnounce)
     guard down > 0 else { return }
-    let longest = min(max(limits.announceRest, .seconds(UInt64(down))), limits.announceMax)
+    let longest = min(max(limits.announceSoftMax, .seconds(UInt64(down))), limits.announceMax)
     for index in entries.indices
-    where entries[index].isAnnouncedTo && entries[index].announceDue <= now {
+    where entries[index].needsAnnounce && entries[index].announceDue <= now {
       send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)
-      // Between three quarters and the whole pause, so that nodes do not speak in chorus.
-      let pause = entries[index].announcePause
-      let part = random.next(in: 768...1_024)
-      entries[index].announceDue = now + pause.scaled(by: part, over: 1_024)
-      entries[index].announcePause = min(pause * 2, longest)
+      // Jitter of 75 to 100 percent keeps nodes from sending in lockstep.
+      let backoff = entries[index].announceBackoff
+      let jitter = random.next(in: 768...1_024)
+      entries[index].announceDue = now + backoff.scaled(by: jitter, over: 1_024)
+      entries[index].announceBackoff = min(backoff * 2, longest)
     }
   }
 
-  /// Forgives everybody when this step comes late: it is this node that did not run, and answers
-  /// may lie unread.
-  mutating func forgiveStall(at now: Instant) {
+  /// Extends suspicions and cancels probes if this step is late: this node stalled, and acks may be
+  /// waiting unread.
+  mutating func compensateForStall(at now: Instant) {
     guard let due, now > due + limits.stallMin else { return }
-    let late = now.since(due)
+    let delay = now.since(due)
     counters.stalls += 1
     adjustHealth(by: 1)
     for index in entries.indices {
       guard let suspicion = entries[index].suspicion else { continue }
-      entries[index].suspicion?.start = min(suspicion.start + late, now)
+      entries[index].suspicion?.start = min(suspicion.start + delay, now)
     }
-    lastHeardAnybody = min(lastHeardAnybody + late, now)
-    lateQuestions.removeAll()
+    lastContact = min(lastContact + delay, now)
+    overduePings.removeAll()
     relays.removeAll()
     if probe != nil {
       probe = nil

@@ -1,25 +1,25 @@
 internal import Primitives
 internal import Records
 
-/// Taking messages, and what they say of members.
+/// Handling of incoming messages and their updates.
 extension Membership {
-  /// Takes a message whose sender the connection proves.
+  /// Handles a message from a sender that the connection has authenticated.
   mutating func receive(
     _ message: MembershipMessage, from sender: NodeID, over channel: MembershipChannel,
     at now: Instant, into effects: inout MembershipEffects
   ) {
     guard !hasLeft else { return }
     guard let index = index(of: sender), entries[index].state != .removed else {
-      counters.strangers += 1
+      counters.nonMembers += 1
       return
     }
-    noteHeard(index, at: now)
+    recordContact(index, at: now)
     entries[index].load = message.load
     for update in message.updates {
       merge(update, from: index, at: now, into: &effects)
     }
-    takeIncarnation(message.incarnation, of: index, at: now, into: &effects)
-    guard isSpeaking else { return }
+    observeIncarnation(message.incarnation, of: index, at: now, into: &effects)
+    guard isActive else { return }
     switch message.body {
     case .ping(let sequence, let target, let known):
       guard target == node else {
@@ -41,80 +41,80 @@ extension Membership {
         return
       }
       relay(
-        sequence, to: target, knowing: known, waitMilliseconds: wait, for: index, at: now,
+        sequence, to: target, knownIncarnation: known, waitMilliseconds: wait, for: index, at: now,
         into: &effects)
     case .ack(let sequence, let target):
-      takeAck(sequence, of: target, from: index, over: channel, at: now, into: &effects)
+      receiveAck(sequence, of: target, from: index, over: channel, at: now, into: &effects)
     case .nack(let sequence, let reason):
-      takeNack(sequence, reason, from: index, at: now, into: &effects)
-    case .news: break
+      receiveNack(sequence, reason, from: index, at: now, into: &effects)
+    case .gossip: break
     case .exchange(let wantsReply):
-      if wantsReply { answerExchange(with: index, at: now, into: &effects) }
+      if wantsReply { replyToExchange(with: index, at: now, into: &effects) }
     }
-    tell(index, at: now, into: &effects)
+    reconcile(index, at: now, into: &effects)
   }
 
-  /// Takes note of a sign of life. When it comes from a suspect, messages are being lost, and this
-  /// node takes more time for everything.
-  private mutating func noteHeard(_ index: Int, at now: Instant) {
+  /// Records a message from a member. One from a suspect indicates message loss, so this node
+  /// lengthens its timeouts.
+  private mutating func recordContact(_ index: Int, at now: Instant) {
     entries[index].lastHeard = now
-    lastHeardAnybody = now
+    lastContact = now
     if entries[index].suspicion?.isContradicted == false {
       entries[index].suspicion?.isContradicted = true
       adjustHealth(by: 1)
     }
   }
 
-  /// Takes the incarnation under which a member just spoke: nobody knows it better.
-  private mutating func takeIncarnation(
+  /// Records the incarnation in a member's own message, which is authoritative.
+  private mutating func observeIncarnation(
     _ incarnation: UInt64, of index: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
-    entries[index].isBehind = incarnation < entries[index].incarnation
+    entries[index].hasStaleIncarnation = incarnation < entries[index].incarnation
     if incarnation > entries[index].incarnation {
       setAlive(index, incarnation, at: now, into: &effects)
     }
   }
 
-  /// Asks a member that spoke for what it says of itself when that is not known, and tells it what
-  /// is believed of it when it may object: at most once per period.
-  private mutating func tell(
+  /// Pings a sender, at most once per period, to fetch its unknown attributes or to let it refute
+  /// its record.
+  private mutating func reconcile(
     _ index: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
     let entry = entries[index]
-    let isSettled =
-      entry.state == .alive && !entry.isBehind && entry.attributesIncarnation == entry.incarnation
-    guard !isSettled, entry.state != .removed else { return }
-    if let toldAt = entry.toldAt, now.since(toldAt) < period { return }
-    entries[index].toldAt = now
+    let isUpToDate =
+      entry.state == .alive && !entry.hasStaleIncarnation && entry.attributesIncarnation == entry.incarnation
+    guard !isUpToDate, entry.state != .removed else { return }
+    if let reconciledAt = entry.reconciledAt, now.since(reconciledAt) < period { return }
+    entries[index].reconciledAt = now
     send(.ping(entry, 0), to: index, over: .datagram, into: &effects)
   }
 
-  /// Takes what somebody says of a member.
+  /// Merges an update into the local view.
   private mutating func merge(
     _ update: MembershipUpdate, from sender: Int, at now: Instant,
     into effects: inout MembershipEffects
   ) {
     guard update.node != node else {
-      defend(against: update, at: now)
+      refute(claim: update, at: now)
       return
     }
     guard let index = index(of: update.node), entries[index].state != .removed else {
-      counters.strangers += 1
+      counters.nonMembers += 1
       return
     }
     let known = entries[index].incarnation
-    let isHearsay = index != sender
-    if isHearsay && update.incarnation > known + limits.incarnationJumpMax {
+    let isSecondHand = index != sender
+    if isSecondHand && update.incarnation > known + limits.incarnationJumpMax {
       counters.implausible += 1
       return
     }
-    repeatGone(index, to: update, at: now)
+    rebroadcastDeparture(index, to: update, at: now)
     switch update.claim {
     case .alive(let attributes):
-      learn(attributes, update.incarnation, of: index, at: now, into: &effects)
+      mergeAttributes(attributes, update.incarnation, of: index, at: now, into: &effects)
     case .suspect(let accuser):
       guard accuser != update.node, accuser == node || self.index(of: accuser) != nil else {
-        counters.strangers += 1
+        counters.nonMembers += 1
         return
       }
       suspect(index, update.incarnation, by: accuser, at: now, into: &effects)
@@ -131,20 +131,20 @@ extension Membership {
     }
   }
 
-  /// Takes the word that a member is down: believed of one that was suspected here for two periods
-  /// and did not object, and a suspicion of any other. It may have come back since, or stand on
-  /// this side of a partition.
+  /// Merges a `down` update. A live member is marked down only after two periods of unrefuted local
+  /// suspicion, and is suspected otherwise: it may have recovered, or be on this side of a
+  /// partition.
   private mutating func mergeDown(
     _ update: MembershipUpdate, of index: Int, from sender: Int, at now: Instant,
     into effects: inout MembershipEffects
   ) {
     let entry = entries[index]
-    let isRipe =
+    let isCorroborated =
       entry.suspicion.map {
         $0.start + period * 2 <= now && update.incarnation == entry.incarnation
       }
       ?? false
-    if entry.state.isPresent && !isRipe {
+    if entry.state.isPresent && !isCorroborated {
       suspect(index, update.incarnation, by: entries[sender].node, at: now, into: &effects)
     } else if update.isNewer(than: entry) {
       setDown(index, update.incarnation, at: now, into: &effects)
@@ -153,8 +153,8 @@ extension Membership {
     }
   }
 
-  /// Spreads again that a member is gone when somebody still speaks of it as present.
-  private mutating func repeatGone(_ index: Int, to update: MembershipUpdate, at now: Instant) {
+  /// Disseminates again that a member is down or has left, if an update still reports it as live.
+  private mutating func rebroadcastDeparture(_ index: Int, to update: MembershipUpdate, at now: Instant) {
     let entry = entries[index]
     guard !entry.state.isPresent, update.state.isPresent,
       update.incarnation == entry.incarnation, let record = entry.record
@@ -162,8 +162,8 @@ extension Membership {
     enqueue(record, at: now)
   }
 
-  /// Takes what a member said of itself; an old word still tells addresses that were unknown.
-  private mutating func learn(
+  /// Merges a member's attributes. Even an outdated update can supply unknown addresses.
+  private mutating func mergeAttributes(
     _ attributes: MemberAttributes, _ incarnation: UInt64, of index: Int, at now: Instant,
     into effects: inout MembershipEffects
   ) {
@@ -187,7 +187,7 @@ extension Membership {
         node: entries[index].node, old: old, new: old, incarnation: entries[index].incarnation))
   }
 
-  /// Believes that a member lives, under a higher incarnation than was known.
+  /// Marks a member as alive under a higher incarnation.
   private mutating func setAlive(
     _ index: Int, _ incarnation: UInt64, at now: Instant, into effects: inout MembershipEffects
   ) {
@@ -196,28 +196,28 @@ extension Membership {
       "M2: incarnation \(incarnation) after \(entries[index].incarnation)")
     if entries[index].state == .suspect { counters.suspicionsRefuted += 1 }
     entries[index].incarnation = incarnation
-    entries[index].isBehind = false
+    entries[index].hasStaleIncarnation = false
     setState(.alive, at: index, now, into: &effects)
   }
 
-  /// Objects to what is said of this node under its own or a later incarnation.
-  private mutating func defend(against update: MembershipUpdate, at now: Instant) {
+  /// Refutes a claim about this node's current or a later incarnation.
+  private mutating func refute(claim update: MembershipUpdate, at now: Instant) {
     guard incarnation > 0, update.incarnation >= incarnation else { return }
     if case .alive = update.claim, update.incarnation == incarnation { return }
     guard update.incarnation <= incarnation + limits.incarnationJumpMax else {
       counters.implausible += 1
       return
     }
-    // What was said of an incarnation that is being outvoted already is no news.
+    // A pending incarnation already refutes older claims.
     guard update.incarnation >= wantedIncarnation else { return }
     counters.refutations += 1
     adjustHealth(by: 1)
-    raise(above: update.incarnation, at: now)
+    raiseIncarnation(above: update.incarnation, at: now)
   }
 }
 
 extension MembershipUpdate {
-  /// Whether this outvotes what is known of a member: M2's order.
+  /// Returns whether this update supersedes the entry in the order of M2.
   func isNewer(than entry: MemberEntry) -> Bool {
     incarnation != entry.incarnation
       ? incarnation > entry.incarnation : state.rawValue > entry.state.rawValue

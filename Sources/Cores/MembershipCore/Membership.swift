@@ -4,68 +4,68 @@ package import Records
 
 /// SWIM membership: failure detection, and dissemination of its results to all members.
 ///
-/// Purpose: every member learns within seconds that another is gone, nobody is called gone because
-/// messages were lost or a node was busy, and after any partition, however long, all views are one.
-/// It says who answers and decides nothing: quorums and admission are the control log's.
+/// Purpose: every member learns of a failure within seconds, message loss and busy nodes cause no
+/// false positives, and views converge after a partition of any length. It only reports liveness:
+/// the Raft log decides quorums and admission.
 ///
-/// Design: SWIM (Das, Gupta and Motivala 2002). Once per period one member, in a shuffled round, is
-/// asked; without an answer three others are asked to ask it; without any answer it is suspected,
-/// and unless it objects under a higher incarnation it is down. News ride on these messages, each
-/// a few times per node. Lifeguard (Dadgar, Phillips and Currey 2018): a node that gets no answers,
-/// not even refusals from helpers, doubts itself and slows down (`health`); a suspicion is long
-/// until others confirm it; a suspect is told first. As memberlist and foca do, the reliable
-/// channel is tried before a suspicion, whole states are exchanged now and then, and members that
-/// are down are spoken to for ever.
+/// Design: SWIM (Das, Gupta and Motivala 2002). Each period, a node pings one member in shuffled
+/// round-robin order. Without an ack, it asks three helpers to ping the member. Without any ack the
+/// member is suspected, and is declared down unless it refutes with a higher incarnation. Updates
+/// are piggybacked on these messages, each a few times per node. Lifeguard (Dadgar, Phillips and
+/// Currey 2018): a node that gets neither acks nor nacks from helpers slows down (`health`); a
+/// suspicion timeout shrinks as others confirm it; a suspect is notified first. As in memberlist
+/// and foca, the reliable channel is tried before a suspicion, full states are exchanged
+/// periodically, and down members are pinged indefinitely.
 ///
 /// ```
-///      did not answer, or its host refuses              not refuted in time
+///         no ack, or a crash hint                   not refuted in time
 /// alive ────────────────────────────► suspect ─────────────────────────────► down ◄── start
 ///   ▲ ▲                                  │                                     │
 ///   │ └──────── higher incarnation ──────┘                                     │
 ///   ├───────────────────────── higher incarnation ─────────────────────────────┘
-///   └─ higher incarnation ─ left ◄─ said so itself      removed ◄─ the owner's word, final
+///   └─ higher incarnation ─ left ◄─ graceful leave      removed ◄─ set by the caller, final
 /// ```
 ///
-/// Deviations, and why:
-/// - Records are ordered by incarnation, then alive < suspect < down < left, for every pair. A
-///   record is thus the maximum of what was heard, in whatever order; SWIM's rules agree except
-///   that here a later suspicion also revives who is down.
-/// - `health` stretches suspicions too, not only probes, and grows also when a suspect is heard:
-///   that tells loss (others speak, answers go missing) from death (nothing comes any more).
-/// - A suspicion that runs out although the member was heard since it began starts anew.
-/// - Some members check a suspicion at once, so that confirmations come early; all of them check it
-///   over the reliable channel in its first third.
-/// - Who hears that a member is down believes it only after suspecting it for two periods, and
-///   suspects it until then (memberlist does so in exchanged states), so that the sides of a healed
-///   partition do not bury each other, and a liar no one.
-/// - While there is news, it is also sent by itself to three members twice per period.
-/// - A node that hears nobody for two seconds suspects all at once: it is cut off.
-/// - A step that comes late, since the process was paused, moves all suspicions by the delay.
+/// Deviations:
+/// - Records are totally ordered by incarnation, then alive < suspect < down < left. A record is
+///   thus the maximum of the received updates, in any order. SWIM's rules agree, except that here a
+///   later suspicion also revives a down member.
+/// - `health` scales suspicion timeouts as well as probes, and also rises on a message from a
+///   suspect. That distinguishes message loss from a crash, after which nothing arrives.
+/// - An expired suspicion restarts if the member was heard from since it began.
+/// - Some members probe a suspect immediately, so that confirmations arrive early. All ping it over
+///   the reliable channel in the first third of the timeout.
+/// - A `down` update counts as a suspicion until the member has been suspected locally for two
+///   periods (memberlist does so for exchanged states). Thus neither the other side of a healed
+///   partition nor a Byzantine node can mark live members down.
+/// - Queued updates are also gossiped separately to three members twice per period.
+/// - A node that receives nothing for two seconds is partitioned, and suspects all members at once.
+/// - A step that is late because the process was paused extends all suspicions by the delay.
 ///
 /// Invariants:
-/// - M1: an incarnation is announced only after it is reserved on the disk, and is higher than any
-///   of earlier runs.
-/// - M2: what is known of a member, (incarnation, state), never falls while it is listed.
-/// - M3: removed is final until the owner restores; a removed node is not asked, not answered and
-///   not spoken of.
-/// - M4: this node calls a member down by itself only after a whole suspicion without a sign of it.
-/// - M5: there is a suspicion exactly while a member is suspected, with an accuser or a hint.
-/// - M6: a round of probes names every present member exactly once.
+/// - M1: an incarnation is announced only after it is reserved on disk, and exceeds those of all
+///   earlier runs.
+/// - M2: a member's (incarnation, state) never decreases while it is listed.
+/// - M3: removal is final until the caller restores the node. A removed node gets no probes or
+///   responses, and appears in no updates.
+/// - M4: this node declares a member down on its own only after a full suspicion timeout without
+///   contact.
+/// - M5: a suspicion exists exactly while a member is suspected, with an accuser or a hint.
+/// - M6: a probe round contains every live member exactly once.
 /// - M7: queues, connections and members stay within `MembershipLimits`.
 ///
 /// `RuleTests` and the simulator's `nobody-is-buried-alive` check M4.
 package struct Membership: ProtocolCore {
   /// The node whose view this is.
   package let node: NodeID
-  /// The bounds and times.
   package let limits: MembershipLimits
-  /// Everybody else, in ascending order of node.
+  /// All other members, sorted by node.
   var entries: [MemberEntry] = []
   var connections: [NodeID] = []
   var random: Xoshiro256
 
-  // What this node says of itself.
-  /// The incarnation that is announced; 0 before the first one is durable: nothing is said then.
+  // Local member state.
+  /// The announced incarnation. It is 0, and nothing is sent, until the first one is durable.
   var incarnation: UInt64 = 0
   var wantedIncarnation: UInt64
   var durableIncarnation: UInt64
@@ -80,34 +80,33 @@ package struct Membership: ProtocolCore {
   var healthScore = 0
   var order: [NodeID] = []
   var orderPosition = 0
-  /// Members to be asked before it is their turn.
+  /// Members to probe out of turn.
   var urgent: [NodeID] = []
   var isUrgentTurn = false
   var probe: Probe?
   var nextProbe: Instant?
-  /// Direct questions whose probe is over, for answers that measure a slow way.
-  var lateQuestions: [(sequence: UInt64, node: NodeID, at: Instant)] = []
+  /// Direct pings that timed out, kept so that late acks can measure a slow link.
+  var overduePings: [(sequence: UInt64, node: NodeID, at: Instant)] = []
   var relays: [Relay] = []
   var nextSequence: UInt64 = 1
-  /// What the own clock shows, for others to hear.
+  /// The wall clock time to advertise to peers.
   var clockMilliseconds: UInt64 = 0
-  var lastHeardAnybody = Instant.origin
+  var lastContact = Instant.origin
 
-  // Spreading.
+  // Dissemination.
   var queue: [QueuedUpdate] = []
   var nextOrder: UInt64 = 0
-  var newsDue: Instant?
-  var lastNews: Instant?
+  var gossipDue: Instant?
+  var lastGossip: Instant?
   var exchangeDue: Instant?
 
   var due: Instant?
-  /// When a member last became present or ceased to be.
+  /// The time of the last change to the set of live members.
   package private(set) var stableSince = Instant.origin
-  /// What was counted.
   package internal(set) var counters = MembershipCounters()
 
-  /// Makes the membership of a node; `persistedIncarnation` is what its disk says was reserved, 0
-  /// on a new one. The seed is for the choice of peers and the order of probes.
+  /// `persistedIncarnation` is the highest incarnation reserved on disk, or 0 for a new node.
+  /// `seed` drives peer selection and probe order.
   package init(
     node: NodeID, attributes: MemberAttributes, persistedIncarnation: UInt64,
     limits: MembershipLimits = MembershipLimits(), seed: UInt64
@@ -138,19 +137,19 @@ package struct Membership: ProtocolCore {
   ) {
     clockMilliseconds = now.reportedMilliseconds
     let now = now.instant
-    forgiveStall(at: now)
+    compensateForStall(at: now)
     switch event {
     case .setMembers(let members): setMembers(members, at: now)
     case .removed(let node): remove(node, at: now, into: &effects)
     case .restored(let node): restore(node, at: now, into: &effects)
     case .setAttributes(let attributes):
       wantedAttributes = attributes
-      if incarnation > 0 { raise(above: max(incarnation, wantedIncarnation), at: now) }
+      if incarnation > 0 { raiseIncarnation(above: max(incarnation, wantedIncarnation), at: now) }
     case .setLoad(let load): self.load = load
     case .connected(let peer): connect(peer, at: now, into: &effects)
     case .disconnected(let peer): disconnect(peer, at: now)
-    case .silent(let peer): if order.contains(peer) { hurry(peer) }
-    case .crashHint(let peer): hint(peer, at: now, into: &effects)
+    case .silent(let peer): if order.contains(peer) { prioritizeProbe(peer) }
+    case .crashHint(let peer): handleCrashHint(peer, at: now, into: &effects)
     case .received(let message, let peer, let channel):
       receive(message, from: peer, over: channel, at: now, into: &effects)
     case .incarnationPersisted(let reserved):
@@ -166,14 +165,14 @@ package struct Membership: ProtocolCore {
   package var nextDeadline: Instant? { due }
 
   private mutating func handleDeadline(at now: Instant, into effects: inout MembershipEffects) {
-    guard isSpeaking else { return }
+    guard isActive else { return }
     expireRelays(at: now, into: &effects)
     advanceProbe(at: now, into: &effects)
     reviewSuspicions(at: now, into: &effects)
-    if let newsDue, newsDue <= now { spreadNews(at: now, into: &effects) }
+    if let gossipDue, gossipDue <= now { gossipUpdates(at: now, into: &effects) }
     announceToDown(at: now, into: &effects)
     if let exchangeDue, exchangeDue <= now {
-      self.exchangeDue = now + limits.exchangePeriod
+      self.exchangeDue = now + limits.exchangeInterval
       if let index = pickReachable(1, where: { _ in true }).first {
         exchange(with: index, wantsReply: true, into: &effects)
       }
@@ -181,43 +180,43 @@ package struct Membership: ProtocolCore {
   }
 
   private var earliestDeadline: Instant? {
-    guard isSpeaking, !entries.isEmpty else { return nil }
+    guard isActive, !entries.isEmpty else { return nil }
     var next: Instant?
     func consider(_ instant: Instant?) {
       guard let instant else { return }
       next = next.map { min($0, instant) } ?? instant
     }
     consider(probeDeadline)
-    consider(newsDue)
+    consider(gossipDue)
     consider(exchangeDue)
     for relay in relays { consider(relay.due) }
-    var times: SuspicionTimes?
+    var timeouts: SuspicionTimeouts?
     for index in entries.indices {
       if let suspicion = entries[index].suspicion {
-        let known = times ?? suspicionTimes
-        times = known
+        let known = timeouts ?? suspicionTimeouts
+        timeouts = known
         consider(known.deadline(of: suspicion))
       }
-      if entries[index].isAnnouncedTo { consider(entries[index].announceDue) }
+      if entries[index].needsAnnounce { consider(entries[index].announceDue) }
     }
     return next
   }
 
-  /// Whether this node says anything.
-  var isSpeaking: Bool { incarnation > 0 && !hasLeft }
+  /// Whether this node may send messages.
+  var isActive: Bool { incarnation > 0 && !hasLeft }
 
-  /// The place of a node among the others.
+  /// Returns the index of a node in `entries`.
   func index(of node: NodeID) -> Int? {
     let index = position(of: node)
     return index < entries.count && entries[index].node == node ? index : nil
   }
 
-  /// The first place whose node is not less than `node`.
+  /// Returns the first index whose node is not less than `node`.
   func position(of node: NodeID) -> Int {
     entries.indices.partitionPoint { entries[$0].node < node }
   }
 
-  /// Changes what is believed of a member, and all that follows from it at once.
+  /// Sets a member's state, reports the change and updates the probe round.
   mutating func setState(
     _ state: MemberState, at index: Int, _ now: Instant, into effects: inout MembershipEffects
   ) {
@@ -231,18 +230,18 @@ package struct Membership: ProtocolCore {
       MembershipEffects.Change(
         node: entry.node, old: entry.state, new: state, incarnation: entry.incarnation))
     guard entry.state.isPresent != state.isPresent else { return }
-    noteViewChanged(at: now)
+    recordViewChange(at: now)
     if state.isPresent {
       enterRound(entry.node, at: now)
     } else {
       leaveRound(entry.node)
-      entries[index].announcePause = limits.announceMin
+      entries[index].announceBackoff = limits.announceMin
       entries[index].announceDue = now + limits.announceMin
     }
   }
 
-  /// Takes note that a member became present or ceased to be.
-  mutating func noteViewChanged(at now: Instant) {
+  /// Records a change to the set of live members.
+  mutating func recordViewChange(at now: Instant) {
     stableSince = now
   }
 }

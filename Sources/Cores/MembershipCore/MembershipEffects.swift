@@ -1,63 +1,57 @@
 package import Primitives
 package import Records
 
-/// What membership asks its owner to do; all of it may be done at once.
+/// The effects that the caller of `Membership` must perform. All may be performed immediately.
 package struct MembershipEffects: Sendable {
   /// A message for a connected node.
   package struct Send: Hashable, Sendable {
-    /// Who gets it.
     package let node: NodeID
-    /// How it travels.
     package let channel: MembershipChannel
-    /// The message.
     package let message: MembershipMessage
   }
 
-  /// News of a member.
+  /// A change of a member's state or attributes.
   package struct Change: Hashable, Sendable {
-    /// The member.
     package let node: NodeID
-    /// What was believed before.
     package let old: MemberState
-    /// What is believed now; the same as before when only attributes changed.
+    /// Equal to `old` if only the attributes changed.
     package let new: MemberState
-    /// The incarnation of which it is believed.
+    /// The incarnation that the new state applies to.
     package let incarnation: UInt64
   }
 
   /// A member that responded to a probe only through others.
   package struct BrokenLink: Hashable, Sendable {
     /// The protocol version from which nodes relay each other's packets.
-    package static let rules: UInt16 = 8
+    package static let protocolVersion: UInt16 = 8
 
     package let node: NodeID
     /// The members that reach both ends, fastest first.
     package let relays: [NodeID]
   }
 
-  /// Messages to send.
   package var sends: [Send] = []
-  /// What changed, in order.
+  /// The member changes, in order.
   package var changes: [Change] = []
-  /// A number to make durable; answered by `.incarnationPersisted`. A later one replaces it.
+  /// An incarnation to persist and confirm with `.incarnationPersisted`. A later one replaces it.
   package var persistIncarnation: UInt64?
   package var brokenLinks: [BrokenLink] = []
   /// Whether there is a new sample of a round-trip time.
-  package var hasMeasured = false
+  package var hasRoundTripSample = false
 
   package init() {}
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects and keeps the capacity.
   package mutating func removeAll() {
     sends.removeAll(keepingCapacity: true)
     changes.removeAll(keepingCapacity: true)
     persistIncarnation = nil
     brokenLinks.removeAll(keepingCapacity: true)
-    hasMeasured = false
+    hasRoundTripSample = false
   }
 }
 
-/// What membership counted since it was made; for metrics.
+/// Cumulative counters for membership metrics.
 package struct MembershipCounters: Hashable, Sendable {
   package var probes: UInt64 = 0
   package var probesFailed: UInt64 = 0
@@ -67,12 +61,12 @@ package struct MembershipCounters: Hashable, Sendable {
   package var suspicionsHeld: UInt64 = 0
   package var downs: UInt64 = 0
   package var refutations: UInt64 = 0
-  package var strangers: UInt64 = 0
+  package var nonMembers: UInt64 = 0
   package var stale: UInt64 = 0
   package var implausible: UInt64 = 0
   /// Messages that were meant for another node, sent or received.
   package var misdirected: UInt64 = 0
-  package var unasked: UInt64 = 0
+  package var unsolicited: UInt64 = 0
   package var stalls: UInt64 = 0
   package var exchanges: UInt64 = 0
   /// Times a bound of `MembershipLimits` was reached.
@@ -105,7 +99,7 @@ extension MembershipCounters: MetricSource {
       "Local stalls long enough that the node reset its failure detector.", \.stalls),
     "swarmoracle_membership_exchanges_total": Metric("Full membership states sent.", \.exchanges),
     "swarmoracle_membership_strangers_total": Metric(
-      "Messages from non-members, and updates about them.", \.strangers),
+      "Messages from non-members, and updates about them.", \.nonMembers),
     "swarmoracle_membership_updates_stale_total": Metric(
       "Stale membership updates received.", \.stale),
     "swarmoracle_membership_updates_implausible_total": Metric(
@@ -113,7 +107,7 @@ extension MembershipCounters: MetricSource {
     "swarmoracle_membership_misdirected_total": Metric(
       "Membership messages addressed to another node.", \.misdirected),
     "swarmoracle_membership_unasked_total": Metric(
-      "Unsolicited membership responses received.", \.unasked),
+      "Unsolicited membership responses received.", \.unsolicited),
     "swarmoracle_membership_overflows_total": Metric(
       "Times a membership limit was reached.", \.overflows),
     "swarmoracle_membership_datagrams_total": Metric("Membership datagrams sent.", \.datagrams),

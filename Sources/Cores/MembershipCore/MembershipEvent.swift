@@ -1,39 +1,39 @@
 package import Records
 
-/// How a message travels.
+/// The transport of a membership message.
 package enum MembershipChannel: Hashable, Sendable {
-  /// It may be lost, repeated or overtaken, and holds `MembershipMessage.datagramBytesMax`.
+  /// May lose, duplicate or reorder messages, of up to `MembershipMessage.datagramBytesMax`.
   case datagram
-  /// It arrives in order while the connection lives.
+  /// Delivers in order while the connection lasts.
   case reliable
 }
 
-/// What happened to the membership of a node.
+/// An input of `Membership`.
 package enum MembershipEvent: Sendable {
-  /// Who may be a member now, this node included or not; nodes that were removed stay removed.
+  /// The current member list, with or without this node. Removed nodes stay removed.
   case setMembers([KnownMember])
   /// A node was removed from the cluster, until it is restored.
   case removed(NodeID)
-  /// The removal of a node, if it was removed, is taken back.
+  /// A node's removal, if any, was undone.
   case restored(NodeID)
-  /// This node says something new of itself, under a new incarnation.
+  /// This node's attributes changed; they are announced under a new incarnation.
   case setAttributes(MemberAttributes)
   /// This node's load changed; peers learn it with the next messages.
   case setLoad(UInt16)
   /// A connection to a node is up.
   case connected(NodeID)
-  /// The connection is gone.
+  /// A connection to a node was lost.
   case disconnected(NodeID)
-  /// The host of a node said that no process listens there any more.
+  /// A node's host reported that no process is listening.
   case crashHint(NodeID)
-  /// Another protocol has stopped hearing a node, which is probed out of turn.
+  /// Another protocol no longer receives from a node, which is then probed out of turn.
   case silent(NodeID)
-  /// A decoded message came; the connection proves who sent it.
+  /// A message arrived from a sender that the connection has authenticated.
   case received(MembershipMessage, from: NodeID, over: MembershipChannel)
   /// Incarnations up to this one are reserved on the disk.
   case incarnationPersisted(UInt64)
-  /// This node is about to stop, and says so.
+  /// This node is shutting down and announces its departure.
   case leave
-  /// An instant that the core asked for has come.
+  /// `nextDeadline` has passed.
   case deadline
 }

@@ -1,64 +1,63 @@
 package import Primitives
 
-/// The bounds and times of membership: every one of them can be changed by who makes the core.
+/// The configurable limits and timeouts of membership.
 package struct MembershipLimits: Hashable, Sendable {
-  /// How many members a cluster may have.
   package static let membersMax = 512
-  /// Members that were removed and are still listed.
+  /// The maximum number of removed members that stay listed.
   package static let removedMax = 512
 
-  /// How often one member is probed while the cluster is small.
+  /// The protocol period: the interval between probes in a small cluster.
   package var period = TimeSpan.milliseconds(200)
-  /// Members up to which the period stays; beyond, it grows with their number, so that the whole
-  /// cluster's messages stay the same.
+  /// The cluster size above which the period grows linearly, to keep the total message rate
+  /// constant.
   package var periodMembers: UInt64 = 64
   /// The longest period.
   package var periodMax = TimeSpan.seconds(1)
-  /// The shortest time in which a direct answer is expected.
-  package var answerMin = TimeSpan.milliseconds(80)
-  /// The same for a member whose round trip was never measured.
-  package var answerUnmeasured = TimeSpan.milliseconds(250)
-  /// The longest time in which a direct answer is expected, unless round trips stay longer.
-  package var answerMax = TimeSpan.seconds(1)
-  /// How many members are asked to probe for this node.
+  /// The minimum timeout of a direct ping.
+  package var ackTimeoutMin = TimeSpan.milliseconds(80)
+  /// The timeout of a direct ping before the first round-trip sample.
+  package var ackTimeoutInitial = TimeSpan.milliseconds(250)
+  /// The maximum timeout of a direct ping, unless round trips are consistently longer.
+  package var ackTimeoutMax = TimeSpan.seconds(1)
+  /// The number of helpers in an indirect probe.
   package var helpersMax = 3
-  /// How often news is spread while there is any; a half of it per `period`.
-  package var newsFanout = 3
-  /// How often each update is sent: this times the number of decimal digits of the cluster's size.
+  /// The number of members that are sent the queued updates, twice per `period`.
+  package var gossipFanout = 3
+  /// The number of times that each update is sent, per decimal digit of the cluster size.
   package var retransmitFactor = 4
-  /// The shortest suspicion in periods, per decimal logarithm of the cluster's size.
+  /// The minimum suspicion timeout in periods, per log10 of the cluster size.
   package var suspicionFactor: UInt64 = 4
-  /// The longest suspicion as a multiple of the shortest.
+  /// The maximum suspicion timeout as a multiple of the minimum.
   package var suspicionMaxFactor: UInt64 = 6
-  /// Confirmations that make a suspicion as short as it gets.
+  /// The number of confirmations that reduces a suspicion timeout to its minimum.
   package var confirmationsMax = 2
-  /// How many members, of all, check a suspicion by themselves at once.
+  /// The expected number of members that probe a new suspect immediately.
   package var checkers: UInt64 = 8
-  /// The highest multiplier of the own times.
+  /// The maximum local health multiplier.
   package var healthMax = 8
-  /// Silence of everybody after which everybody is suspected.
-  package var silence = TimeSpan.seconds(2)
-  /// How late the driver may be before the node forgives everybody.
+  /// The time without any message after which all members are suspected.
+  package var isolationTimeout = TimeSpan.seconds(2)
+  /// The lateness of a step above which it counts as a local stall.
   package var stallMin = TimeSpan.milliseconds(100)
-  /// How often the whole state is exchanged with one peer.
-  package var exchangePeriod = TimeSpan.seconds(10)
-  /// The shortest time between two answers with the whole state to one peer.
+  /// The interval between full state exchanges with a random peer.
+  package var exchangeInterval = TimeSpan.seconds(10)
+  /// The minimum interval between full state replies to one peer.
   package var exchangeReplyMin = TimeSpan.seconds(1)
-  /// The first pause before a member that is down is spoken to; it doubles.
+  /// The initial backoff between pings to a down member; it doubles.
   package var announceMin = TimeSpan.seconds(1)
-  /// The longest such pause while so few members are down that it costs nothing.
-  package var announceRest = TimeSpan.seconds(8)
-  /// The longest such pause; it grows by a second with every member that is down.
+  /// The cap on that backoff while few members are down.
+  package var announceSoftMax = TimeSpan.seconds(8)
+  /// The upper bound of the cap, which grows by one second per down member.
   package var announceMax = TimeSpan.seconds(60)
   /// Incarnations reserved on the disk at once.
   package var incarnationReserve: UInt64 = 16
-  /// How far ahead of the known incarnation one is believed that another node tells.
+  /// The largest incarnation increase accepted from a third party.
   package var incarnationJumpMax: UInt64 = 1 << 32
-  /// Probes for others under way.
+  /// The maximum number of relayed probes in flight.
   package var relaysMax = 64
-  /// Updates to be spread.
+  /// The maximum number of updates queued for dissemination.
   package var queueMax = 2_048
-  /// Nodes with a connection, members or not.
+  /// The maximum number of connected nodes, including non-members.
   package var connectionsMax = 1_024
 
   package init() {}

@@ -1,54 +1,52 @@
 package import Records
 package import Wire
 
-/// What two nodes say to each other about members.
+/// A message of the membership protocol.
 ///
-/// Every message starts with what the speaker says of itself, its incarnation and load, and ends
-/// with updates about anybody.
+/// Every message carries the sender's incarnation and load, and piggybacked updates about any
+/// members.
 package struct MembershipMessage: Hashable, Sendable {
-  /// What is asked or answered.
+  /// The request or response.
   package enum Body: Hashable, Sendable {
-    /// Are you there? Names whom it is for and which incarnation's attributes the speaker holds;
-    /// 0 when none. The sequence number 0 stands on questions whose answer is not waited for; any
-    /// other is also what the speaker's clock shows, see `clockMilliseconds`.
+    /// A direct probe. `incarnation` is that of the target's attributes known to the sender, or 0.
+    /// Sequence 0 means that no ack is awaited; any other also carries the sender's clock (see
+    /// `clockMilliseconds`).
     case ping(sequence: UInt64, target: NodeID, incarnation: UInt64)
-    /// Ask that node for me, and say within so many milliseconds what came of it.
+    /// A request to ping `target` and report the result within `waitMilliseconds`.
     case pingRequest(
       sequence: UInt64, target: NodeID, incarnation: UInt64, waitMilliseconds: UInt16)
-    /// I am there, or the node that you asked me to ask is.
+    /// A confirmation that `target` is alive, from itself or a helper.
     case ack(sequence: UInt64, target: NodeID)
-    /// That node did not answer me, or cannot be asked, or is not me.
-    case nack(sequence: UInt64, reason: Refusal)
-    /// Updates alone.
-    case news
-    /// All that the speaker knows, to be answered with the same or not.
+    /// A report that the target timed out, is unreachable, or is not the pinged node.
+    case nack(sequence: UInt64, reason: NackReason)
+    /// Only updates.
+    case gossip
+    /// The sender's full state, optionally requesting the receiver's.
     case exchange(wantsReply: Bool)
   }
 
-  /// Why there is no better answer.
-  package enum Refusal: UInt8, Hashable, Sendable, CaseIterable {
-    /// The node was asked and did not answer in time.
+  /// The reason for a nack.
+  package enum NackReason: UInt8, Hashable, Sendable, CaseIterable {
+    /// The target did not ack in time.
     case noAnswer = 0
-    /// There is no connection to the node, or no room for the question.
+    /// The helper has no connection to the target, or is at its relay limit.
     case unreachable = 1
-    /// The question was for another node than the one that got it.
+    /// The ping was addressed to another node.
     case wrongDestination = 2
   }
 
-  /// The largest message that travels as a datagram, in bytes: 1,100 with room for an envelope.
+  /// The maximum size of a datagram message: 1,100 bytes less the envelope.
   package static let datagramBytesMax = 1_088
   /// The largest message that is accepted, in bytes.
   package static let bytesMax = 512 * 1_024
-  /// Updates in one message.
+  /// The maximum number of updates in one message.
   package static let updatesMax = 2_048
 
-  /// The speaker's incarnation.
+  /// The sender's incarnation.
   package let incarnation: UInt64
-  /// The speaker's load.
+  /// The sender's load.
   package let load: UInt16
-  /// What is asked or answered.
   package let body: Body
-  /// News of members.
   package let updates: [MembershipUpdate]
 
   package init(incarnation: UInt64, load: UInt16, body: Body, updates: [MembershipUpdate]) {
@@ -86,7 +84,7 @@ extension MembershipMessage: WireCodable {
       writer.write(UInt8(4))
       writer.writeVariable(sequence)
       writer.write(reason.rawValue)
-    case .news:
+    case .gossip:
       writer.write(UInt8(5))
     case .exchange(let wantsReply):
       writer.write(UInt8(wantsReply ? 6 : 7))
@@ -131,9 +129,9 @@ extension MembershipMessage: WireCodable {
     case 4:
       let sequence = try cursor.readVariable(span)
       let code = try cursor.readUInt8(span)
-      guard let reason = Refusal(rawValue: code) else { throw .unknownTag(code) }
+      guard let reason = NackReason(rawValue: code) else { throw .unknownTag(code) }
       return .nack(sequence: sequence, reason: reason)
-    case 5: return .news
+    case 5: return .gossip
     case 6: return .exchange(wantsReply: true)
     case 7: return .exchange(wantsReply: false)
     // open set: tags of later versions
@@ -141,7 +139,7 @@ extension MembershipMessage: WireCodable {
     }
   }
 
-  /// How many bytes the canonical form takes without its updates, at most.
+  /// An upper bound on the encoded size without updates.
   var headByteCount: Int {
     // Tag, incarnation, load, count of updates.
     let common = 1 + WireWriter.byteCount(ofVariable: incarnation) + 2 + 2
@@ -156,7 +154,7 @@ extension MembershipMessage: WireCodable {
       return common + 32 + WireWriter.byteCount(ofVariable: sequence)
     case .nack(let sequence, _):
       return common + 1 + WireWriter.byteCount(ofVariable: sequence)
-    case .news, .exchange:
+    case .gossip, .exchange:
       return common
     }
   }

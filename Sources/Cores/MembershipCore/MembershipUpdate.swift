@@ -1,28 +1,26 @@
 package import Records
 package import Wire
 
-/// What somebody says of a member.
+/// A gossiped claim about a member.
 package struct MembershipUpdate: Hashable, Sendable {
-  /// What is said.
+  /// The claimed state with its payload.
   package enum Claim: Hashable, Sendable {
-    /// It answers, and says this of itself.
+    /// The member is alive and has these attributes.
     case alive(MemberAttributes)
-    /// It did not answer this node.
+    /// The member failed a probe by the given node.
     case suspect(by: NodeID)
-    /// It did not object in time.
+    /// The member did not refute a suspicion in time.
     case down
-    /// It went by itself.
+    /// The member left gracefully.
     case left
   }
 
-  /// The highest incarnation. Nobody gets there by refuting, and there is room to count beyond.
+  /// The highest incarnation. Refutations never reach it, and it leaves headroom against overflow.
   package static let incarnationMax: UInt64 = 1 << 62
 
-  /// The member.
   package let node: NodeID
-  /// The incarnation of which it is said; never zero.
+  /// The incarnation that the claim applies to; never zero.
   package let incarnation: UInt64
-  /// What is said.
   package let claim: Claim
 
   package init(node: NodeID, incarnation: UInt64, claim: Claim) {
@@ -72,7 +70,7 @@ extension MembershipUpdate: WireCodable {
     }
   }
 
-  /// How many bytes the canonical form takes.
+  /// The size of the canonical encoding.
   var byteCount: Int {
     let head = 33 + WireWriter.byteCount(ofVariable: incarnation)
     switch claim {

@@ -1,47 +1,46 @@
 internal import Primitives
 internal import Records
 
-/// The question to one member that is under way.
+/// An in-flight probe of one member.
 struct Probe: Sendable {
   enum Phase: Sendable {
-    /// The member itself was asked.
+    /// The member was pinged directly.
     case direct
-    /// Helpers were asked too, and the member over the reliable channel.
+    /// The member was also pinged through helpers and over the reliable channel.
     case indirect
-    /// An answer came; the period goes on.
-    case answered
+    /// An ack arrived before the end of the period.
+    case acked
   }
 
   let sequence: UInt64
   let target: NodeID
   let start: Instant
-  /// When helpers are to be asked.
-  let helpDue: Instant
-  /// When the wait for an answer ends.
+  /// The time at which the indirect phase starts.
+  let indirectDue: Instant
+  /// The deadline for an ack.
   let end: Instant
-  /// When the next probe begins after an answer.
+  /// The start of the next probe if this one succeeds.
   let periodEnd: Instant
   var phase = Phase.direct
-  /// Who was asked to help and has not refused.
+  /// The helpers that have not sent a nack.
   var helpers: [NodeID] = []
-  /// Whether somebody was asked to help.
+  /// Whether any ping request was sent.
   var hadHelpers = false
   /// The helpers that have reached the member, fastest first.
   var witnesses: [NodeID] = []
   /// Whether the member itself has responded.
-  var isAnsweredDirectly = false
+  var isAckedDirectly = false
 }
 
-/// A question asked for another node.
+/// A ping sent on behalf of another node.
 struct Relay: Sendable {
-  /// Its number here.
+  /// The local sequence number.
   let sequence: UInt64
   let target: NodeID
   let requester: NodeID
-  /// Its number there.
   let requesterSequence: UInt64
-  /// The requester holds attributes of this incarnation.
-  let known: UInt64
-  /// When the requester is to hear that no answer came.
+  /// The incarnation of the target's attributes known to the requester.
+  let knownIncarnation: UInt64
+  /// The time at which the requester is sent a nack.
   let due: Instant
 }

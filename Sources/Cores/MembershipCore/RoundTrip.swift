@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// The smoothed time of a question and its answer, and how it varies (RFC 6298, in integers).
+/// An estimator of the smoothed round-trip time and its variation (RFC 6298, in integers).
 struct RoundTrip: Hashable, Sendable {
   private(set) var smoothed: TimeSpan?
   private var variation = TimeSpan.zero
@@ -9,8 +9,8 @@ struct RoundTrip: Hashable, Sendable {
   private(set) var recent: TimeSpan?
   private var last: TimeSpan?
 
-  /// Takes a measurement; above ten seconds it says no more than ten seconds.
-  mutating func take(_ sample: TimeSpan) {
+  /// Records a sample, clamped to ten seconds.
+  mutating func record(_ sample: TimeSpan) {
     let sample = min(sample, .seconds(10)).nanoseconds
     recent = last.map { min($0, TimeSpan(nanoseconds: sample)) }
     last = TimeSpan(nanoseconds: sample)
@@ -24,10 +24,10 @@ struct RoundTrip: Hashable, Sendable {
     smoothed = TimeSpan(nanoseconds: (old * 7 + sample) / 8)
   }
 
-  /// How long an answer may take: the smoothed time and four times its variation, within limits.
-  func answerTime(_ limits: MembershipLimits) -> TimeSpan {
-    guard let smoothed else { return limits.answerUnmeasured }
-    let wanted = TimeSpan(nanoseconds: smoothed.nanoseconds + variation.nanoseconds * 4)
-    return min(max(wanted, limits.answerMin), max(limits.answerMax, (recent ?? .zero) * 2))
+  /// Returns the smoothed time plus four times its variation, clamped to the limits.
+  func ackTimeout(_ limits: MembershipLimits) -> TimeSpan {
+    guard let smoothed else { return limits.ackTimeoutInitial }
+    let timeout = TimeSpan(nanoseconds: smoothed.nanoseconds + variation.nanoseconds * 4)
+    return min(max(timeout, limits.ackTimeoutMin), max(limits.ackTimeoutMax, (recent ?? .zero) * 2))
   }
 }

@@ -75,7 +75,7 @@ extension ControlPlane {
   /// Takes note of how many writes this node takes in a second: the load that members hear of.
   mutating func noteLoad(_ writesPerSecond: UInt64, at now: Moment) {
     let load = UInt16(clamping: writesPerSecond)
-    guard load != membership.own.load else { return }
+    guard load != membership.localMember.load else { return }
     membership.handle(.setLoad(load), at: now, into: &membershipEffects)
   }
 
@@ -94,10 +94,10 @@ extension ControlPlane {
     if let incarnation = membershipEffects.persistIncarnation { incarnationWanted = incarnation }
     // Activating a version may need the very link that is broken, so knowing it is enough.
     for link in membershipEffects.brokenLinks
-    where max(usableRules, commonRules) >= MembershipEffects.BrokenLink.rules {
+    where max(usableRules, commonRules) >= MembershipEffects.BrokenLink.protocolVersion {
       effects.notices.append(.linkBroken(link))
     }
-    let hasMeasured = membershipEffects.hasMeasured
+    let hasMeasured = membershipEffects.hasRoundTripSample
     membershipEffects.removeAll()
     if hasMeasured { updateRoundTrip(at: now) }
   }

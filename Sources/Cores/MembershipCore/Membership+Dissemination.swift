@@ -1,20 +1,20 @@
 internal import Primitives
 internal import Records
 
-/// An update that is being spread.
+/// An update queued for dissemination.
 struct QueuedUpdate: Sendable {
   let update: MembershipUpdate
   let byteCount: Int
-  /// Higher for what was heard later.
+  /// Higher for more recent updates.
   let order: UInt64
   var sent = 0
 }
 
-/// Sending messages, and the updates that ride on them.
+/// Message sending, with piggybacked updates.
 extension Membership {
-  /// Lets an update ride on the next messages; what it outvotes rides no more.
+  /// Queues an update for piggybacking and drops those that it supersedes.
   mutating func enqueue(_ update: MembershipUpdate, at now: Instant) {
-    guard isSpeaking else { return }
+    guard isActive else { return }
     if queue.contains(where: { $0.update == update }) { return }
     queue.removeAll { queued in
       guard queued.update.node == update.node else { return false }
@@ -28,98 +28,98 @@ extension Membership {
     queue.insert(
       QueuedUpdate(update: update, byteCount: update.byteCount, order: nextOrder), at: 0)
     nextOrder += 1
-    if newsDue == nil {
-      let earliest = lastNews.map { $0 + newsPeriod } ?? now
-      newsDue = max(now, earliest)
+    if gossipDue == nil {
+      let earliest = lastGossip.map { $0 + gossipInterval } ?? now
+      gossipDue = max(now, earliest)
     }
   }
 
-  /// How often news is sent by itself while there is any.
-  private var newsPeriod: TimeSpan { period.scaled(by: 1, over: 2) }
+  /// The interval between dedicated gossip messages while updates are queued.
+  private var gossipInterval: TimeSpan { period.scaled(by: 1, over: 2) }
 
-  /// How often each update is sent.
+  /// The number of times that each update is sent.
   private var retransmitsMax: Int {
     limits.retransmitFactor * Scale.decimalDigits(entries.count + 2)
   }
 
-  /// Sends news to some members.
-  mutating func spreadNews(at now: Instant, into effects: inout MembershipEffects) {
-    lastNews = now
-    let receivers = pickReachable(limits.newsFanout) { _ in true }
-    // A connection begins with the whole state: nothing needs to be kept for it.
+  /// Sends the queued updates to a few random members.
+  mutating func gossipUpdates(at now: Instant, into effects: inout MembershipEffects) {
+    lastGossip = now
+    let receivers = pickReachable(limits.gossipFanout) { _ in true }
+    // A new connection starts with a full state exchange, so the queue is not needed.
     if receivers.isEmpty { queue.removeAll() }
     for index in receivers where !queue.isEmpty {
-      send(.news, to: index, over: .datagram, into: &effects)
+      send(.gossip, to: index, over: .datagram, into: &effects)
     }
-    newsDue = queue.isEmpty ? nil : now + newsPeriod
+    gossipDue = queue.isEmpty ? nil : now + gossipInterval
   }
 
-  /// Some present members with a connection, chosen at random.
+  /// Returns up to `count` random members that are live and connected.
   mutating func pickReachable(
-    _ count: Int, where isWanted: (MemberEntry) -> Bool
+    _ count: Int, where isEligible: (MemberEntry) -> Bool
   ) -> [Int] {
     var candidates: [Int] = []
-    for index in entries.indices where entries[index].isReachable && isWanted(entries[index]) {
+    for index in entries.indices where entries[index].isReachable && isEligible(entries[index]) {
       candidates.append(index)
     }
     var picked: [Int] = []
     while picked.count < count, !candidates.isEmpty {
-      let place = random.next(below: candidates.count)
-      candidates.swapAt(place, candidates.count - 1)
+      let slot = random.next(below: candidates.count)
+      candidates.swapAt(slot, candidates.count - 1)
       picked.append(candidates.removeLast())
     }
     return picked
   }
 
-  /// Sends a message with as many updates as fit: first what concerns the receiver, so that it may
-  /// object, then what was asked about, then what was sent least often, the latest first.
+  /// Sends a message with as many updates as fit. Those about the receiver come first, so that it
+  /// can refute them, then requested ones, then the least sent, newest first.
   mutating func send(
     _ body: MembershipMessage.Body, to index: Int, over channel: MembershipChannel,
     withOwnRecord: Bool = false, about subject: Int? = nil,
     into effects: inout MembershipEffects
   ) {
-    guard isSpeaking, entries[index].isConnected, entries[index].state != .removed else { return }
+    guard isActive, entries[index].isConnected, entries[index].state != .removed else { return }
     var updates: [MembershipUpdate] = []
     let receiver = entries[index]
-    if receiver.state != .alive || receiver.isBehind, let record = receiver.record {
+    if receiver.state != .alive || receiver.hasStaleIncarnation, let record = receiver.record {
       updates.append(record)
     }
     if withOwnRecord { updates.append(ownRecord) }
     if let subject, let record = entries[subject].record { updates.append(record) }
     let head = MembershipMessage(incarnation: incarnation, load: load, body: body, updates: [])
-    var room = MembershipMessage.datagramBytesMax - head.headByteCount
-    for update in updates { room -= update.byteCount }
-    precondition(room >= 0, "\(-room) bytes too many in a datagram")
-    fill(&updates, room: room, for: receiver.node)
+    var freeBytes = MembershipMessage.datagramBytesMax - head.headByteCount
+    for update in updates { freeBytes -= update.byteCount }
+    precondition(freeBytes >= 0, "\(-freeBytes) bytes too many in a datagram")
+    fill(&updates, freeBytes: freeBytes, for: receiver.node)
     emit(body, updates, to: index, over: channel, into: &effects)
   }
 
   private mutating func fill(
-    _ updates: inout [MembershipUpdate], room: Int, for receiver: NodeID
+    _ updates: inout [MembershipUpdate], freeBytes: Int, for receiver: NodeID
   ) {
     guard !queue.isEmpty else { return }
-    var room = room
-    var isTouched = false
-    let already = updates
-    for place in queue.indices {
-      // Nothing shorter than this exists.
-      if room < 34 { break }
-      let queued = queue[place]
-      guard queued.byteCount <= room, queued.update.node != receiver,
-        !already.contains(queued.update)
+    var freeBytes = freeBytes
+    var didAppend = false
+    let included = updates
+    for slot in queue.indices {
+      // The minimum size of an update.
+      if freeBytes < 34 { break }
+      let queued = queue[slot]
+      guard queued.byteCount <= freeBytes, queued.update.node != receiver,
+        !included.contains(queued.update)
       else { continue }
-      room -= queued.byteCount
+      freeBytes -= queued.byteCount
       updates.append(queued.update)
-      queue[place].sent += 1
-      isTouched = true
+      queue[slot].sent += 1
+      didAppend = true
     }
-    guard isTouched else { return }
+    guard didAppend else { return }
     let limit = retransmitsMax
     queue.removeAll { $0.sent >= limit }
     queue.sort { $0.sent != $1.sent ? $0.sent < $1.sent : $0.order > $1.order }
   }
 
-  /// Hands a message to the owner.
+  /// Appends a message to the effects.
   mutating func emit(
     _ body: MembershipMessage.Body, _ updates: [MembershipUpdate], to index: Int,
     over channel: MembershipChannel, into effects: inout MembershipEffects
@@ -138,26 +138,26 @@ extension Membership {
           incarnation: incarnation, load: load, body: body, updates: updates)))
   }
 
-  // MARK: Whole states
+  // MARK: Full state exchange
 
-  /// Sends all that is known over the reliable channel.
+  /// Sends the full state over the reliable channel.
   mutating func exchange(
     with index: Int, wantsReply: Bool, into effects: inout MembershipEffects
   ) {
-    guard isSpeaking, entries[index].isConnected, entries[index].state != .removed else { return }
+    guard isActive, entries[index].isConnected, entries[index].state != .removed else { return }
     counters.exchanges += 1
     var updates = [ownRecord]
     for entry in entries where entry.state != .removed {
-      // The state first: addresses of who is down must not make it alive on the way.
+      // Send the state first, so that a down member's attributes do not briefly mark it alive.
       if let record = entry.record { updates.append(record) }
-      let isSaid = entry.state == .alive && entry.attributesIncarnation == entry.incarnation
-      if !isSaid, let announcement = entry.announcement { updates.append(announcement) }
+      let hasAttributes = entry.state == .alive && entry.attributesIncarnation == entry.incarnation
+      if !hasAttributes, let announcement = entry.announcement { updates.append(announcement) }
     }
     emit(.exchange(wantsReply: wantsReply), updates, to: index, over: .reliable, into: &effects)
   }
 
-  /// Answers an exchange, at most once per second to each member.
-  mutating func answerExchange(
+  /// Replies to an exchange, at most once per `exchangeReplyMin` for each member.
+  mutating func replyToExchange(
     with index: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
     if let last = entries[index].exchangedAt, now.since(last) < limits.exchangeReplyMin { return }
