@@ -38,7 +38,7 @@ final class Shelf {
     try rows.execute("CREATE INDEX memory_fact_memory ON memory_fact (memory)")
     view = ReplicaView(
       members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
-      ownLane: Shelf.lane(number), rules: ProtocolVersion.latest, isCaughtUp: true)
+      ownLane: Shelf.lane(number), protocolVersion: ProtocolVersion.latest, isCaughtUp: true)
     engine = try Shelf.open(rows, directory, node, view)
   }
 

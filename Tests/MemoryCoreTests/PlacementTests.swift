@@ -11,38 +11,38 @@ struct PlacementTests {
   }
   private static let spaces = (1...500).map { SpaceID(high: 3, low: UInt64($0)) }
 
-  @Test func `each space has as many holders as it wants, the same in any order of nodes`() {
-    for (place, space) in Self.spaces.enumerated() {
-      let count = place % 5
-      let holders = Placement.holders(of: space, count: count, among: Self.nodes)
-      #expect(holders.count == (count == 0 ? Placement.holders : count))
-      #expect(Set(holders).count == holders.count)
-      #expect(holders == Placement.holders(of: space, count: count, among: Self.nodes.reversed()))
+  @Test func `a space gets the requested number of replicas, regardless of node order`() {
+    for (index, space) in Self.spaces.enumerated() {
+      let count = index % 5
+      let replicas = Placement.replicas(of: space, count: count, among: Self.nodes)
+      #expect(replicas.count == (count == 0 ? Placement.replicas : count))
+      #expect(Set(replicas).count == replicas.count)
+      #expect(replicas == Placement.replicas(of: space, count: count, among: Self.nodes.reversed()))
     }
-    #expect(Placement.holders(of: Self.spaces[0], among: Array(Self.nodes.prefix(2))).count == 2)
-    #expect(Placement.holders(of: Self.spaces[0], among: []).isEmpty)
+    #expect(Placement.replicas(of: Self.spaces[0], among: Array(Self.nodes.prefix(2))).count == 2)
+    #expect(Placement.replicas(of: Self.spaces[0], among: []).isEmpty)
   }
 
-  @Test func `a node that leaves moves only what it has held`() {
-    let left = Self.nodes[4].node
-    let rest = Self.nodes.filter { $0.node != left }
+  @Test func `removing a node moves only the spaces that it replicated`() {
+    let removed = Self.nodes[4].node
+    let remaining = Self.nodes.filter { $0.node != removed }
     var moved = 0
     for space in Self.spaces {
-      let before = Placement.holders(of: space, among: Self.nodes)
-      let after = Placement.holders(of: space, among: rest)
-      #expect(before.filter { $0 != left } == after.filter(before.contains))
+      let before = Placement.replicas(of: space, among: Self.nodes)
+      let after = Placement.replicas(of: space, among: remaining)
+      #expect(before.filter { $0 != removed } == after.filter(before.contains))
       moved += before == after ? 0 : 1
     }
-    // Three of nine hold each space.
+    // Three of the nine nodes replicate each space.
     #expect((100...240).contains(moved))
   }
 
-  @Test func `a label leaves a space to the nodes that have it, if there are any`() {
-    let able = Set(Self.nodes.suffix(2).map(\.node))
+  @Test func `a label restricts a space to the nodes that have it, if there are any`() {
+    let labeled = Set(Self.nodes.suffix(2).map(\.node))
     for space in Self.spaces.prefix(50) {
-      #expect(Set(Placement.holders(of: space, label: "skills", among: Self.nodes)) == able)
-      let plain = Placement.holders(of: space, among: Self.nodes)
-      #expect(Placement.holders(of: space, label: "unknown", among: Self.nodes) == plain)
+      #expect(Set(Placement.replicas(of: space, label: "skills", among: Self.nodes)) == labeled)
+      let unlabeled = Placement.replicas(of: space, among: Self.nodes)
+      #expect(Placement.replicas(of: space, label: "unknown", among: Self.nodes) == unlabeled)
     }
   }
 }

@@ -11,27 +11,27 @@ struct ReplicaCluster {
     let id: NodeID
     var core: MemoryReplication
     var store = VolatileReplicaStore()
-    /// How much of the log it has.
+    /// The number of log entries that the node has applied.
     var applied = 0
-    /// Counts its starts, so that no response reaches a later process.
-    var run = 0
+    /// Incremented by each restart, so that no response reaches a later process.
+    var incarnation = 0
     var isUp = true
     var isMember = true
     var isEdge = false
     var isCaughtUp = true
     var receivesLog = true
-    /// Whether it loses all requests although it counts as reachable.
+    /// Whether the node drops all requests although it counts as reachable.
     var isSilent = false
-    /// Whether it confirms every parcel unchecked, as programs before protocol version 7 do.
-    var isOld = false
+    /// Whether the node confirms every batch unchecked, as nodes before protocol version 7 do.
+    var isLegacy = false
     var labels: [String] = []
-    /// Nodes that it takes for edges, if that differs from the truth.
+    /// The nodes that this node believes to be edges, if its view is wrong.
     var believedEdges: Set<Int>?
   }
 
   private enum Message {
-    case request(id: UInt64, run: Int, ReplicaRequest, from: Int, to: Int)
-    case response(id: UInt64, run: Int, [UInt8]?, to: Int)
+    case request(id: UInt64, incarnation: Int, ReplicaRequest, from: Int, to: Int)
+    case response(id: UInt64, incarnation: Int, [UInt8]?, to: Int)
   }
 
   static let owner = AgentID(high: 1, low: 1)
@@ -39,16 +39,16 @@ struct ReplicaCluster {
   private static let latency = TimeSpan.milliseconds(10)
 
   var nodes: [Node]
-  var rules = ProtocolVersion.latest
+  var protocolVersion = ProtocolVersion.latest
   var random: Xoshiro256
-  /// The share of messages that are lost.
+  /// The fraction of messages that are lost.
   var loss = Ratio.zero
   private(set) var now = Instant.origin + .seconds(1)
   private(set) var log: [(operation: MemoryOperation, stamp: OperationStamp)] = []
   private(set) var requestCount = 0
   private var messages: [Message] = []
   private var outcomes: [UInt64: ReplicaOutcome] = [:]
-  private var lastName: UInt64 = 0
+  private var lastID: UInt64 = 0
 
   init(_ count: Int, seed: UInt64 = 1) throws {
     random = Xoshiro256(seed: seed)
@@ -63,7 +63,7 @@ struct ReplicaCluster {
     LaneID(digest: Digest(words: UInt64(index + 1), 1, 0, 0))
   }
 
-  // MARK: What tests do
+  // MARK: Test actions
 
   /// Restarts a node; with `wiping`, on an empty disk.
   mutating func restart(_ index: Int, wiping: Bool = false) {
@@ -73,7 +73,7 @@ struct ReplicaCluster {
     for (operation, stamp) in log[..<nodes[index].applied] where operation.memory == nil {
       nodes[index].core.apply(operation, at: stamp)
     }
-    nodes[index].run += 1
+    nodes[index].incarnation += 1
     nodes[index].isUp = true
   }
 
@@ -85,7 +85,7 @@ struct ReplicaCluster {
   }
 
   /// Creates a space whose key is on all its replicas.
-  mutating func makeSpace(holders: UInt8 = 0, label: String = "") throws -> SpaceID {
+  mutating func makeSpace(replicaCount: UInt8 = 0, label: String = "") throws -> SpaceID {
     let space = SpaceID(high: 7, low: random.next())
     let creator = try #require(nodes.firstIndex { $0.isUp && $0.isMember })
     let key = try key(of: space, at: creator, renewing: true)
@@ -93,14 +93,14 @@ struct ReplicaCluster {
       .describe(
         SpaceDescription(
           agent: Self.owner, space: space, name: "notes", readers: .owner, label: label,
-          holders: holders, key: key.publicKey)))
+          holders: replicaCount, key: key.publicKey)))
     try run(.seconds(1))
     return space
   }
 
-  mutating func key(of space: SpaceID, at index: Int, renewing: Bool) throws -> SealingKey {
+  mutating func key(of space: SpaceID, at index: Int, renewing: Bool) throws -> WriteKey {
     let (core, seed) = (nodes[index].core, Digest(words: random.next(), 1, 2, 3))
-    return try core.sealingKey(of: space, renewing: renewing, store: &nodes[index].store) { seed }
+    return try core.writeKey(of: space, renewing: renewing, store: &nodes[index].store) { seed }
   }
 
   /// Replicates a text as the service does, and returns the operations that may then be written;
@@ -109,19 +109,19 @@ struct ReplicaCluster {
     in space: SpaceID, at index: Int, isQuorum: Bool = true, named name: MemoryID? = nil,
     by agent: AgentID = owner, expiring: UInt64 = 0
   ) throws -> (card: MemoryMetadata, announcement: MemoryOperation?)? {
-    lastName += 1
-    let memory = name ?? MemoryID(high: 5, low: lastName)
+    lastID += 1
+    let memory = name ?? MemoryID(high: 5, low: lastID)
     for renewing in [false, true] {
-      lastName += 1
+      lastID += 1
       let key = try key(of: space, at: index, renewing: renewing)
       let text = VolatileReplicaStore.text(
-        memory, in: space, to: key.publicKey, body: MemoryID(high: 0, low: lastName).bytes)
+        memory, in: space, to: key.publicKey, body: MemoryID(high: 0, low: lastID).bytes)
       var (node, effects) = (nodes[index], ReplicationEffects())
-      let parcel = try node.core.stage([text], in: space, store: &node.store, into: &effects)
+      let batch = try node.core.stage([text], in: space, store: &node.store, into: &effects)
       nodes[index] = node
-      let id = lastName
+      let id = lastID
       let write = ReplicaWrite(
-        id: id, parcel: parcel, isQuorum: isQuorum, deadline: now + .seconds(5))
+        id: id, batch: batch, isQuorum: isQuorum, deadline: now + .seconds(5))
       try step(index, .write(write))
       for _ in 0..<600 where outcomes[id] == nil { try run(Self.latency) }
       switch try #require(outcomes[id]) {
@@ -141,12 +141,12 @@ struct ReplicaCluster {
   mutating func tryWrite(
     in space: SpaceID, at index: Int, isQuorum: Bool = true, by agent: AgentID = owner
   ) throws -> MemoryMetadata? {
-    guard let done = try replicate(in: space, at: index, isQuorum: isQuorum, by: agent) else {
+    guard let result = try replicate(in: space, at: index, isQuorum: isQuorum, by: agent) else {
       return nil
     }
-    if let announcement = done.announcement { append(announcement, by: index) }
-    append(.remember(done.card), by: index)
-    return done.card
+    if let announcement = result.announcement { append(announcement, by: index) }
+    append(.remember(result.card), by: index)
+    return result.card
   }
 
   @discardableResult
@@ -157,23 +157,23 @@ struct ReplicaCluster {
     return try #require(card)
   }
 
-  /// Runs until a node's status is as wanted, and no longer.
-  mutating func wait(for index: Int, _ isWanted: (ReplicaStatus) -> Bool = \.isReady) throws {
+  /// Runs only until a node's status satisfies the predicate.
+  mutating func wait(for index: Int, _ predicate: (ReplicaStatus) -> Bool = \.isReady) throws {
     for _ in 0..<20_000 {
       try run(Self.latency)
-      if isWanted(nodes[index].core.status) { return }
+      if predicate(nodes[index].core.status) { return }
     }
     Issue.record("node \(index) stays at \(nodes[index].core.status)")
   }
 
-  // MARK: What tests see
+  // MARK: Test queries
 
   func replicas(of space: SpaceID) -> [Int] {
-    let holders = nodes.first { $0.isUp && $0.isMember }?.core.holders(of: space) ?? []
-    return holders.compactMap { id in nodes.firstIndex { $0.id == id } }
+    let replicaIDs = nodes.first { $0.isUp && $0.isMember }?.core.replicaSet(of: space) ?? []
+    return replicaIDs.compactMap { id in nodes.firstIndex { $0.id == id } }
   }
 
-  func others(than some: [Int]) -> [Int] { nodes.indices.filter { !some.contains($0) } }
+  func others(than excluded: [Int]) -> [Int] { nodes.indices.filter { !excluded.contains($0) } }
 
   /// The members that can read a memory from their own disk, ascending.
   func readers(of card: MemoryMetadata) -> [Int] {
@@ -182,10 +182,10 @@ struct ReplicaCluster {
 
   func status(_ index: Int) -> ReplicaStatus { nodes[index].core.status }
 
-  // MARK: The world
+  // MARK: Simulation
 
-  mutating func run(_ span: TimeSpan) throws {
-    let end = now + span
+  mutating func run(_ duration: TimeSpan) throws {
+    let end = now + duration
     while now < end {
       now = now + Self.latency
       for index in nodes.indices where isRunning(index) { try advance(index) }
@@ -195,8 +195,8 @@ struct ReplicaCluster {
     }
   }
 
-  /// Lets time pass in which nothing runs.
-  mutating func skip(_ span: TimeSpan) { now = now + span }
+  /// Advances the clock without running any node.
+  mutating func skip(_ duration: TimeSpan) { now = now + duration }
 
   private func isRunning(_ index: Int) -> Bool { nodes[index].isUp && nodes[index].isMember }
 
@@ -225,22 +225,22 @@ struct ReplicaCluster {
     let isComplete = members.allSatisfy(\.isReachable) && nodes[index].receivesLog
     let second = Instant(nanoseconds: now.nanoseconds / 1_000_000_000 * 1_000_000_000)
     return ReplicaView(
-      members: members, ownLane: Self.lane(index), labels: nodes[index].labels, rules: rules,
+      members: members, ownLane: Self.lane(index), labels: nodes[index].labels, protocolVersion: protocolVersion,
       isCaughtUp: nodes[index].isCaughtUp,
       completeAsOf: isComplete ? second : nodes[index].core.view.completeAsOf)
   }
 
   private mutating func deliver(_ message: Message) throws {
     switch message {
-    case .request(let id, let run, let request, let sender, let receiver):
+    case .request(let id, let incarnation, let request, let sender, let receiver):
       guard !nodes[receiver].isSilent else { return }
       let effects =
         isRunning(receiver) ? try step(receiver, .request(0, request, from: nodes[sender].id)) : nil
       var body = effects?.responses.first?.body
-      if nodes[receiver].isOld, request.kind == .keep, body != nil { body = [1] }
-      messages.append(.response(id: id, run: run, body, to: sender))
-    case .response(let id, let run, let body, let receiver):
-      guard isRunning(receiver), nodes[receiver].run == run else { return }
+      if nodes[receiver].isLegacy, request.kind == .keep, body != nil { body = [1] }
+      messages.append(.response(id: id, incarnation: incarnation, body, to: sender))
+    case .response(let id, let incarnation, let body, let receiver):
+      guard isRunning(receiver), nodes[receiver].incarnation == incarnation else { return }
       try step(receiver, .response(id, body))
     }
   }
@@ -254,7 +254,7 @@ struct ReplicaCluster {
     nodes[index] = node
     for (id, member, request) in effects.requests {
       let receiver = try #require(nodes.firstIndex { $0.id == member })
-      messages.append(.request(id: id, run: node.run, request, from: index, to: receiver))
+      messages.append(.request(id: id, incarnation: node.incarnation, request, from: index, to: receiver))
       requestCount += 1
     }
     for (write, outcome) in effects.outcomes { outcomes[write] = outcome }

@@ -26,7 +26,7 @@ struct ReplicaRepairTests {
   }
 
   @Test(arguments: [false, true])
-  func `a text is fetched whose card came before its space`(restartsBetween: Bool) throws {
+  func `a text is fetched even if its card arrived before its space`(restartsBetween: Bool) throws {
     var cluster = try ReplicaCluster(3)
     let write = try #require(try cluster.replicate(in: SpaceID(high: 7, low: 1), at: 0))
     try cluster.run(.seconds(1))
@@ -58,14 +58,14 @@ struct ReplicaRepairTests {
     cluster.nodes[2].isMember = false
     try cluster.wait(for: 0)
     #expect(cluster.status(0).lostCount == 1)
-    // A member that is restored brings it back.
+    // A restored member brings the text back.
     (cluster.nodes[2].isMember, cluster.nodes[2].isSilent) = (true, false)
     cluster.restart(2)
     try cluster.run(.seconds(1))
     #expect(cluster.readers(of: card) == [0, 1, 2] && cluster.status(0).lostCount == 0)
   }
 
-  @Test func `what is lost is not asked for again with every write`() throws {
+  @Test func `a lost text is not requested again with every write`() throws {
     var cluster = try ReplicaCluster(2)
     let space = try cluster.makeSpace()
     try cluster.write(in: space, at: 0)
@@ -94,29 +94,29 @@ struct ReplicaRepairTests {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
-    let heir = cluster.others(than: replicas)[0]
+    let newReplica = cluster.others(than: replicas)[0]
     let card = try cluster.write(in: space, at: replicas[0])
     try cluster.run(.seconds(1))
     cluster.nodes[replicas[0]].isMember = false
-    cluster.restart(heir)
-    try cluster.wait(for: heir)
-    #expect(cluster.readers(of: card).contains(heir))
+    cluster.restart(newReplica)
+    try cluster.wait(for: newReplica)
+    #expect(cluster.readers(of: card).contains(newReplica))
   }
 
-  @Test func `a node with a new label is ready only with the spaces of that label`() throws {
+  @Test func `a node with a new label is ready only once it has the spaces of that label`() throws {
     var cluster = try ReplicaCluster(3)
-    let space = try cluster.makeSpace(holders: 1, label: "gpu")
-    let heir = cluster.others(than: cluster.replicas(of: space))[0]
+    let space = try cluster.makeSpace(replicaCount: 1, label: "gpu")
+    let newReplica = cluster.others(than: cluster.replicas(of: space))[0]
     let card = try cluster.write(in: space, at: 0)
-    cluster.nodes[heir].labels = ["gpu"]
-    cluster.restart(heir)
-    try cluster.wait(for: heir)
-    #expect(cluster.readers(of: card).contains(heir))
+    cluster.nodes[newReplica].labels = ["gpu"]
+    cluster.restart(newReplica)
+    try cluster.wait(for: newReplica)
+    #expect(cluster.readers(of: card).contains(newReplica))
   }
 
   @Test func `the only replica hands a space over before it may be removed`() throws {
     var cluster = try ReplicaCluster(3)
-    let space = try cluster.makeSpace(holders: 1)
+    let space = try cluster.makeSpace(replicaCount: 1)
     let leaving = cluster.replicas(of: space)[0]
     let cards = try (0..<5).map { try cluster.write(in: space, at: $0 % 3) }
     #expect(!cluster.status(leaving).isHandedOver)
@@ -127,9 +127,9 @@ struct ReplicaRepairTests {
     for card in cards { #expect(cluster.readers(of: card).count == 1) }
   }
 
-  @Test func `two nodes that each take the other for the replica both keep the text`() throws {
+  @Test func `a text survives when two nodes each believe that the other is the replica`() throws {
     var cluster = try ReplicaCluster(3)
-    let space = try cluster.makeSpace(holders: 1)
+    let space = try cluster.makeSpace(replicaCount: 1)
     let card = try cluster.write(in: space, at: 0)
     try cluster.run(.seconds(1))
     let first = cluster.replicas(of: space)[0]
@@ -142,7 +142,7 @@ struct ReplicaRepairTests {
   }
 
   @Test(arguments: [true, false])
-  func `what is forgotten is deleted everywhere, and is not stored again`(isWhole: Bool) throws {
+  func `a deleted memory is removed everywhere and is not stored again`(isEntireSpace: Bool) throws {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()
     let card = try cluster.write(in: space, at: 0)
@@ -154,21 +154,21 @@ struct ReplicaRepairTests {
     }
     cluster.nodes[2].isUp = false
     cluster.append(
-      .forget(Forgetting(agent: card.agent, space: space, memory: isWhole ? nil : card.memory)))
+      .forget(Forgetting(agent: card.agent, space: space, memory: isEntireSpace ? nil : card.memory)))
     try cluster.run(.seconds(1))
     try cluster.step(
       0, .request(0, ReplicaRequest(.keep, body: copy.encoded), from: cluster.nodes[2].id))
     cluster.restart(2)
     try cluster.run(.seconds(1))
     for node in cluster.nodes {
-      #expect(node.store.spaces().isEmpty && node.store.secrets(of: space).isEmpty == isWhole)
-      #expect(node.core.directory.erasures(of: space).count == (isWhole ? 3 : 0))
+      #expect(node.store.spaces().isEmpty && node.store.secrets(of: space).isEmpty == isEntireSpace)
+      #expect(node.core.directory.erasures(of: space).count == (isEntireSpace ? 3 : 0))
       #expect(node.core.status.isReady && node.core.status.lostCount == 0)
     }
   }
 
   @Test(arguments: [false, true])
-  func `a copy is erased when its memory was deleted at the same time`(restarts: Bool) throws {
+  func `a copy is erased when its memory was deleted concurrently`(restarts: Bool) throws {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()
     let (card, copy) = (try cluster.write(in: space, at: 0), try cluster.write(in: space, at: 0))
@@ -186,20 +186,20 @@ struct ReplicaRepairTests {
     #expect(cluster.status(0).isReady && cluster.status(0).lostCount == 0)
   }
 
-  @Test func `a node that is no replica gets neither keys nor a denial`() throws {
+  @Test func `a non-replica gets neither keys nor a denial`() throws {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
-    var wants = ReplicaFetch()
-    (wants.spaces, wants.texts) = ([space], [try cluster.write(in: space, at: replicas[0]).memory])
-    let stranger = cluster.nodes[cluster.others(than: replicas)[0]].id
-    for request in [ReplicaRequest(.fetch, body: wants.encoded), ReplicaRequest(.keep, body: [9])] {
-      let effects = try cluster.step(replicas[0], .request(4, request, from: stranger))
+    var fetch = ReplicaFetch()
+    (fetch.spaces, fetch.texts) = ([space], [try cluster.write(in: space, at: replicas[0]).memory])
+    let nonReplica = cluster.nodes[cluster.others(than: replicas)[0]].id
+    for request in [ReplicaRequest(.fetch, body: fetch.encoded), ReplicaRequest(.keep, body: [9])] {
+      let effects = try cluster.step(replicas[0], .request(4, request, from: nonReplica))
       #expect(effects.responses.map(\.token) == [4] && effects.responses[0].body == nil)
     }
   }
 
-  @Test func `a receipt has one encoding, and that of earlier programs is read`() throws {
+  @Test func `a receipt has a canonical encoding, and the legacy one still decodes`() throws {
     #expect(KeepReceipt().encoded == [2, 0, 0])
     #expect(try KeepReceipt(decoding: [1]).isChecked == false)
     var receipt = KeepReceipt()
@@ -207,8 +207,8 @@ struct ReplicaRepairTests {
     let bytes = receipt.encoded
     #expect(bytes == [2, 0, 1] + [UInt8](repeating: 0, count: 15) + [3])
     #expect(try KeepReceipt(decoding: bytes) == receipt)
-    for wrong in bytes.indices.map({ Array(bytes[..<$0]) }) + [[1, 0], [3]] {
-      #expect(throws: WireError.self) { try KeepReceipt(decoding: wrong) }
+    for malformed in bytes.indices.map({ Array(bytes[..<$0]) }) + [[1, 0], [3]] {
+      #expect(throws: WireError.self) { try KeepReceipt(decoding: malformed) }
     }
   }
 
@@ -217,7 +217,7 @@ struct ReplicaRepairTests {
     throws
   {
     var cluster = try ReplicaCluster(5, seed: seed)
-    let spaces = try [0, 2, 5].map { try cluster.makeSpace(holders: $0) }
+    let spaces = try [0, 2, 5].map { try cluster.makeSpace(replicaCount: $0) }
     var cards: [MemoryMetadata] = []
     cluster.loss = Ratio(1, in: 100)
     for _ in 0..<10 {

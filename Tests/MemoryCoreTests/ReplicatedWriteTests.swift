@@ -23,7 +23,7 @@ struct ReplicatedWriteTests {
     }
   }
 
-  @Test func `a stream of local writes shares requests, and is not fetched as well`() throws {
+  @Test func `a stream of local writes is batched and triggers no fetches`() throws {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()
     try cluster.write(in: space, at: 0)
@@ -56,12 +56,12 @@ struct ReplicatedWriteTests {
   }
 
   @Test(arguments: [true, false], [6, 7] as [UInt16])
-  func `a space whose key is lost gets one more, and reports what was lost`(
-    isQuorum: Bool, rules: UInt16
+  func `a space whose key is lost gets a new one and reports the lost memories`(
+    isQuorum: Bool, version: UInt16
   ) throws {
     for (writer, agent) in [(0, ReplicaCluster.owner), (3, AgentID(high: 2, low: 2))] {
       var cluster = try ReplicaCluster(4)
-      cluster.rules = rules
+      cluster.protocolVersion = version
       let space = try cluster.makeSpace()
       let replicas = cluster.replicas(of: space)
       let old = try cluster.write(in: space, at: replicas[0])
@@ -76,7 +76,7 @@ struct ReplicatedWriteTests {
       for card in cards { #expect(cluster.readers(of: card) == replicas.sorted()) }
       let summary = try #require(cluster.nodes[0].core.directory.space(space))
       #expect(summary.keys.count == 2 && summary.owner == ReplicaCluster.owner)
-      #expect(cluster.log.allSatisfy { SwarmOperation.memory($0.operation).rules <= rules })
+      #expect(cluster.log.allSatisfy { SwarmOperation.memory($0.operation).rules <= version })
       for replica in replicas {
         #expect(cluster.nodes[replica].core.lost(in: space) == [old.memory])
         #expect(cluster.status(replica).isReady)
@@ -85,14 +85,14 @@ struct ReplicatedWriteTests {
   }
 
   @Test(arguments: [true, false], [(old: 1, isLost: true), (1, false), (3, false)])
-  func `the word of an older program counts only if no replica doubts the key`(
+  func `a legacy node's confirmation counts only if no replica reports a missing key`(
     isQuorum: Bool, state: (old: Int, isLost: Bool)
   ) throws {
     var cluster = try ReplicaCluster(4)
-    cluster.rules = 6
+    cluster.protocolVersion = 6
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
-    for replica in replicas.prefix(state.old) { cluster.nodes[replica].isOld = true }
+    for replica in replicas.prefix(state.old) { cluster.nodes[replica].isLegacy = true }
     for replica in replicas where state.isLost { cluster.restart(replica, wiping: true) }
     try cluster.run(.seconds(1))
     let card = try cluster.write(
@@ -102,7 +102,7 @@ struct ReplicatedWriteTests {
     #expect(cluster.nodes[0].core.directory.space(space)?.keys.count == (state.isLost ? 2 : 1))
   }
 
-  @Test func `a stored text whose key is lost is reported, until it is forgotten`() throws {
+  @Test func `a stored text whose key is lost is reported until it is deleted`() throws {
     var cluster = try ReplicaCluster(1)
     let space = try cluster.makeSpace()
     let card = try cluster.write(in: space, at: 0)
@@ -116,7 +116,7 @@ struct ReplicatedWriteTests {
     #expect(cluster.status(0).lostCount == 0)
   }
 
-  @Test func `a local write that reaches no replica brings its own key`() throws {
+  @Test func `a local write that reaches no replica creates its own key`() throws {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
@@ -132,7 +132,7 @@ struct ReplicatedWriteTests {
   }
 
   @Test(arguments: [0, 1])
-  func `of a write that was retried at another node, the text of the first card survives`(
+  func `if a write is retried at another node, the text of the first card survives`(
     first: Int
   ) throws {
     var cluster = try ReplicaCluster(5)
@@ -141,8 +141,8 @@ struct ReplicatedWriteTests {
     let name = MemoryID(high: 9, low: 9)
     var cards: [MemoryMetadata] = []
     for writer in cluster.others(than: replicas) {
-      let done = try cluster.replicate(in: space, at: writer, named: name)
-      cards.append(try #require(done).card)
+      let result = try cluster.replicate(in: space, at: writer, named: name)
+      cards.append(try #require(result).card)
       cluster.nodes[writer].isMember = false
     }
     cluster.append(.remember(cards[first]))
@@ -174,8 +174,8 @@ struct ReplicatedWriteTests {
   @Test func `a text that expired is deleted a day later, and never counts as lost`() throws {
     var cluster = try ReplicaCluster(1)
     let space = try cluster.makeSpace()
-    let done = try cluster.replicate(in: space, at: 0, expiring: 10_000)
-    let card = try #require(done).card
+    let result = try cluster.replicate(in: space, at: 0, expiring: 10_000)
+    let card = try #require(result).card
     cluster.append(.remember(card))
     try cluster.run(.seconds(11))
     #expect(cluster.readers(of: card) == [0])

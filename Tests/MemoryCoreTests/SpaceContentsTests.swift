@@ -38,11 +38,11 @@ struct SpaceContentsTests {
 
   private func contents(_ facts: [(MemoryOperation, OperationStamp)]) -> SpaceContents {
     var contents = SpaceContents(space: Facts.shared, owner: Facts.ann)
-    for (operation, stamp) in facts { contents.take(operation, at: stamp) }
+    for (operation, stamp) in facts { contents.apply(operation, at: stamp) }
     return contents
   }
 
-  @Test func `the earliest card counts, and what was replaced or forgotten stays so`() throws {
+  @Test func `the earliest card wins, and replacement and deletion are permanent`() throws {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Self.card(), Facts.stamp(10)), (Self.card(digest: 2), Facts.stamp(12)),
       (Self.card(Self.second, replacing: [Self.first]), Facts.stamp(20)),
@@ -55,12 +55,12 @@ struct SpaceContentsTests {
         Facts.stamp(40)
       ),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       let contents = contents(order)
       let first = try #require(contents.memory(Self.first))
       #expect(first.card.digest.words.0 == 1)
       #expect(first.replacement == Self.second)
-      // A stranger's wish changes nothing, that of the space's owner does.
+      // A deletion by an unrelated agent has no effect; one by the space's owner does.
       #expect(!first.isForgotten && !first.isCurrent(at: 50))
       #expect(contents.memory(Self.second)?.isForgotten == true)
       let second = try #require(contents.memory(Self.second))
@@ -68,7 +68,7 @@ struct SpaceContentsTests {
     }
   }
 
-  @Test func `the author's latest copy holds the text, and is forgotten with its memory`() throws {
+  @Test func `the author's latest copy holds the text, and is deleted with its memory`() throws {
     let copies = (3...5).map { MemoryID(high: 9, low: $0) }
     func restore(_ copy: MemoryID, by agent: AgentID) -> MemoryOperation {
       .restore(MemoryRestoration(agent: agent, space: Facts.shared, memory: Self.first, copy: copy))
@@ -78,23 +78,23 @@ struct SpaceContentsTests {
       (restore(copies[1], by: Facts.ben), Facts.stamp(30)), (Self.card(copies[1]), Facts.stamp(31)),
       (restore(copies[2], by: Facts.ann), Facts.stamp(40)),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       var contents = contents(order)
       #expect(contents.memory(Self.first)?.textID == copies[1])
       #expect(try contents.reader.memory(withText: copies[1])?.card.memory == Self.first)
-      let forgetting = Forgetting(agent: Facts.ben, space: Facts.shared, memory: Self.first)
-      contents.take(.forget(forgetting), at: Facts.stamp(50))
+      let deletion = Forgetting(agent: Facts.ben, space: Facts.shared, memory: Self.first)
+      contents.apply(.forget(deletion), at: Facts.stamp(50))
       #expect(contents.memory(copies[1])?.isForgotten == true)
     }
   }
 
-  @Test func `uses add up, and a repeated one counts once, whichever came first`() throws {
+  @Test func `uses add up and a retried one counts once, in any order`() throws {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Self.card(), Facts.stamp(10)), (Self.use(1), Facts.stamp(20)),
       (Self.use(1, isSuccess: false, reward: -1_000_000), Facts.stamp(30)),
       (Self.use(2, isSuccess: false, reward: 100_000), Facts.stamp(25)),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       let tally = try #require(contents(order).memory(Self.first)?.tally)
       #expect(tally.uses == 2 && tally.successes == 1)
       #expect(tally.rewardMillionths == 300_000)
@@ -102,12 +102,12 @@ struct SpaceContentsTests {
     }
   }
 
-  @Test func `three agents make an insight a conclusion, at the third stamp`() throws {
+  @Test func `an insight becomes a conclusion at the stamp of its third supporter`() throws {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Self.card(form: .insight), Facts.stamp(10)), (Self.support(Facts.cat), Facts.stamp(20)),
       (Self.support(Facts.ann, false), Facts.stamp(25)), (Self.support(Facts.ann), Facts.stamp(30)),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       let insight = try #require(contents(order).memory(Self.first))
       #expect(insight.supporters == [Facts.ann, Facts.ben, Facts.cat])
       #expect(insight.formedMilliseconds == 30)
@@ -117,7 +117,7 @@ struct SpaceContentsTests {
     #expect(fewer?.formedMilliseconds == nil)
   }
 
-  @Test func `links lead on, and what was observed counts more than what is claimed`() throws {
+  @Test func `links are traversed transitively, and observations outweigh claims`() throws {
     let third = MemoryID(high: 9, low: 3)
     func link(_ source: MemoryID, _ target: MemoryID, _ confidence: UInt32) -> MemoryOperation {
       .link(
@@ -139,7 +139,7 @@ struct SpaceContentsTests {
     #expect(try contents(facts).reader.links(around: third, depth: 1, relation: "helps").isEmpty)
     for number in 0..<UInt64(12) {
       let isWith = number.isMultiple(of: 2)
-      // 0.6 and 0.4 with it, 0.1 and -0.1 without it.
+      // Outcomes are 0.6 and 0.4 with the source memory, 0.1 and -0.1 without it.
       let spread: Int64 = number % 4 < 2 ? 100_000 : -100_000
       facts.append(
         (
@@ -158,14 +158,14 @@ struct SpaceContentsTests {
     #expect(contents(Array(facts.prefix(8))).uplift(from: Self.first, to: Self.second) == nil)
   }
 
-  @Test func `a restricted card replaces only what its agent wrote, whichever came first`() throws {
+  @Test func `a restricted card replaces only its own agent's memories, in any order`() throws {
     for agent in [Facts.ben, Facts.cat] {
       guard case .remember(var card) = Self.card(Self.second, replacing: [Self.first]) else {
         return
       }
       (card.agent, card.isRestricted) = (agent, true)
       let facts = [(Self.card(), Facts.stamp(10)), (.remember(card), Facts.stamp(20))]
-      for contents in Facts.orders(of: facts).map(contents) {
+      for contents in Facts.permutations(of: facts).map(contents) {
         #expect(contents.memory(Self.first)?.isCurrent(at: 50) == (agent != Facts.ben))
         #expect(try contents.reader.history(of: card).count == (agent == Facts.ben ? 1 : 0))
       }
@@ -189,7 +189,7 @@ struct SpaceContentsTests {
       (link(Facts.cat, isRemoved: true), Facts.stamp(3)),
       (link(Facts.cat, isRemoved: false), Facts.stamp(4)),
     ]
-    for contents in Facts.orders(of: facts).map(contents) {
+    for contents in Facts.permutations(of: facts).map(contents) {
       #expect(contents.claims(at: Self.second).map(\.agent) == [Facts.cat])
     }
     #expect(contents(Array(facts.prefix(3))).claims(at: Self.first).isEmpty)

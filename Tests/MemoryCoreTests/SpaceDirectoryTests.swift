@@ -4,7 +4,7 @@ import Primitives
 import Records
 import Testing
 
-/// Facts with their stamps, to be taken in any order.
+/// Fixtures for stamped facts that tests apply in every order.
 struct Facts {
   static let ann = AgentID(high: 1, low: 1)
   static let ben = AgentID(high: 1, low: 2)
@@ -32,13 +32,12 @@ struct Facts {
     .admit(SpaceAdmission(agent: agent, space: shared, reader: reader, right: right))
   }
 
-  /// Every order of a few things.
-  static func orders<Element>(of list: [Element]) -> [[Element]] {
+  static func permutations<Element>(of list: [Element]) -> [[Element]] {
     guard let last = list.last else { return [[]] }
-    return orders(of: Array(list.dropLast())).flatMap { order in
-      (0...order.count).map { place in
+    return permutations(of: Array(list.dropLast())).flatMap { order in
+      (0...order.count).map { index in
         var order = order
-        order.insert(last, at: place)
+        order.insert(last, at: index)
         return order
       }
     }
@@ -50,11 +49,11 @@ struct SpaceDirectoryTests {
     _ facts: [(MemoryOperation, OperationStamp)]
   ) -> SpaceDirectory {
     var directory = SpaceDirectory()
-    for (operation, stamp) in facts { directory.take(operation, at: stamp) }
+    for (operation, stamp) in facts { directory.apply(operation, at: stamp) }
     return directory
   }
 
-  @Test func `whose a space is and who may read it does not depend on the order`() {
+  @Test func `ownership and access rights do not depend on the order of facts`() {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Facts.description(), Facts.stamp(10)),
       (Facts.description(name: "renamed", key: 2), Facts.stamp(20)),
@@ -63,7 +62,7 @@ struct SpaceDirectoryTests {
       (Facts.admission(Facts.ann, Facts.ben, .write), Facts.stamp(40)),
       (Facts.admission(Facts.ben, Facts.cat, .write), Facts.stamp(50)),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       let directory = directory(order)
       let space = directory.space(Facts.shared)
       #expect(space?.owner == Facts.ann)
@@ -78,14 +77,14 @@ struct SpaceDirectoryTests {
     }
   }
 
-  @Test func `a space that its owner has forgotten stays forgotten`() {
+  @Test func `a space that its owner has deleted stays deleted`() {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Facts.description(), Facts.stamp(10)),
       (.forget(Forgetting(agent: Facts.ann, space: Facts.shared, memory: nil)), Facts.stamp(20)),
       (Facts.description(name: "back"), Facts.stamp(30)),
       (.erase(SpaceErasure(space: Facts.shared)), Facts.stamp(40, lane: 9)),
     ]
-    for order in Facts.orders(of: facts) {
+    for order in Facts.permutations(of: facts) {
       let directory = directory(order)
       #expect(directory.isForgotten(Facts.shared))
       #expect(directory.space(Facts.shared) == nil)
@@ -95,7 +94,7 @@ struct SpaceDirectoryTests {
     }
   }
 
-  @Test func `nobody forgets the space of another one, or that of all`() {
+  @Test func `no agent can delete another agent's space or the common space`() {
     let directory = directory([
       (Facts.description(), Facts.stamp(10)),
       (.forget(Forgetting(agent: Facts.ben, space: Facts.shared, memory: nil)), Facts.stamp(20)),
@@ -109,14 +108,14 @@ struct SpaceDirectoryTests {
     #expect(directory.right(of: Facts.cat, in: .common) == .write)
   }
 
-  @Test func `an agent has another space of its own once one was forgotten`() {
+  @Test func `an agent gets a new private space after deleting the previous one`() {
     var directory = SpaceDirectory()
     let first = directory.ownSpace(of: Facts.ann)
     #expect(first == .own(of: Facts.ann))
     #expect(directory.right(of: Facts.ann, in: first) == .write)
     #expect(directory.right(of: Facts.ben, in: first) == .nothing)
-    directory.take(Facts.description(Facts.ann, first), at: Facts.stamp(1))
-    directory.take(
+    directory.apply(Facts.description(Facts.ann, first), at: Facts.stamp(1))
+    directory.apply(
       .forget(Forgetting(agent: Facts.ann, space: first, memory: nil)), at: Facts.stamp(2))
     let second = directory.ownSpace(of: Facts.ann)
     #expect(second != first)
@@ -124,7 +123,7 @@ struct SpaceDirectoryTests {
     #expect(directory.right(of: Facts.ann, in: second) == .write)
   }
 
-  @Test func `what a node is for is what its lane said last`() {
+  @Test func `a node's labels are the latest ones in its lane`() {
     let lane = Facts.stamp(0, lane: 4).lane
     let directory = directory([
       (.label(NodeLabels(["skills", "gpu"])), Facts.stamp(20, lane: 4)),

@@ -89,7 +89,7 @@ extension World {
         )
       }
       return ReplicaView(
-        members: members, ownLane: node.lane, rules: machine.swarms[0].rules,
+        members: members, ownLane: node.lane, protocolVersion: machine.swarms[0].rules,
         isCaughtUp: memories.watch.isCaughtUp, completeAsOf: memories.watch.completeAsOf)
     }
     guard let view else { return }

@@ -27,7 +27,7 @@ extension World {
       return disk.canDecrypt(text) || operations.copies[text.digest]?.contains(node.id) == true
     }.map(\.id)
     let members = view.members.filter { !$0.isEdge }
-    let replicas = Placement.holders(
+    let replicas = Placement.replicas(
       of: text.space, among: members.map { PlacedNode(node: $0.node, labels: []) })
     let count = replicas.count(where: holders.contains)
     guard isQuorum ? count <= replicas.count / 2 : holders.isEmpty else { return }

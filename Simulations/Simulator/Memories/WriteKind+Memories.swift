@@ -65,7 +65,7 @@ extension WriteKind {
           var contents = SpaceContents(space: space, owner: nil)
           for name in [other, card.memory] {
             for fact in node.memoryStore.facts(about: MemoryReference(name, in: space)) {
-              if let operation = fact.operation { contents.take(operation, at: fact.stamp) }
+              if let operation = fact.operation { contents.apply(operation, at: fact.stamp) }
             }
           }
           return contents.memory(card.memory)?.isCurrent(at: 0) == true
@@ -130,7 +130,7 @@ extension CheckedWrite {
       return fail("the space is forgotten")
     }
     do {
-      let key = try memories.core.sealingKey(
+      let key = try memories.core.writeKey(
         of: space, renewing: renewingKey, store: &home.memoryStore,
         newSeed: { Digest(words: 0x75, number, 0, world.memoryRandom.next()) })
       let text = VolatileReplicaStore.text(
@@ -162,12 +162,12 @@ extension CheckedWrite {
     memories.offered.append(text)
     memories.writes[id] = done
     let write = ReplicaWrite(
-      id: id, parcel: parcel, isQuorum: level != .local, deadline: world.now + kind.timeout)
+      id: id, batch: parcel, isQuorum: level != .local, deadline: world.now + kind.timeout)
     world.plan(.event(.write(write)), for: node, at: world.now)
   }
 
   private func writeCard(
-    of text: EncryptedContent, _ key: SealingKey, then next: @escaping (MemoryMetadata) -> Void
+    of text: EncryptedContent, _ key: WriteKey, then next: @escaping (MemoryMetadata) -> Void
   ) {
     let card = MemoryMetadata(
       agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,

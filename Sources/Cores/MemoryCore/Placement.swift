@@ -2,11 +2,10 @@ internal import Crypto
 internal import Primitives
 package import Records
 
-/// A node that can hold spaces.
+/// A node that can replicate spaces.
 package struct PlacedNode: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// What it is for.
+  /// The node's placement labels.
   package let labels: [String]
 
   package init(node: NodeID, labels: [String]) {
@@ -15,36 +14,35 @@ package struct PlacedNode: Hashable, Sendable {
   }
 }
 
-/// Who holds the texts of a space.
+/// The assignment of spaces to replicas by rendezvous hashing.
 ///
-/// Each space ranks all nodes by a hash of both names, and the first ones hold it (highest random
-/// weight; Thaler and Ravishankar, "Using name-based mappings to increase hit rates", 1998). So
-/// every node finds the same holders without asking, and when one node of n leaves or comes, one
-/// nth of the texts move. A space with a label is held by nodes that have it, as long as there is
-/// one.
+/// Each space ranks all nodes by a hash of both ids, and the top ones replicate it (highest random
+/// weight; Thaler and Ravishankar, "Using name-based mappings to increase hit rates", 1998). Every
+/// node thus computes the same replicas without coordination, and when one of n nodes joins or
+/// leaves, 1/n of the texts move. A space with a label is placed on nodes with that label, if any
+/// exist.
 package enum Placement {
-  /// How many nodes hold a space that does not say it.
-  package static let holders = 3
+  /// The default replication factor.
+  package static let replicas = 3
 
-  /// The holders of a space, the first one first: by its hash, by what nodes are for, or by both.
-  /// O(n log n).
-  package static func holders(
+  /// Returns the replicas of a space in order of preference, by label and hash. O(n log n).
+  package static func replicas(
     of space: SpaceID, label: String = "", count: Int = 0, among nodes: [PlacedNode]
   ) -> [NodeID] {
-    let able = label.isEmpty ? [] : nodes.filter { $0.labels.contains(label) }
-    let ranked = (able.isEmpty ? nodes : able).map { (weight(space, $0.node), $0.node) }
+    let labeled = label.isEmpty ? [] : nodes.filter { $0.labels.contains(label) }
+    let ranked = (labeled.isEmpty ? nodes : labeled).map { (weight(space, $0.node), $0.node) }
       .sorted { $0.0 != $1.0 ? $0.0 > $1.0 : $0.1 < $1.1 }
-    return ranked.prefix(count == 0 ? holders : count).map(\.1)
+    return ranked.prefix(count == 0 ? replicas : count).map(\.1)
   }
 
-  /// Whether a node is among the `holders`.
-  package static func isHolder(
+  /// Returns whether a node is a replica of a space.
+  package static func isReplica(
     _ node: NodeID, of space: SpaceID, label: String, count: Int, among nodes: [PlacedNode]
   ) -> Bool {
-    // Where every node is one, there is no need to rank them.
-    label.isEmpty && nodes.count <= (count == 0 ? holders : count)
+    // No ranking is needed if every node is a replica.
+    label.isEmpty && nodes.count <= (count == 0 ? replicas : count)
       ? nodes.contains { $0.node == node }
-      : holders(of: space, label: label, count: count, among: nodes).contains(node)
+      : replicas(of: space, label: label, count: count, among: nodes).contains(node)
   }
 
   private static func weight(_ space: SpaceID, _ node: NodeID) -> UInt64 {

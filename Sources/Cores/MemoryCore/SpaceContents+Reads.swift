@@ -2,22 +2,21 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// A memory at present, without its text.
+/// A memory's current state, without its text.
 package struct MemorySummary: Sendable {
-  /// Its card.
   package let card: MemoryMetadata
-  /// The operation that it came with.
+  /// The stamp of the operation that created the memory.
   package fileprivate(set) var stamp: OperationStamp
-  /// The memory that takes its place, if there is one.
+  /// The memory that replaces this one, if any.
   package fileprivate(set) var replacement: MemoryID?
-  /// Whether nobody is to find it any more.
+  /// Whether the memory was deleted and must not be returned.
   package fileprivate(set) var isForgotten: Bool
-  /// What its uses came to.
+  /// The usage statistics.
   package let tally: MemoryTally
-  /// The agents who stand by it, ascending; its author is one of them for an insight.
+  /// The endorsing agents, sorted. An insight's author is one of them.
   package let supporters: [AgentID]
-  /// When the third agent stood by it, in milliseconds since 1970: from then on it is a conclusion
-  /// of the swarm; `nil` while there are fewer.
+  /// The time of the third endorsement, which makes the memory a conclusion of the swarm, in
+  /// milliseconds since 1970; `nil` while there are fewer.
   package let formedMilliseconds: UInt64?
   /// The cards under which its author has restored its text, the latest last.
   package let copies: [MemoryID]
@@ -26,36 +25,36 @@ package struct MemorySummary: Sendable {
   /// The memory whose text this card holds, if it is such a copy. Agents never see a copy.
   package fileprivate(set) var original: MemoryID?
 
-  /// The card that names its text.
+  /// The id under which the text is stored.
   package var textID: MemoryID { copies.last ?? card.memory }
 
   /// Whether a copy holds its text, so that the text of its own card is no longer needed.
   package var isRestored: Bool { !copies.isEmpty }
 
-  /// Whether it lasts at a time and nothing takes its place.
+  /// Returns whether the memory is neither forgotten, replaced nor expired at a time.
   package func isCurrent(at milliseconds: UInt64) -> Bool {
-    !isForgotten && replacement == nil && !isOver(at: milliseconds)
+    !isForgotten && replacement == nil && !isExpired(at: milliseconds)
   }
 
-  /// How long the text of an expired memory is kept, so that two nodes can still be compared by
-  /// what they recall at a past time.
+  /// The time for which an expired memory's text is kept, so that two nodes' recall at a past time
+  /// can still be compared.
   package static let retentionMilliseconds: UInt64 = 86_400_000
 
-  /// Whether no node is to store its text any more at a time.
-  package func isGone(at milliseconds: UInt64) -> Bool {
+  /// Returns whether all nodes should have deleted the text at a time.
+  package func isObsolete(at milliseconds: UInt64) -> Bool {
     let retention = MemorySummary.retentionMilliseconds
-    return isForgotten || isRestored || isOver(at: max(milliseconds, retention) - retention)
+    return isForgotten || isRestored || isExpired(at: max(milliseconds, retention) - retention)
   }
 
-  /// Whether it had ended at a time.
-  package func isOver(at milliseconds: UInt64) -> Bool {
+  /// Returns whether the memory had expired at a time.
+  package func isExpired(at milliseconds: UInt64) -> Bool {
     card.expiresMilliseconds != 0 && card.expiresMilliseconds <= milliseconds
   }
 }
 
 extension SpaceContents {
-  /// So many agents make an insight a conclusion of the swarm.
-  package static var contributors: Int { 3 }
+  /// The number of endorsements that make an insight a conclusion of the swarm.
+  package static var supportersMin: Int { 3 }
 
   /// A memory; `nil` while it has no card.
   package func memory(_ memory: MemoryID) -> MemorySummary? {
@@ -79,26 +78,26 @@ extension SpaceContents {
 
   private func summary(_ entry: MemoryEntry) -> MemorySummary? {
     guard let (stamp, card) = entry.card else { return nil }
-    var standing = entry.supporters.entries.filter(\.value.isSupporting).map {
+    var endorsements = entry.supporters.entries.filter(\.value.isSupporting).map {
       (agent: $0.key, stamp: $0.value.stamp)
     }
     if card.form == .insight {
-      standing.removeAll { $0.agent == card.agent }
-      standing.append((card.agent, stamp))
+      endorsements.removeAll { $0.agent == card.agent }
+      endorsements.append((card.agent, stamp))
     }
-    let stamps = standing.map(\.stamp).sorted()
-    let formed = stamps.count >= SpaceContents.contributors ? stamps[2].time.milliseconds : nil
+    let stamps = endorsements.map(\.stamp).sorted()
+    let formed = stamps.count >= SpaceContents.supportersMin ? stamps[2].time.milliseconds : nil
     let copies = entry.restorations.filter { $0.restoration.agent == card.agent }
       .sorted { $0.stamp < $1.stamp }.map(\.restoration.copy)
     return MemorySummary(
       card: card, stamp: stamp, replacement: entry.replacements.last?.memory,
-      isForgotten: entry.forgetters.contains { $0 == card.agent || $0 == owner },
-      tally: entry.tally, supporters: standing.map(\.agent).sorted(), formedMilliseconds: formed,
+      isForgotten: entry.forgottenBy.contains { $0 == card.agent || $0 == owner },
+      tally: entry.tally, supporters: endorsements.map(\.agent).sorted(), formedMilliseconds: formed,
       copies: copies,
       textByteCount: Int((copies.last.flatMap { entries[$0]?.card?.card } ?? card).byteCount))
   }
 
-  /// The agents' current claims of links that begin or end at a memory, in the order of their ends.
+  /// Returns the agents' current claims of links from or to a memory, ordered by endpoints.
   package func claims(at memory: MemoryID) -> [MemoryLink] {
     let sources = Set(entries[memory]?.sources ?? []).subtracting([memory]).sorted()
     // order: sorted above
@@ -109,11 +108,11 @@ extension SpaceContents {
     }
   }
 
-  /// The same, grouped by link.
+  /// Returns `claims(at:)` grouped by link.
   func links(at memory: MemoryID) -> [[MemoryLink]] {
     var links: [[MemoryLink]] = []
     for claim in claims(at: memory) {
-      if let last = links.last?.first, LinkName(last) == LinkName(claim) {
+      if let last = links.last?.first, LinkKey(last) == LinkKey(claim) {
         links[links.count - 1].append(claim)
       } else {
         links.append([claim])
@@ -122,7 +121,7 @@ extension SpaceContents {
     return links
   }
 
-  /// The observations of two memories, also where no link was claimed.
+  /// Returns the observed uplift between two memories, even if no link was claimed.
   package func uplift(from source: MemoryID, to target: MemoryID) -> Uplift? {
     effects[MemoryPair(source: source, target: target)]?.uplift
   }
@@ -143,7 +142,7 @@ extension SpaceContents {
     observations[CountKey(request: request, memory: memory)] != nil
   }
 
-  /// Whether an agent has ever said that it supports an insight, or that it does not.
+  /// Returns whether an agent has ever endorsed an insight or withdrawn its endorsement.
   package func hasOpinion(of agent: AgentID, on memory: MemoryID) -> Bool {
     entries[memory]?.supporters[agent] != nil
   }
@@ -151,7 +150,7 @@ extension SpaceContents {
   /// The memory that replaces one, even if that one has no card yet.
   package func replacement(of memory: MemoryID) -> MemoryID? {
     guard let entry = entries[memory] else { return nil }
-    // Until the card comes, its author may be anybody.
+    // The author is unknown until the card arrives, so restrictions cannot be checked.
     guard entry.card == nil else { return entry.replacements.last?.memory }
     return entry.replacers.max { $0.stamp < $1.stamp }?.memory
   }

@@ -2,51 +2,50 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Memories of one space without their texts, as the operations about them lead to them.
+/// The memories of one space, without texts, as derived from their operations.
 ///
-/// A function of the set of operations, like `SpaceDirectory`. What it says of a memory depends
-/// only on the operations that are about it or mention it, and on those of its copy or original, so
-/// nobody has to read a whole space.
+/// Like `SpaceDirectory`, it is a function of the set of operations. A memory's state depends only
+/// on the operations that target or mention it, and on those of its copy or original, so no caller
+/// has to load a whole space.
 ///
-/// Invariants, whatever the order:
-/// - **C1** Of several cards with one name the one with the smallest stamp counts.
-/// - **C2** A memory that another one replaces stays replaced, and one that was forgotten by its
-///   author or the space's owner stays forgotten, also when it comes later. A restricted card
-///   replaces only memories of its own agent.
-/// - **C3** Uses and observations add up; of those with one request that with the smallest stamp
-///   counts.
-/// - **C4** Of what one agent says of one link, or of one insight, the latest counts.
-/// - **C5** The text of a memory is that of the latest copy that its author has restored, if there
-///   is one. A copy is replaced and forgotten with its memory.
+/// Invariants, in any order of application:
+/// - **C1** Among cards with the same id, the smallest stamp wins.
+/// - **C2** A replaced memory stays replaced, and one forgotten by its author or the space's owner
+///   stays forgotten, even if its card arrives later. A restricted card replaces only memories of
+///   its own agent.
+/// - **C3** Uses and observations accumulate. Among those with the same request id, the smallest
+///   stamp wins.
+/// - **C4** An agent's latest claim about a link or an insight wins.
+/// - **C5** A memory's text is that of the latest copy that its author has restored, if any. A copy
+///   is replaced and forgotten with its memory.
 ///
 /// `SpaceContentsTests` checks C1 to C5.
 package struct SpaceContents: Sendable {
-  /// The space.
   package let space: SpaceID
-  /// Whose it is; `nil` for everybody's.
+  /// `nil` for the common space.
   package var owner: AgentID?
 
-  // For lookup alone.
+  // Only for lookup.
   var entries: [MemoryID: MemoryEntry] = [:]
   var uses: [CountKey: (stamp: OperationStamp, use: MemoryUse)] = [:]
   var observations: [CountKey: (stamp: OperationStamp, observation: MemoryObservation)] = [:]
-  var effects: [MemoryPair: Effect] = [:]
+  var effects: [MemoryPair: UpliftEstimator] = [:]
 
   package init(space: SpaceID, owner: AgentID?) {
     self.space = space
     self.owner = owner
   }
 
-  /// Takes an operation, once.
-  package mutating func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
+  /// Applies an operation. The caller must apply each one only once.
+  package mutating func apply(_ operation: MemoryOperation, at stamp: OperationStamp) {
     switch operation {
-    case .remember(let card): take(card, stamp)
-    case .use(let use): take(use, stamp)
-    case .link(let link): take(link, stamp)
-    case .observe(let observation): take(observation, stamp)
+    case .remember(let card): apply(card, stamp)
+    case .use(let use): apply(use, stamp)
+    case .link(let link): apply(link, stamp)
+    case .observe(let observation): apply(observation, stamp)
     case .forget(let forgetting):
       guard let memory = forgetting.memory else { return }
-      entries[memory, default: MemoryEntry()].forgetters.append(forgetting.agent)
+      entries[memory, default: MemoryEntry()].forgottenBy.append(forgetting.agent)
     case .support(let support):
       var entry = entries[support.memory] ?? MemoryEntry()
       let known = entry.supporters[support.agent]
@@ -62,7 +61,7 @@ package struct SpaceContents: Sendable {
     }
   }
 
-  private mutating func take(_ card: MemoryMetadata, _ stamp: OperationStamp) {
+  private mutating func apply(_ card: MemoryMetadata, _ stamp: OperationStamp) {
     var entry = entries[card.memory] ?? MemoryEntry()
     if entry.card.map({ stamp < $0.stamp }) ?? true { entry.card = (stamp, card) }
     entries[card.memory] = entry
@@ -72,7 +71,7 @@ package struct SpaceContents: Sendable {
     }
   }
 
-  private mutating func take(_ use: MemoryUse, _ stamp: OperationStamp) {
+  private mutating func apply(_ use: MemoryUse, _ stamp: OperationStamp) {
     let key = CountKey(request: use.request, memory: use.memory)
     let known = uses[key]
     if let known, known.stamp <= stamp { return }
@@ -83,14 +82,14 @@ package struct SpaceContents: Sendable {
     entries[use.memory, default: MemoryEntry()].tally = tally
   }
 
-  private mutating func take(_ link: MemoryLink, _ stamp: OperationStamp) {
+  private mutating func apply(_ link: MemoryLink, _ stamp: OperationStamp) {
     var entry = entries[link.source] ?? MemoryEntry()
-    let place = entry.links.firstIndex {
+    let index = entry.links.firstIndex {
       $0.link.target == link.target && $0.link.agent == link.agent
         && $0.link.relation == link.relation
     }
-    if let place {
-      if entry.links[place].stamp < stamp { entry.links[place] = (stamp, link) }
+    if let index {
+      if entry.links[index].stamp < stamp { entry.links[index] = (stamp, link) }
     } else {
       entry.links.append((stamp, link))
       entries[link.target, default: MemoryEntry()].sources.append(link.source)
@@ -98,50 +97,50 @@ package struct SpaceContents: Sendable {
     entries[link.source] = entry
   }
 
-  private mutating func take(_ observation: MemoryObservation, _ stamp: OperationStamp) {
+  private mutating func apply(_ observation: MemoryObservation, _ stamp: OperationStamp) {
     let key = CountKey(request: observation.request, memory: observation.source)
     let known = observations[key]
     if let known, known.stamp <= stamp { return }
     observations[key] = (stamp, observation)
     if let old = known?.observation {
-      effects[MemoryPair(old), default: Effect()].add(old, times: -1)
+      effects[MemoryPair(old), default: UpliftEstimator()].add(old, times: -1)
     }
-    effects[MemoryPair(observation), default: Effect()].add(observation, times: 1)
+    effects[MemoryPair(observation), default: UpliftEstimator()].add(observation, times: 1)
   }
 }
 
-/// What is known of a memory, some of which may come before it.
+/// The state of one memory, parts of which may arrive before its card.
 struct MemoryEntry {
   var card: (stamp: OperationStamp, card: MemoryMetadata)?
-  /// The cards that name it as replaced; a restricted one with its agent.
+  /// The cards that replace this memory; restricted ones with their agent.
   var replacers: [(stamp: OperationStamp, memory: MemoryID, restriction: AgentID?)] = []
-  /// Who wants it forgotten.
-  var forgetters: [AgentID] = []
+  /// The agents that requested its deletion.
+  var forgottenBy: [AgentID] = []
   var tally = MemoryTally()
   var supporters = SortedMap<AgentID, (stamp: OperationStamp, isSupporting: Bool)>()
-  /// Links that begin here.
+  /// Outgoing links.
   var links: [(stamp: OperationStamp, link: MemoryLink)] = []
-  /// Memories from which links lead here, each as often as there are some.
+  /// The sources of incoming links, once per claim.
   var sources: [MemoryID] = []
-  /// Restorations of its text, by whichever agent.
+  /// Restorations of its text by any agent.
   var restorations: [(stamp: OperationStamp, restoration: MemoryRestoration)] = []
-  /// The memory that a restoration calls this card a copy of.
+  /// The memory of which this card is a restored copy.
   var original: MemoryID?
 
-  /// The memories that take its place, the newest last.
+  /// The valid replacements, newest last.
   var replacements: [(stamp: OperationStamp, memory: MemoryID)] {
     replacers.filter { $0.restriction == nil || $0.restriction == card?.card.agent }
       .sorted { $0.stamp < $1.stamp }.map { ($0.stamp, $0.memory) }
   }
 }
 
-/// A request to count something about a memory.
+/// The idempotency key of a use or an observation.
 struct CountKey: Hashable {
   let request: CountRequestID
   let memory: MemoryID
 }
 
-/// Two memories of which one may lead to the other.
+/// An ordered pair of memories that may be linked.
 struct MemoryPair: Hashable {
   let source: MemoryID
   let target: MemoryID
@@ -156,11 +155,10 @@ struct MemoryPair: Hashable {
   }
 }
 
-/// What the uses of a memory came to.
+/// The usage statistics of a memory.
 package struct MemoryTally: Hashable, Sendable {
-  /// How often it was used.
   package private(set) var uses: Int64 = 0
-  /// How often that helped.
+  /// The number of successful uses.
   package private(set) var successes: Int64 = 0
   private var rewardSum: Int64 = 0
   private var millisecondSum: Int64 = 0
@@ -168,8 +166,8 @@ package struct MemoryTally: Hashable, Sendable {
 
   package init() {}
 
-  // Each number is below 2^41, and nobody writes 2^22 operations about one memory within one life
-  // of a program; should somebody, sums go round and nothing fails.
+  // Each value is below 2^41, so overflow takes 2^22 operations on one memory in one process
+  // lifetime. Even then the sums wrap instead of trapping.
   mutating func add(_ use: MemoryUse, times: Int64) {
     uses += times
     successes += use.isSuccess ? times : 0

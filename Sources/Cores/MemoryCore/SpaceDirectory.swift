@@ -2,42 +2,43 @@ package import Operations
 package import Primitives
 package import Records
 
-/// All spaces, as the operations about them describe them.
+/// The directory of all spaces, as derived from their operations.
 ///
-/// Like live tables it is a function of the *set* of operations: every conflict is settled by their
-/// stamps, so nodes that hold the same lanes agree on whose a space is, and on who may read it.
+/// Like the live tables, it is a function of the *set* of operations. Stamps resolve every
+/// conflict, so nodes with the same lanes agree on each space's owner and readers.
 ///
-/// Invariants, whatever the order:
-/// - **D1** A space belongs to who described it first. What its owner said last counts; what others
-///   say about it changes nothing.
-/// - **D2** Every key that was ever named for a space stays one of its keys: two partitioned nodes
-///   may each have created it, and a writer adds a key when it finds none.
+/// Invariants, in any order of application:
+/// - **D1** The first agent to describe a space owns it. The owner's latest description wins; those
+///   of other agents are ignored.
+/// - **D2** Every key ever announced for a space remains one of its keys: two partitioned nodes may
+///   each have created the space, and a writer adds a key when it finds none.
 /// - **D3** A space that its owner has forgotten stays forgotten.
-/// - **D4** The common space has no owner, everybody may read and write it, and nobody forgets it.
+/// - **D4** The common space has no owner, is readable and writable by all agents, and cannot be
+///   forgotten.
 ///
 /// `SpaceDirectoryTests` checks D1, D3 and D4.
 package struct SpaceDirectory: Sendable {
-  /// What one agent has said of a space.
-  private struct Voice {
+  /// One agent's latest description of a space.
+  private struct AgentDescription {
     var last: OperationStamp
     var description: SpaceDescription
   }
 
   private struct Entry {
-    var voices = SortedMap<AgentID, Voice>()
+    var descriptions = SortedMap<AgentID, AgentDescription>()
     /// The agent with the first description.
     var creator: (agent: AgentID, stamp: OperationStamp)?
     var knownKeys: [(stamp: OperationStamp, key: Digest)] = []
-    /// By who says it, and whom it is about.
+    /// The latest grant for each grantor and reader.
     var admissions: [(by: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
-    /// Who wants it forgotten.
-    var forgetters: [AgentID] = []
-    /// Lanes of nodes that have nothing left of it.
+    /// The agents that requested its deletion.
+    var forgottenBy: [AgentID] = []
+    /// The lanes of the nodes that have erased the space.
     var erasures: [LaneID] = []
 
     mutating func add(_ key: Digest, at stamp: OperationStamp) {
-      if let place = knownKeys.firstIndex(where: { $0.key == key }) {
-        knownKeys[place].stamp = min(knownKeys[place].stamp, stamp)
+      if let index = knownKeys.firstIndex(where: { $0.key == key }) {
+        knownKeys[index].stamp = min(knownKeys[index].stamp, stamp)
       } else {
         knownKeys.append((stamp, key))
       }
@@ -45,7 +46,7 @@ package struct SpaceDirectory: Sendable {
     }
 
     func isForgotten(_ space: SpaceID) -> Bool {
-      !forgetters.isEmpty && owner(of: space).map(forgetters.contains) == true
+      !forgottenBy.isEmpty && owner(of: space).map(forgottenBy.contains) == true
     }
 
     func owner(of space: SpaceID) -> AgentID? {
@@ -54,43 +55,43 @@ package struct SpaceDirectory: Sendable {
     }
   }
 
-  // For lookup alone: their order reaches no result.
+  // Only for lookup: no result depends on the order.
   private var entries: [SpaceID: Entry] = [:]
-  private var spacesOfAgents: [AgentID: [SpaceID]] = [:]
-  private var labelsOfLanes: [LaneID: (stamp: OperationStamp, labels: [String])] = [:]
-  /// Spaces that somebody wants forgotten.
-  private var doubtful: [SpaceID] = []
+  private var spacesByAgent: [AgentID: [SpaceID]] = [:]
+  private var labelsByLane: [LaneID: (stamp: OperationStamp, labels: [String])] = [:]
+  /// Spaces whose deletion any agent has requested, authorized or not.
+  private var forgetRequests: [SpaceID] = []
 
   package init() {}
 
-  /// How many spaces there are.
+  /// The number of spaces.
   package var count: Int { entries.count }
 
-  /// Takes an operation; those about memories say nothing of spaces.
-  package mutating func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
+  /// Applies an operation. Those about single memories are ignored.
+  package mutating func apply(_ operation: MemoryOperation, at stamp: OperationStamp) {
     switch operation {
-    case .describe(let description): take(description, stamp)
-    case .admit(let admission): take(admission, stamp)
+    case .describe(let description): apply(description, stamp)
+    case .admit(let admission): apply(admission, stamp)
     case .addKey(let key): entries[key.space, default: Entry()].add(key.key, at: stamp)
     case .forget(let forgetting):
       guard forgetting.memory == nil else { return }
-      entries[forgetting.space, default: Entry()].forgetters.append(forgetting.agent)
-      doubtful.append(forgetting.space)
+      entries[forgetting.space, default: Entry()].forgottenBy.append(forgetting.agent)
+      forgetRequests.append(forgetting.space)
     case .erase(let erasure):
       entries[erasure.space, default: Entry()].erasures.append(stamp.lane)
     case .label(let labels):
-      if let known = labelsOfLanes[stamp.lane], stamp < known.stamp { return }
-      labelsOfLanes[stamp.lane] = (stamp, labels.list)
+      if let known = labelsByLane[stamp.lane], stamp < known.stamp { return }
+      labelsByLane[stamp.lane] = (stamp, labels.list)
     case .remember, .use, .link, .observe, .support, .restore: break
     }
   }
 
-  private mutating func take(_ description: SpaceDescription, _ stamp: OperationStamp) {
+  private mutating func apply(_ description: SpaceDescription, _ stamp: OperationStamp) {
     let space = description.space
-    note(space, of: description.agent)
+    addToIndex(space, of: description.agent)
     var entry = entries[space] ?? Entry()
-    if entry.voices[description.agent].map({ $0.last < stamp }) ?? true {
-      entry.voices[description.agent] = Voice(last: stamp, description: description)
+    if entry.descriptions[description.agent].map({ $0.last < stamp }) ?? true {
+      entry.descriptions[description.agent] = AgentDescription(last: stamp, description: description)
     }
     if entry.creator.map({ (stamp, description.agent) < ($0.stamp, $0.agent) }) ?? true {
       entry.creator = (description.agent, stamp)
@@ -99,16 +100,16 @@ package struct SpaceDirectory: Sendable {
     entries[space] = entry
   }
 
-  private mutating func take(_ admission: SpaceAdmission, _ stamp: OperationStamp) {
-    note(admission.space, of: admission.reader)
+  private mutating func apply(_ admission: SpaceAdmission, _ stamp: OperationStamp) {
+    addToIndex(admission.space, of: admission.reader)
     var entry = entries[admission.space] ?? Entry()
-    let place = entry.admissions.firstIndex {
+    let index = entry.admissions.firstIndex {
       $0.by == admission.agent && $0.reader == admission.reader
     }
-    if let place {
-      if entry.admissions[place].stamp < stamp {
-        entry.admissions[place].stamp = stamp
-        entry.admissions[place].right = admission.right
+    if let index {
+      if entry.admissions[index].stamp < stamp {
+        entry.admissions[index].stamp = stamp
+        entry.admissions[index].right = admission.right
       }
     } else {
       entry.admissions.append((admission.agent, admission.reader, stamp, admission.right))
@@ -116,21 +117,21 @@ package struct SpaceDirectory: Sendable {
     entries[admission.space] = entry
   }
 
-  private mutating func note(_ space: SpaceID, of agent: AgentID) {
-    if spacesOfAgents[agent]?.contains(space) == true { return }
-    spacesOfAgents[agent, default: []].append(space)
+  private mutating func addToIndex(_ space: SpaceID, of agent: AgentID) {
+    if spacesByAgent[agent]?.contains(space) == true { return }
+    spacesByAgent[agent, default: []].append(space)
   }
 }
 
 // MARK: - Reads
 
 extension SpaceDirectory {
-  /// A space that somebody has described; `nil` also for one that is forgotten.
+  /// Returns a space, or `nil` if it is undescribed or forgotten.
   package func space(_ space: SpaceID) -> SpaceSummary? {
     guard let entry = entries[space], !entry.isForgotten(space),
-      let creator = entry.creator, let voice = entry.voices[creator.agent]
+      let creator = entry.creator, let latest = entry.descriptions[creator.agent]
     else { return nil }
-    var description = voice.description
+    var description = latest.description
     if space == .common {
       (description.name, description.readers) = ("common", .swarm)
       (description.label, description.holders, description.lifetimeSeconds) = ("", 0, 0)
@@ -140,17 +141,17 @@ extension SpaceDirectory {
       createdMilliseconds: creator.stamp.time.milliseconds, isCommon: space == .common)
   }
 
-  /// The owner of `space(_:)`, which is cheaper to find.
+  /// Returns a space's owner, more cheaply than `space(_:)`.
   package func owner(of space: SpaceID) -> AgentID? {
     entries[space].flatMap { $0.isForgotten(space) ? nil : $0.owner(of: space) }
   }
 
-  /// Whether a space is forgotten by who may say so (D3, D4).
+  /// Returns whether a space's owner has forgotten it (D3, D4).
   package func isForgotten(_ space: SpaceID) -> Bool {
-    !doubtful.isEmpty && entries[space]?.isForgotten(space) == true
+    !forgetRequests.isEmpty && entries[space]?.isForgotten(space) == true
   }
 
-  /// The space of an agent's own at present.
+  /// Returns an agent's current private space.
   package func ownSpace(of agent: AgentID) -> SpaceID {
     var forgotten: UInt64 = 0
     while isForgotten(.own(of: agent, after: forgotten)) { forgotten += 1 }
@@ -158,14 +159,14 @@ extension SpaceDirectory {
   }
 
   /// The spaces that are forgotten, ascending.
-  package var forgotten: [SpaceID] { Set(doubtful).sorted().filter(isForgotten) }
+  package var forgotten: [SpaceID] { Set(forgetRequests).sorted().filter(isForgotten) }
 
-  /// The lanes of the nodes that have said that nothing is left of a space, ascending.
+  /// Returns the lanes of the nodes that have confirmed erasing a space, sorted.
   package func erasures(of space: SpaceID) -> [LaneID] {
     Set(entries[space]?.erasures ?? []).sorted()
   }
 
-  /// What an agent may do in a space.
+  /// Returns an agent's access right in a space.
   package func right(of agent: AgentID, in space: SpaceID) -> SpaceRight {
     if isForgotten(space) { return .nothing }
     if space == .common || space == ownSpace(of: agent) { return .write }
@@ -178,38 +179,38 @@ extension SpaceDirectory {
     }
   }
 
-  /// Whom the owner of a space has let in, ascending.
+  /// Returns the grants of a space's owner, sorted by reader.
   package func admissions(to space: SpaceID) -> [(reader: AgentID, right: SpaceRight)] {
     guard let entry = entries[space], let owner = entry.owner(of: space) else { return [] }
     return entry.admissions.filter { $0.by == owner && $0.right > .nothing }
       .map { ($0.reader, $0.right) }.sorted { $0.reader < $1.reader }
   }
 
-  /// The spaces that an agent owns or was let into, ascending.
+  /// Returns the spaces that an agent owns or was granted access to, sorted.
   package func spaces(of agent: AgentID) -> [SpaceID] {
-    (spacesOfAgents[agent] ?? []).filter { space in
+    (spacesByAgent[agent] ?? []).filter { space in
       guard let summary = self.space(space) else { return false }
       return summary.owner == agent || right(of: agent, in: space) > .nothing && space != .common
     }.sorted()
   }
 
-  /// What the node of a lane is for, as it said last.
-  package func labels(of lane: LaneID) -> [String] { labelsOfLanes[lane]?.labels ?? [] }
+  /// Returns the placement labels that a lane's node last announced.
+  package func labels(of lane: LaneID) -> [String] { labelsByLane[lane]?.labels ?? [] }
 
   /// Every space that is described and not forgotten, ascending. O(n log n).
   package var spaces: [SpaceID] { entries.keys.sorted().filter { space($0) != nil } }
 }
 
-/// A space at present.
+/// A space's current state.
 package struct SpaceSummary: Sendable {
-  /// Whose it is; `nil` for the common one.
+  /// `nil` for the common space.
   package let owner: AgentID?
-  /// What the owner says of it.
+  /// The owner's latest description.
   package let description: SpaceDescription
   /// Its public keys, the earliest first (D2).
   package let keys: [Digest]
-  /// When it was made, in milliseconds since 1970.
+  /// The creation time, in milliseconds since 1970.
   package let createdMilliseconds: UInt64
-  /// Whether it is everybody's.
+  /// Whether this is the space shared by all agents.
   package let isCommon: Bool
 }

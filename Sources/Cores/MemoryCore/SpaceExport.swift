@@ -5,18 +5,18 @@ package import Records
 /// observations, as they were at a time.
 ///
 /// Invariants:
-/// - **E1** Every memory that was current at that time is exported once, the latest first, also if
-///   it is replaced while the export runs. What is forgotten meanwhile is left out.
+/// - **E1** Every memory that was current at that time is exported once, the latest first, even if
+///   it is replaced during the export. Memories forgotten meanwhile are omitted.
 /// - **E2** A replaced memory comes before those that replace it, and every memory before its uses.
 /// - **E3** Nodes that hold the same operations have the same order, so a cursor works at any node.
 ///
 /// `ExportImportTests` checks E1.
 package struct SpaceExport: Sendable {
-  /// Where a page begins: at a current memory, after so many of its items.
+  /// The start of a page: a current memory and an offset into its items.
   package struct Cursor: Hashable, Sendable {
     /// The current memory.
     package let memory: MemoryID
-    /// How many of its items are on earlier pages.
+    /// The number of its items on earlier pages.
     package let offset: Int
 
     package init(memory: MemoryID, offset: Int) {
@@ -27,7 +27,6 @@ package struct SpaceExport: Sendable {
 
   /// A current memory with those of its items that fit a page.
   package struct Entry: Sendable {
-    /// The memory.
     package let memory: MemorySummary
     /// Memories that it replaces, directly or not, the oldest first.
     package var history: [MemorySummary] = []
@@ -35,9 +34,9 @@ package struct SpaceExport: Sendable {
     package var historyContinues = false
     /// Uses of the memory and of its history.
     package var uses: [MemoryUse] = []
-    /// Links that begin at these, each with the claims of all agents.
+    /// Outgoing links of the memory and its history, each with the claims of all agents.
     package var links: [[MemoryLink]] = []
-    /// Observations that begin at these.
+    /// Observations whose source is the memory or its history.
     package var observations: [MemoryObservation] = []
   }
 
@@ -48,7 +47,7 @@ package struct SpaceExport: Sendable {
     case observation(MemoryObservation)
   }
 
-  /// The memory.
+  /// The current version of the memory.
   package let head: MemorySummary
   /// The time of the snapshot, in milliseconds since 1970.
   package let asOfMilliseconds: UInt64
@@ -66,30 +65,30 @@ package struct SpaceExport: Sendable {
     let contents = try reader.contents(memory)
     guard let head = contents.head(memory, asOf: asOf, now: now) else { return nil }
     (self.head, asOfMilliseconds, self.now) = (head, asOf, now)
-    let family = try family(reader)
-    items = family.map { .memory($0) }
-    for member in family where !member.isForgotten {
-      let name = member.card.memory
-      try addItems(of: name, in: name == memory ? contents : reader.contents(name), reader)
+    let lineage = try lineage(reader)
+    items = lineage.map { .memory($0) }
+    for version in lineage where !version.isForgotten {
+      let id = version.card.memory
+      try addItems(of: id, in: id == memory ? contents : reader.contents(id), reader)
     }
   }
 
-  /// Returns the items from an offset on as far as they fit the room, which they use up, and the
-  /// offset of the first that does not.
+  /// Returns the items from `offset` that fit the budget, and the offset of the first that does
+  /// not. Deducts them from the budget.
   package func entry(
-    from offset: Int, room: inout (items: Int, textBytes: Int)
+    from offset: Int, budget: inout (items: Int, textBytes: Int)
   ) -> (entry: Entry, next: Int?) {
     var entry = Entry(memory: head)
     for index in min(offset, count)..<count {
-      guard room.items > 0, room.textBytes > 0 else {
+      guard budget.items > 0, budget.textBytes > 0 else {
         if case .memory = items[index] { entry.historyContinues = true }
         return (entry, index)
       }
-      room.items -= 1
+      budget.items -= 1
       switch items[index] {
       case .memory(let summary):
         if summary.card.memory != head.card.memory { entry.history.append(summary) }
-        room.textBytes -= summary.textByteCount
+        budget.textBytes -= summary.textByteCount
       case .use(let use): entry.uses.append(use)
       case .link(let claims): entry.links.append(claims)
       case .observation(let observation): entry.observations.append(observation)
@@ -98,35 +97,36 @@ package struct SpaceExport: Sendable {
     return (entry, nil)
   }
 
-  /// The memory after all that it replaces (E2), except what a later one has taken along.
-  private func family(_ reader: SpaceReader) throws -> [MemorySummary] {
-    var family: [MemorySummary] = []
+  /// Returns the replaced versions and then the memory (E2), except versions exported with a newer
+  /// memory.
+  private func lineage(_ reader: SpaceReader) throws -> [MemorySummary] {
+    var lineage: [MemorySummary] = []
     var seen: Set<MemoryID> = [head.card.memory]
     var path = [(memory: head, older: try reader.replaced(by: head.card)[...], gap: 0)]
     while var step = path.popLast() {
       guard let older = step.older.popFirst() else {
-        // A forgotten one matters only as the way to older ones.
+        // A forgotten version matters only as a path to older ones.
         if !step.memory.card.replaced.isEmpty || !step.memory.isForgotten {
-          family.append(step.memory)
+          lineage.append(step.memory)
         }
         continue
       }
       path.append(step)
       let gap = older.isForgotten ? step.gap + 1 : 0
       guard gap <= SpaceReader.gapMax, seen.insert(older.card.memory).inserted,
-        try isTakenAlong(older, besides: step.memory.card.memory, reader) == false
+        try isExportedEarlier(older, besides: step.memory.card.memory, reader) == false
       else { continue }
       path.append((older, try reader.replaced(by: older.card)[...], gap))
     }
-    return family
+    return lineage
   }
 
   /// Whether a memory is in the history of a current one that is exported before this one.
-  private func isTakenAlong(
+  private func isExportedEarlier(
     _ older: MemorySummary, besides successor: MemoryID, _ reader: SpaceReader
   ) throws -> Bool {
-    let name = older.card.memory
-    return try (reader.contents(name).entries[name]?.replacements ?? []).contains { _, other in
+    let id = older.card.memory
+    return try (reader.contents(id).entries[id]?.replacements ?? []).contains { _, other in
       guard other != successor else { return false }
       let found = try reader.contents(other).head(other, asOf: asOfMilliseconds, now: now)
       return found.map { head.stamp < $0.stamp } ?? false
@@ -137,11 +137,11 @@ package struct SpaceExport: Sendable {
     of memory: MemoryID, in contents: SpaceContents, _ reader: SpaceReader
   ) throws {
     var isKept: [MemoryID: Bool] = [:]
-    func leads(to target: MemoryID) throws -> Bool {
+    func canLink(to target: MemoryID) throws -> Bool {
       if let known = isKept[target] { return known }
       let found = try reader.memory(target).map { [asOfMilliseconds, now] in
         !$0.isForgotten && $0.stamp.time.milliseconds <= asOfMilliseconds
-          && ($0.replacement != nil || !$0.isOver(at: now))
+          && ($0.replacement != nil || !$0.isExpired(at: now))
       }
       isKept[target] = found ?? false
       return found ?? false
@@ -153,11 +153,11 @@ package struct SpaceExport: Sendable {
     }
     // order: sorted below
     for (key, found) in contents.observations where key.memory == memory {
-      guard try leads(to: found.observation.target) else { continue }
+      guard try canLink(to: found.observation.target) else { continue }
       counts.append((found.stamp, .observation(found.observation)))
     }
     let links = try contents.links(at: memory).filter {
-      try $0[0].source == memory && leads(to: $0[0].target)
+      try $0[0].source == memory && canLink(to: $0[0].target)
     }
     items += counts.filter { $0.stamp.time.milliseconds <= asOfMilliseconds }
       .sorted { $0.stamp < $1.stamp }.map(\.item)
@@ -167,11 +167,11 @@ package struct SpaceExport: Sendable {
 
 extension SpaceContents {
   /// A memory, if it was current at a time, and is neither forgotten nor expired now.
-  fileprivate func head(_ name: MemoryID, asOf: UInt64, now: UInt64) -> MemorySummary? {
-    guard let summary = memory(name), summary.stamp.time.milliseconds <= asOf,
-      entries[name]?.replacements.first.map({ $0.stamp.time.milliseconds > asOf }) ?? true,
+  fileprivate func head(_ id: MemoryID, asOf: UInt64, now: UInt64) -> MemorySummary? {
+    guard let summary = memory(id), summary.stamp.time.milliseconds <= asOf,
+      entries[id]?.replacements.first.map({ $0.stamp.time.milliseconds > asOf }) ?? true,
       summary.original == nil, summary.card.form != .transcript, !summary.isForgotten,
-      !summary.isOver(at: now)
+      !summary.isExpired(at: now)
     else { return nil }
     return summary
   }

@@ -1,13 +1,10 @@
 package import Operations
 package import Records
 
-/// A link as it is shown.
+/// A link in the result of a graph traversal.
 package struct LinkSummary: Sendable {
-  /// Where it begins.
   package let source: MemoryID
-  /// Where it leads.
   package let target: MemoryID
-  /// How.
   package let relation: String
   /// The number of hops from the start of the search.
   package let depth: Int
@@ -20,7 +17,7 @@ package struct LinkSummary: Sendable {
 }
 
 /// The identity of a link.
-struct LinkName: Hashable {
+struct LinkKey: Hashable {
   let source: MemoryID
   let target: MemoryID
   let relation: String
@@ -30,12 +27,12 @@ struct LinkName: Hashable {
   }
 }
 
-/// Walks the histories and links of a space, and reads only the memories on its way.
+/// A reader that traverses a space's histories and links, loading only the memories that it visits.
 package struct SpaceReader {
-  /// Links or older versions that one walk finds at most.
-  package static var foundMax: Int { 1_000 }
-  /// Forgotten versions in a row at which a history ends. A key that is written again and again
-  /// leaves any number of them.
+  /// The maximum number of links or older versions that one traversal returns.
+  package static var resultsMax: Int { 1_000 }
+  /// The number of consecutive forgotten versions at which a history ends. Repeated writes to one
+  /// key can leave any number of them.
   static var gapMax: Int { 32 }
 
   /// Returns contents that are complete for one memory.
@@ -66,12 +63,12 @@ package struct SpaceReader {
   /// The older versions of a memory that are not forgotten, the newest first; without
   /// `crossesGaps` only those before a forgotten one.
   package func history(
-    of card: MemoryMetadata, limit: Int = foundMax, crossesGaps: Bool = true
+    of card: MemoryMetadata, limit: Int = resultsMax, crossesGaps: Bool = true
   ) throws -> [MemorySummary] {
     var seen: Set<MemoryID> = [card.memory]
     var found: [MemorySummary] = []
     var next = [(card: card, gap: 0)]
-    while let (card, gap) = next.popLast(), found.count < limit, seen.count < 2 * Self.foundMax {
+    while let (card, gap) = next.popLast(), found.count < limit, seen.count < 2 * Self.resultsMax {
       for old in try replaced(by: card).reversed() where seen.insert(old.card.memory).inserted {
         if !old.isForgotten { found.append(old) }
         let gap = old.isForgotten ? gap + 1 : 0
@@ -81,40 +78,40 @@ package struct SpaceReader {
     return Array(found.prefix(limit))
   }
 
-  /// The links around a memory, breadth first, up to some steps away and in either direction;
-  /// `relation` leaves only those of one kind.
+  /// Returns the links within `depth` hops of a memory in either direction, breadth first,
+  /// optionally filtered by `relation`.
   package func links(around memory: MemoryID, depth: Int, relation: String?) throws -> [LinkSummary]
   {
     var found: [LinkSummary] = []
     var reached: [MemoryID: Int64] = [memory: 1_000_000]
-    var border = [memory]
-    var seen: Set<LinkName> = []
+    var level = [memory]
+    var seen: Set<LinkKey> = []
     for step in 1...max(depth, 1) {
       var next: [MemoryID] = []
-      for place in border {
-        for claims in try contents(place).links(at: place) {
+      for current in level {
+        for claims in try contents(current).links(at: current) {
           let link = claims[0]
-          guard relation ?? link.relation == link.relation, seen.insert(LinkName(link)).inserted
+          guard relation ?? link.relation == link.relation, seen.insert(LinkKey(link)).inserted
           else { continue }
-          guard found.count < Self.foundMax else { return found }
+          guard found.count < Self.resultsMax else { return found }
           let uplift = try contents(link.source).uplift(from: link.source, to: link.target)
           // Observations take precedence over claims.
           let confidence =
             uplift?.confidenceMillionths
             ?? claims.reduce(0) { $0 + Int64($1.confidenceMillionths) } / Int64(claims.count)
-          let way = (reached[place] ?? 0) * confidence / 1_000_000
+          let pathConfidence = (reached[current] ?? 0) * confidence / 1_000_000
           found.append(
             LinkSummary(
               source: link.source, target: link.target, relation: link.relation, depth: step,
-              claims: claims, uplift: uplift, confidenceMillionths: way))
-          let other = link.source == place ? link.target : link.source
+              claims: claims, uplift: uplift, confidenceMillionths: pathConfidence))
+          let other = link.source == current ? link.target : link.source
           if reached[other] == nil {
-            reached[other] = way
+            reached[other] = pathConfidence
             next.append(other)
           }
         }
       }
-      border = next
+      level = next
     }
     return found
   }

@@ -1,10 +1,10 @@
 internal import Operations
 
-/// How much better something goes with a memory than without it, by what was observed.
+/// The observed improvement in outcomes with a memory compared to without it.
 package struct Uplift: Hashable, Sendable {
   /// The difference of the means, in millionths.
   package let millionths: Int64
-  /// How surely it is not chance, in millionths.
+  /// The confidence that the difference is not chance, in millionths.
   package let confidenceMillionths: Int64
   /// Observations with the memory.
   package let with: Int64
@@ -13,11 +13,11 @@ package struct Uplift: Hashable, Sendable {
 }
 
 /// Sums over observations with and without a memory.
-struct Effect {
-  /// On each side, before anything is said of the difference.
-  private static let least: Int64 = 5
+struct UpliftEstimator {
+  /// The minimum number of observations in each group.
+  private static let samplesMin: Int64 = 5
 
-  private struct Side {
+  private struct Sample {
     var count: Int64 = 0
     var sum: Int128 = 0
     var squares: Int128 = 0
@@ -30,14 +30,14 @@ struct Effect {
 
     var mean: Int128 { sum / Int128(count) }
     /// The variance of the mean, in millionths squared.
-    var spread: Int128 {
+    var variance: Int128 {
       let count = Int128(count)
       return max(0, squares - sum * sum / count) / ((count - 1) * count)
     }
   }
 
-  private var with = Side()
-  private var without = Side()
+  private var with = Sample()
+  private var without = Sample()
 
   mutating func add(_ observation: MemoryObservation, times: Int64) {
     if observation.isWith {
@@ -47,27 +47,27 @@ struct Effect {
     }
   }
 
-  /// Welch's comparison of two means, by the normal distribution.
+  /// Welch's test of the two means, with a normal approximation.
   var uplift: Uplift? {
-    guard with.count >= Effect.least, without.count >= Effect.least else { return nil }
+    guard with.count >= UpliftEstimator.samplesMin, without.count >= UpliftEstimator.samplesMin else { return nil }
     let difference = with.mean - without.mean
-    let spread = with.spread + without.spread
-    // The square of the deviation in hundredths; without any spread every difference is sure.
-    let square = spread == 0 ? Int128.max : difference * difference * 10_000 / spread
+    let variance = with.variance + without.variance
+    // The square of the z-score in hundredths. With zero variance, any difference is significant.
+    let zSquared = variance == 0 ? Int128.max : difference * difference * 10_000 / variance
     return Uplift(
-      millionths: Int64(difference), confidenceMillionths: difference == 0 ? 0 : sureness(square),
+      millionths: Int64(difference), confidenceMillionths: difference == 0 ? 0 : confidence(zSquared),
       with: with.count, without: without.count)
   }
 
-  /// The share of a normal distribution within so many deviations, whose square it is given.
-  private func sureness(_ square: Int128) -> Int64 {
-    let place = Effect.within.firstIndex { Int128($0.hundredths * $0.hundredths) > square }
-    return Effect.within[(place ?? Effect.within.count) - 1].share
+  /// Returns the two-sided normal probability for a squared z-score, in millionths.
+  private func confidence(_ zSquared: Int128) -> Int64 {
+    let index = UpliftEstimator.normalTable.firstIndex { Int128($0.hundredths * $0.hundredths) > zSquared }
+    return UpliftEstimator.normalTable[(index ?? UpliftEstimator.normalTable.count) - 1].millionths
   }
 
-  /// Shares of the normal distribution within some deviations (Abramowitz and Stegun, table 26.1),
-  /// in hundredths and millionths.
-  private static let within: [(hundredths: Int64, share: Int64)] = [
+  /// Z-scores in hundredths with their two-sided normal probabilities in millionths (Abramowitz and
+  /// Stegun, table 26.1).
+  private static let normalTable: [(hundredths: Int64, millionths: Int64)] = [
     (0, 0), (25, 197_413), (50, 382_925), (75, 546_745), (100, 682_689), (125, 788_700),
     (150, 866_386), (175, 919_882), (200, 954_500), (225, 975_551), (250, 987_581),
     (275, 994_040), (300, 997_300), (325, 998_846), (350, 999_535), (400, 999_937),

@@ -42,7 +42,7 @@ extension MemoryEngine {
   package func directory(of space: SpaceID, asOf stamp: OperationStamp) throws -> SpaceDirectory {
     var directory = SpaceDirectory()
     for (_, fact) in try facts.facts(about: space) where fact.stamp <= stamp {
-      if let operation = fact.content { directory.take(operation, at: fact.stamp) }
+      if let operation = fact.content { directory.apply(operation, at: fact.stamp) }
     }
     return directory
   }
@@ -53,7 +53,7 @@ extension MemoryEngine {
     // What an agent may not read is for it as if it were not there.
     guard directory.right(of: agent, in: space) >= .read,
       let summary = try reader(of: space).memory(memory), !summary.isForgotten,
-      !summary.isOver(at: now), summary.original == nil, summary.card.form != .transcript
+      !summary.isExpired(at: now), summary.original == nil, summary.card.form != .transcript
     else { throw MemoryEngineFault.unknownMemory(memory) }
     return summary
   }

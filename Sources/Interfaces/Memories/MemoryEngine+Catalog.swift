@@ -166,7 +166,7 @@ extension MemoryEngine {
       let reference = MemoryReference(name, in: fact.space)
       recent[reference] = nil
       if case .restore = operation { cached[reference] = nil }
-      cached[reference]?.take(operation, at: fact.stamp)
+      cached[reference]?.apply(operation, at: fact.stamp)
     }
   }
 
@@ -268,7 +268,7 @@ extension MemoryEngine {
 
   private func outcome(of summary: MemorySummary?, _ reader: SpaceReader?) throws -> Outcome {
     guard let summary, summary.card.form != .transcript, summary.replacement == nil,
-      !summary.isGone(at: now)
+      !summary.isObsolete(at: now)
     else { return .gone }
     let card = summary.card
     let text = try store.text(of: card.memory)

@@ -46,7 +46,7 @@ extension MemoryEngine {
       let offset = memory == earlier?.cursor.memory ? earlier?.cursor.offset ?? 0 : 0
       var end: Int? = cardCount > MemoryEngine.pageCardsMax ? 0 : nil
       if end == nil, let export = try export(of: memory, asOf, isResumed: offset > 0, reader) {
-        let (entry, rest) = export.entry(from: offset, room: &room)
+        let (entry, rest) = export.entry(from: offset, budget: &room)
         end = rest.map { entries.isEmpty ? $0 : 0 }
         if end != 0 { entries.append(entry) }
         if end ?? 0 > 0 { exports = exports.suffix(MemoryEngine.exportsMax - 1) + [export] }

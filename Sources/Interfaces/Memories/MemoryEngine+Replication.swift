@@ -12,7 +12,7 @@ extension MemoryEngine {
   package var directory: SpaceDirectory { replication.directory }
 
   /// The replicas of a space, in the order of preference.
-  package func holders(of space: SpaceID) -> [NodeID] { replication.holders(of: space) }
+  package func holders(of space: SpaceID) -> [NodeID] { replication.replicaSet(of: space) }
 
   /// Gives the replication core one event. Sync before carrying out the effects.
   package func handle(
@@ -66,7 +66,7 @@ struct StoredReplicas: ReplicaStore {
     }
   }
 
-  func namedMemories(in space: SpaceID) throws -> [MemoryID] { try reader.memories(in: space) }
+  func referencedMemories(in space: SpaceID) throws -> [MemoryID] { try reader.memories(in: space) }
 
   func text(of memory: MemoryID) throws -> EncryptedContent? { try store.text(of: memory) }
 
@@ -82,7 +82,7 @@ struct StoredReplicas: ReplicaStore {
 
   func drop(_ memories: [MemoryID]) throws { try store.drop(memories) }
 
-  func dropEnded(before milliseconds: UInt64, limit: Int) throws -> Bool {
+  func dropExpired(before milliseconds: UInt64, limit: Int) throws -> Bool {
     try store.dropEnded(before: milliseconds, limit: limit)
   }
 

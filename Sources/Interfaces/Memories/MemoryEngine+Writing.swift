@@ -84,7 +84,7 @@ extension MemoryEngine {
     for (new, summary) in zip(list, summaries) {
       let earlier = try earlier(new, in: space)
       if let summary, earlier == nil {
-        if !summary.isForgotten, !summary.isOver(at: now) { kept.elsewhere.append(summary) }
+        if !summary.isForgotten, !summary.isExpired(at: now) { kept.elsewhere.append(summary) }
         continue
       }
       // The card of an earlier attempt may be on its way, so its text is used again if possible.
@@ -137,11 +137,11 @@ extension MemoryEngine {
     return known
   }
 
-  private func sealingKey(of space: SpaceID, renewing: Bool) throws -> SealingKey {
+  private func sealingKey(of space: SpaceID, renewing: Bool) throws -> WriteKey {
     var effects = ReplicationEffects()
     return try withCore(&effects) { core, store, effects in
       let count = try store.secrets(of: space).count
-      let key = try core.sealingKey(of: space, renewing: renewing, store: &store) {
+      let key = try core.writeKey(of: space, renewing: renewing, store: &store) {
         Entropy.digest()
       }
       if try store.secrets(of: space).count > count { effects.changedKeys.append(space) }
@@ -192,7 +192,7 @@ extension MemoryEngine {
     var card = card
     card.isRestricted =
       !card.replaced.isEmpty && !isOwner(card.agent, of: card.space)
-      && replication.view.rules >= MemoryMetadata.keyRules
+      && replication.view.protocolVersion >= MemoryMetadata.keyRules
     return card
   }
 

@@ -181,7 +181,7 @@ package final class MemoryEngine {
       let mentions = try catalog.mentions(of: name).flatMap { try facts.fact(at: $0) }
       for (row, fact) in try followed.facts(about: name) + mentions
       where row <= indexing.row && fact.space == memory.space && taken.insert(row).inserted {
-        if let operation = fact.content { contents.take(operation, at: fact.stamp) }
+        if let operation = fact.content { contents.apply(operation, at: fact.stamp) }
       }
       if name == memory.memory { names += contents.relatives(of: name) }
     }

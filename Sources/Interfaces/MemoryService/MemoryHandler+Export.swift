@@ -189,7 +189,7 @@ extension MemoryHandler {
     var view = ExportView()
     func version(_ summary: MemorySummary) -> ExportedVersion {
       let text = texts[summary.textID]
-      if text == nil, !summary.isForgotten, !summary.isOver(at: now) {
+      if text == nil, !summary.isForgotten, !summary.isExpired(at: now) {
         view.missing.append(summary.card.memory)
       }
       return ExportedVersion(

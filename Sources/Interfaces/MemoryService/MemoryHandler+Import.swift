@@ -91,7 +91,7 @@ extension MemoryHandler {
     return try consult { engine in
       try engine.survey(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { survey throws(APIProblem) in
-      let matches = survey.matches.map { $0?.isOver(at: now) == false ? $0 : nil }
+      let matches = survey.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
       return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
         guard found.isAnswered else { throw Self.nobodyHolds }
         var batch = batch

@@ -102,7 +102,7 @@ extension MemoryHandler {
       guard !engine.directory.isForgotten(space) else { return [] }
       let reader = try engine.reader(of: space)
       return try Set(references.flatMap(\.memories)).sorted().compactMap { try reader.memory($0) }
-        .filter { $0.card.form == .transcript && !$0.isForgotten && !$0.isOver(at: engine.now) }
+        .filter { $0.card.form == .transcript && !$0.isForgotten && !$0.isExpired(at: engine.now) }
     }
   }
 }

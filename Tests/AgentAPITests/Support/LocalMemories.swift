@@ -39,7 +39,7 @@ final class LocalMemories: MemoryBackend {
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
       node: node.node,
       view: ReplicaView(
-        members: [ReplicaMember(node: node.node, lanes: [node.lane])], rules: ProtocolVersion.latest)
+        members: [ReplicaMember(node: node.node, lanes: [node.lane])], protocolVersion: ProtocolVersion.latest)
     )
   }
 

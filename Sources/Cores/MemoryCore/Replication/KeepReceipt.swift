@@ -1,16 +1,16 @@
 package import Records
 package import Wire
 
-/// The response to a `keep` request: the parcel is durable, with these reservations.
+/// The response to a `keep` request: the batch is durable, with the listed caveats.
 ///
-/// Programs before protocol version 7 send a single byte and check nothing. They do not read the
-/// response either, so the longer form needs no version.
+/// Nodes before protocol version 7 send a single byte and check nothing. They do not read the
+/// response either, so the longer form needs no version gate.
 package struct KeepReceipt: Hashable, Sendable {
-  /// Whether the responder has checked for reservations.
+  /// Whether the responder has checked keys and placement.
   package var isChecked = true
   /// Texts whose key the responder lacks.
   package var unreadable: [MemoryID] = []
-  /// Spaces of which the responder is no replica, as far as it knows.
+  /// Spaces that the responder does not replicate, according to its view.
   package var foreign: [SpaceID] = []
 
   package init() {}

@@ -12,7 +12,7 @@ struct Audit: Sendable {
   var unchecked: Set<SpaceID> = []
   /// The spaces that this node replicates, as of their last check.
   private(set) var replicated: Set<SpaceID> = []
-  /// The sum of their names, which identifies the set in a checkpoint.
+  /// The sum of their ids, which identifies the set in a checkpoint.
   private(set) var replicatedSum = SpaceID(high: 0, low: 0)
   /// Unchecked spaces that were first described after the scan began, so that it has skipped none
   /// of their cards.
@@ -22,7 +22,7 @@ struct Audit: Sendable {
   /// Spaces of which the scan has skipped a card that came before their description. Operations
   /// that waited for a protocol version are applied after later ones.
   var undescribed: Set<SpaceID> = []
-  /// The rest of the memories of one such space.
+  /// The unexamined memories of one acquired space.
   var backlog: [MemoryReference] = []
   /// The last fact that was scanned; `nil` until the checkpoint is loaded.
   var cursor: (row: Int64, mark: [UInt8])?
@@ -35,7 +35,7 @@ struct Audit: Sendable {
     arePlacementsChecked && acquired.isEmpty && backlog.isEmpty && !hasMoreFacts
   }
 
-  /// Returns whether that is a change.
+  /// Returns whether the set changed.
   mutating func setReplicated(_ isReplicated: Bool, _ space: SpaceID) -> Bool {
     guard isReplicated ? replicated.insert(space).inserted : replicated.remove(space) != nil else {
       return false
@@ -48,12 +48,12 @@ struct Audit: Sendable {
   }
 }
 
-/// What one step of the audit has found.
+/// The results of one audit step.
 struct Findings {
   var changes = TextChanges()
   var missing: [MemoryReference] = []
   var expiring: [(memory: MemoryID, milliseconds: UInt64)] = []
-  var gone: Set<MemoryReference> = []
+  var obsolete: Set<MemoryReference> = []
   /// Whether a deleted text must not remain in any file.
   var mustPurge = false
 }
@@ -61,7 +61,7 @@ struct Findings {
 /// Finding missing and obsolete texts, at a cost proportional to what has changed.
 ///
 /// The checkpoint states that the missing list is complete for the facts up to a row and for one
-/// set of replicated spaces. If either differs at a start, all facts are scanned again.
+/// set of replicated spaces. If either differs at startup, all facts are scanned again.
 extension MemoryReplication {
   /// Spaces, facts or memories that one step examines.
   static let auditBatch = 1_024
@@ -82,9 +82,9 @@ extension MemoryReplication {
     var findings = Findings()
     try scanFacts(store, &findings)
     try examineBacklog(store, &findings)
-    findings.missing.removeAll(where: findings.gone.contains)
+    findings.missing.removeAll(where: findings.obsolete.contains)
     try commit(findings, checkpoint: nextCheckpoint(), &store, &effects)
-    repair.want(findings.missing, at: now.instant)
+    repair.requestTexts(findings.missing, at: now.instant)
     repair.missingCount += findings.missing.count
   }
 
@@ -102,7 +102,7 @@ extension MemoryReplication {
     if isReplicated { return try checkKeys(of: space, store) }
     let isEmpty =
       try store.secrets(of: space).isEmpty && store.memories(of: space, limit: 1).isEmpty
-    if !isEmpty { noteSurplus(of: space) }
+    if !isEmpty { recordSurplus(of: space) }
   }
 
   private func isKnown(_ space: SpaceID) -> Bool {
@@ -125,11 +125,11 @@ extension MemoryReplication {
   /// matches no set.
   private mutating func nextCheckpoint() -> ScanCheckpoint? {
     guard let cursor = audit.cursor, cursor.row > 0 || audit.recorded != nil else { return nil }
-    let isWhole =
+    let coversAllCards =
       audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
       && cleanup.strayCopies.isEmpty
     let next = ScanCheckpoint(
-      row: cursor.row, fingerprint: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
+      row: cursor.row, fingerprint: coversAllCards ? cursor.mark + audit.replicatedSum.bytes : [])
     defer { audit.recorded = next }
     return next == audit.recorded ? nil : next
   }
@@ -148,7 +148,7 @@ extension MemoryReplication {
       case .remember(let card):
         cleanup.orphans[card.memory] = nil
         if !audit.replicated.contains(space), !isKnown(space) { audit.undescribed.insert(space) }
-        if try isSettled(card, store, &findings) { continue }
+        if try tryFastPath(card, store, &findings) { continue }
       case .forget: cleanup.strayCopies[memory.memory] = nil
       case .restore: break
       case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support: continue
@@ -159,28 +159,28 @@ extension MemoryReplication {
   }
 
   /// Handles the usual cases without reading other facts: the right text is stored, or none is.
-  private mutating func isSettled(
+  private mutating func tryFastPath(
     _ card: MemoryMetadata, _ store: some ReplicaStore, _ findings: inout Findings
   ) throws -> Bool {
     guard try store.text(of: .spare(card.digest)) == nil else { return false }
     guard audit.replicated.contains(card.space) else { return true }
     if let stored = try store.text(of: card.memory) {
       guard stored.digest == card.digest else { return false }
-      noteStored(stored, card, &findings)
+      recordStored(stored, card, &findings)
       return true
     }
-    // If it is forgotten, that is found out before it is stored or reported.
+    // A forgotten memory is detected later, before its text is stored or reported.
     guard card.expiresMilliseconds == 0 else { return false }
     findings.missing.append(MemoryReference(card.memory, in: card.space))
     return true
   }
 
-  private mutating func noteStored(
-    _ text: EncryptedContent, _ card: MemoryMetadata, _ found: inout Findings
+  private mutating func recordStored(
+    _ text: EncryptedContent, _ card: MemoryMetadata, _ findings: inout Findings
   ) {
-    repair.noteStored(text)
+    repair.recordStored(text)
     if card.expiresMilliseconds > 0 {
-      found.expiring.append((card.memory, card.expiresMilliseconds))
+      findings.expiring.append((card.memory, card.expiresMilliseconds))
     }
   }
 
@@ -191,14 +191,14 @@ extension MemoryReplication {
       if let memory = audit.backlog.popLast() {
         try examine(memory, store, &findings)
       } else if let space = audit.acquired.popLast() {
-        audit.backlog = try store.namedMemories(in: space).map { MemoryReference($0, in: space) }
+        audit.backlog = try store.referencedMemories(in: space).map { MemoryReference($0, in: space) }
       } else {
         return
       }
     }
   }
 
-  /// Brings what is stored under a memory's name in line with its card, or finds it missing.
+  /// Reconciles the text stored under a memory's id with its card, or records it as missing.
   mutating func examine(
     _ memory: MemoryReference, _ store: some ReplicaStore, _ findings: inout Findings
   ) throws {
@@ -214,10 +214,10 @@ extension MemoryReplication {
       if digest == card.digest { spare = found }
       findings.changes.dropped.append(found.reference)
     }
-    if isGone(lookup.summary) {
-      try noteStrayCopies(of: lookup.summary, store)
+    if isObsolete(lookup.summary) {
+      try recordStrayCopies(of: lookup.summary, store)
       repair.abandon(memory.memory)
-      findings.gone.insert(memory)
+      findings.obsolete.insert(memory)
       if !isNameTaken { findings.changes.dropped.append(memory) }
       if lookup.summary.isForgotten, stored != nil || spare != nil { findings.mustPurge = true }
       return
@@ -231,7 +231,7 @@ extension MemoryReplication {
       findings.changes.kept[memory.memory] = stored
     }
     guard audit.replicated.contains(memory.space) else { return }
-    if let stored, !isNameTaken { return noteStored(stored, card, &findings) }
+    if let stored, !isNameTaken { return recordStored(stored, card, &findings) }
     findings.missing.append(memory)
     if card.expiresMilliseconds > 0, !isNameTaken {
       findings.expiring.append((card.memory, card.expiresMilliseconds))
@@ -252,7 +252,7 @@ extension MemoryReplication {
 }
 
 extension MemoryFact {
-  /// What distinguishes this fact from another in the same row after the tables were rebuilt.
+  /// A hash that distinguishes this fact from another in the same row after a table rebuild.
   fileprivate var mark: [UInt8] {
     Blake2b.hash(operation.map { SwarmOperation.memory($0).encoded } ?? [], .memoryBody).bytes
   }

@@ -3,7 +3,7 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The state of deleting what nobody is to read.
+/// The state of erasure and garbage collection.
 struct Cleanup: Sendable {
   let orphanGrace: TimeSpan
   /// Forgotten spaces whose erasure this node's lane does not confirm yet.
@@ -12,17 +12,17 @@ struct Cleanup: Sendable {
   var erased: Set<SpaceID> = []
   /// The erasures still to be written for copies of forgotten memories, by copy.
   var strayCopies: [MemoryID: Forgetting] = [:]
-  /// When operations that have not been applied are submitted again.
+  /// The time at which unapplied operations are resubmitted.
   var announcementDue = Instant.origin
   /// Stored texts without a card, and when they last arrived.
   var orphans: [MemoryID: Instant] = [:]
   /// No orphan is older than this.
   var oldestOrphan: Instant?
-  /// When the sweep over all stored texts continues; `nil` before the first step.
+  /// The time of the next step of the sweep over all stored texts; `nil` before the first.
   var sweepDue: Instant?
-  /// The last text that the present sweep has seen.
+  /// The last text that the current sweep has visited.
   var swept: MemoryID?
-  /// When a deletion continues that did not fit one step.
+  /// The time at which to resume a deletion that did not fit one step.
   var due: Instant?
 
   var nextDeadline: Instant? { [sweepDue, due].compactMap(\.self).min() }
@@ -30,20 +30,20 @@ struct Cleanup: Sendable {
 
 /// Erasure, expiry, and the collection of texts whose write was rejected or never finished.
 extension MemoryReplication {
-  private static let announcementPause = TimeSpan.seconds(5)
+  private static let announcementInterval = TimeSpan.seconds(5)
   /// Operations that one step submits.
   private static let announcementsMax = 1_000
   /// Orphans that are tracked; the next sweep finds the others.
   private static let orphansMax = 262_144
-  /// The sweep finds orphans from before the start. It is slow, so that nobody notices it.
+  /// The sweep finds orphans from before startup. It is throttled to keep its load negligible.
   private static let sweepBatch = 32
-  private static let sweepPause = TimeSpan.milliseconds(250)
+  private static let sweepBatchDelay = TimeSpan.milliseconds(250)
   private static let sweepDelay = TimeSpan.seconds(10)
-  private static let sweepPeriod = TimeSpan.seconds(86_400)
+  private static let sweepInterval = TimeSpan.seconds(86_400)
 
   /// Whether the other members can know this node's labels, and so which spaces it replicates.
   var areLabelsAnnounced: Bool {
-    view.rules < MemoryOperation.rules
+    view.protocolVersion < MemoryOperation.rules
       || view.ownLane.map(directory.labels) ?? [] == view.labels
   }
 
@@ -69,23 +69,23 @@ extension MemoryReplication {
     for copy in cleanup.strayCopies.keys.sorted() {
       if let forgetting = cleanup.strayCopies[copy] { operations.append(.forget(forgetting)) }
     }
-    guard !operations.isEmpty, view.rules >= MemoryOperation.rules, view.ownLane != nil,
+    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.rules, view.ownLane != nil,
       cleanup.announcementDue <= now.instant
     else { return }
-    cleanup.announcementDue = now.instant + MemoryReplication.announcementPause
+    cleanup.announcementDue = now.instant + MemoryReplication.announcementInterval
     effects.operations += operations.prefix(MemoryReplication.announcementsMax)
   }
 
-  /// Notes the copies of a forgotten memory that its deletion did not name, as when it was restored
-  /// at another node at the same time. Replicas and backups judge a copy by its own facts alone.
-  mutating func noteStrayCopies(of memory: MemorySummary, _ store: some ReplicaStore) throws {
+  /// Records the copies of a forgotten memory that its deletion did not list, as after a concurrent
+  /// restore on another node. Replicas and backups evaluate a copy only by its own facts.
+  mutating func recordStrayCopies(of memory: MemorySummary, _ store: some ReplicaStore) throws {
     let card = memory.card
     guard memory.isForgotten, audit.replicated.contains(card.space) else { return }
     for copy in memory.copies {
-      let isNamed = try store.facts(about: MemoryReference(copy, in: card.space)).contains {
+      let isErased = try store.facts(about: MemoryReference(copy, in: card.space)).contains {
         if case .forget? = $0.operation { true } else { false }
       }
-      if isNamed || cleanup.strayCopies[copy] != nil { continue }
+      if isErased || cleanup.strayCopies[copy] != nil { continue }
       cleanup.announcementDue = .origin
       cleanup.strayCopies[copy] = Forgetting(agent: card.agent, space: card.space, memory: copy)
     }
@@ -106,7 +106,7 @@ extension MemoryReplication {
     cleanup.due = nil
     let retention = MemorySummary.retentionMilliseconds
     if now.wallMilliseconds > retention,
-      try store.dropEnded(before: now.wallMilliseconds - retention, limit: ReplicaFetch.countMax)
+      try store.dropExpired(before: now.wallMilliseconds - retention, limit: ReplicaFetch.countMax)
     {
       cleanup.due = now.instant
     }
@@ -121,14 +121,14 @@ extension MemoryReplication {
     cleanup.sweepDue = due
     guard due <= now.instant else { return }
     if cleanup.swept == nil {
-      // Expiry deletes texts without naming them.
+      // Expiry deletes texts without reporting their ids.
       repair.undecryptable = try repair.undecryptable.filter { try store.text(of: $0.key) != nil }
     }
     var findings = Findings()
     let texts = try store.references(after: cleanup.swept, limit: MemoryReplication.sweepBatch)
     for text in texts {
       if let lookup = try lookUp(text, store) {
-        if isGone(lookup.summary) { try examine(text, store, &findings) }
+        if isObsolete(lookup.summary) { try examine(text, store, &findings) }
       } else if cleanup.orphans[text.memory] == nil {
         suspectOrphan(text)
       }
@@ -137,7 +137,7 @@ extension MemoryReplication {
     let isDone = texts.count < MemoryReplication.sweepBatch
     cleanup.swept = isDone ? nil : texts.last?.memory
     cleanup.sweepDue =
-      now.instant + (isDone ? MemoryReplication.sweepPeriod : MemoryReplication.sweepPause)
+      now.instant + (isDone ? MemoryReplication.sweepInterval : MemoryReplication.sweepBatchDelay)
   }
 
   /// Deletes texts whose write had timed out before this node caught up with every member (R6).
@@ -148,9 +148,9 @@ extension MemoryReplication {
     guard view.isCaughtUp, let complete = view.completeAsOf, let oldest = cleanup.oldestOrphan,
       oldest + grace <= complete
     else { return }
-    let ripe = cleanup.orphans.filter { $0.value + grace <= complete }.keys.sorted()
+    let expired = cleanup.orphans.filter { $0.value + grace <= complete }.keys.sorted()
     var changes = TextChanges()
-    for memory in ripe.prefix(MemoryReplication.auditBatch) {
+    for memory in expired.prefix(MemoryReplication.auditBatch) {
       cleanup.orphans[memory] = nil
       guard let text = try store.text(of: memory), try lookUp(text.reference, store) == nil else {
         continue
@@ -161,6 +161,6 @@ extension MemoryReplication {
     counters.orphansDeleted += UInt64(changes.dropped.count)
     // order: the minimum does not depend on it
     cleanup.oldestOrphan = cleanup.orphans.values.min()
-    if ripe.count > MemoryReplication.auditBatch { cleanup.due = now.instant }
+    if expired.count > MemoryReplication.auditBatch { cleanup.due = now.instant }
   }
 }

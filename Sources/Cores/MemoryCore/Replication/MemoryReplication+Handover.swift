@@ -7,17 +7,17 @@ struct Handover: Sendable {
   /// Spaces that are handed over at the same time.
   static let activeMax = 8
 
-  /// One parcel on its way to the replicas.
+  /// One batch in flight to the replicas.
   struct Batch: Sendable {
     let number: UInt64
-    let parcel: ReplicaBatch
+    let payload: ReplicaBatch
     var deliveries = SortedMap<NodeID, Delivery>()
   }
 
   var surplus: Set<SpaceID> = []
-  /// The spaces that are left in the present pass.
+  /// The spaces that remain in the current pass.
   var queue: [SpaceID] = []
-  /// When the next pass begins.
+  /// The start of the next pass.
   var due: Instant?
   var active = SortedMap<SpaceID, Batch>()
 
@@ -26,19 +26,19 @@ struct Handover: Sendable {
 
 /// Handover: surplus is copied to the replicas and then deleted (R2).
 extension MemoryReplication {
-  /// The pause between passes, in which the surplus of further writes accumulates.
-  private static let passPause = TimeSpan.milliseconds(500)
+  /// The interval between passes, in which the surplus of further writes accumulates.
+  private static let passInterval = TimeSpan.milliseconds(500)
 
   /// Whether a member is the only replica of some space. O(spaces).
   package func isSoleReplica(_ member: NodeID) -> Bool {
-    directory.spaces.contains { holders(of: $0) == [member] }
+    directory.spaces.contains { replicaSet(of: $0) == [member] }
   }
 
   /// Schedules a handover if a space belongs elsewhere. Without a description that is unknown.
-  mutating func noteSurplus(of space: SpaceID) {
+  mutating func recordSurplus(of space: SpaceID) {
     guard directory.space(space) != nil, !isReplica(of: space) else { return }
     handover.surplus.insert(space)
-    handover.due = handover.due ?? now.instant + MemoryReplication.passPause
+    handover.due = handover.due ?? now.instant + MemoryReplication.passInterval
   }
 
   /// Discards the confirmations received so far, because the placement has changed.
@@ -60,27 +60,27 @@ extension MemoryReplication {
 
   private mutating func beginHandover(of space: SpaceID, _ store: some ReplicaStore) throws {
     handover.surplus.remove(space)
-    let replicas = holders(of: space)
+    let replicas = replicaSet(of: space)
     guard directory.space(space) != nil, !replicas.contains(node) else { return }
     let reachable = replicas.filter(isReachable)
-    guard reachable.count > replicas.count / 2 else { return noteSurplus(of: space) }
-    var parcel = ReplicaBatch()
-    parcel.secrets = try seeds(of: space, store)
+    guard reachable.count > replicas.count / 2 else { return recordSurplus(of: space) }
+    var payload = ReplicaBatch()
+    payload.secrets = try seeds(of: space, store)
     var byteCount = 0
     for memory in try store.memories(of: space, limit: ReplicaFetch.countMax)
     where byteCount < ReplicaBatch.textBytesMax {
       guard let text = try store.text(of: memory) else { continue }
       byteCount += text.bytes.count
-      parcel.texts.append(text)
+      payload.texts.append(text)
     }
-    guard !parcel.isEmpty else { return }
+    guard !payload.isEmpty else { return }
     transfers.lastNumber += 1
-    var batch = Handover.Batch(number: transfers.lastNumber, parcel: parcel)
+    var batch = Handover.Batch(number: transfers.lastNumber, payload: payload)
     for member in reachable {
-      batch.deliveries[member] = ship(parcel, to: member, for: .handover(space, batch.number))
+      batch.deliveries[member] = startDelivery(payload, to: member, for: .handover(space, batch.number))
     }
     guard batch.deliveries.entries.contains(where: { $0.value.pendingCount > 0 }) else {
-      return noteSurplus(of: space)
+      return recordSurplus(of: space)
     }
     handover.surplus.insert(space)
     handover.active[space] = batch
@@ -95,29 +95,29 @@ extension MemoryReplication {
       guard deliveries.allSatisfy({ $0.pendingCount == 0 }) else { continue }
       handover.active[space] = nil
       guard deliveries.allSatisfy({ $0.isStored && !$0.isForeign }) else {
-        noteSurplus(of: space)
+        recordSurplus(of: space)
         continue
       }
       guard !directory.isForgotten(space) else { continue }
       precondition(!isReplica(of: space), "R2: a replica of \(space) deletes its texts")
       var changes = TextChanges()
-      for text in batch.parcel.texts where try store.text(of: text.memory) == text {
+      for text in batch.payload.texts where try store.text(of: text.memory) == text {
         changes.dropped.append(text.reference)
         cleanup.orphans[text.memory] = nil
       }
       try changes.commit(to: &store)
       if try store.memories(of: space, limit: 1).isEmpty,
-        try seeds(of: space, store).allSatisfy(batch.parcel.secrets.contains)
+        try seeds(of: space, store).allSatisfy(batch.payload.secrets.contains)
       {
         try store.erase(space)
         effects.changedKeys.append(space)
         handover.surplus.remove(space)
-      } else if batch.parcel.texts.count == ReplicaFetch.countMax
-        || batch.parcel.byteCount >= ReplicaBatch.textBytesMax
+      } else if batch.payload.texts.count == ReplicaFetch.countMax
+        || batch.payload.byteCount >= ReplicaBatch.textBytesMax
       {
         handover.queue.append(space)
       } else {
-        noteSurplus(of: space)
+        recordSurplus(of: space)
       }
     }
   }

@@ -5,19 +5,19 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// What the lanes say about one memory.
+/// A memory's cards as recorded in the lanes.
 struct CardLookup {
-  /// The memory with the card that counts.
+  /// The memory with its winning card.
   let summary: MemorySummary
   /// The digests of all its cards. There are several if a client retried at another node.
   let digests: [Digest]
 }
 
-/// Storing what members send, and serving their requests.
+/// Handling of members' store and fetch requests.
 ///
-/// A write that is retried at another node produces a second ciphertext under the same name, and
-/// only the lanes decide which card counts. So a version that has to make room is kept as a
-/// *spare*, under a name derived from its digest, where its card finds it.
+/// A write that is retried at another node produces a second ciphertext under the same id, and only
+/// the lanes decide which card wins. A displaced version is therefore kept as a *spare*, under an
+/// id derived from its digest, so that its card can find it.
 extension MemoryReplication {
   /// The response to a member's request; `nil` rejects it.
   mutating func serve(
@@ -28,61 +28,62 @@ extension MemoryReplication {
     switch request.kind {
     case .keep:
       // An edge may be about to be removed, so no write may count on it.
-      guard !isEdge, let parcel = try? ReplicaBatch(decoding: request.body) else { return nil }
-      _ = try accept(parcel, &store, &effects)
-      return try receipt(for: parcel, store).encoded
+      guard !isEdge, let batch = try? ReplicaBatch(decoding: request.body) else { return nil }
+      _ = try accept(batch, &store, &effects)
+      return try receipt(for: batch, store).encoded
     case .fetch:
-      guard let wants = try? ReplicaFetch(decoding: request.body) else { return nil }
-      return try parcel(for: wants, of: member, store)?.encoded
+      guard let fetch = try? ReplicaFetch(decoding: request.body) else { return nil }
+      return try batch(for: fetch, of: member, store)?.encoded
     }
   }
 
-  private func receipt(for parcel: ReplicaBatch, _ store: some ReplicaStore) throws -> KeepReceipt {
+  private func receipt(for batch: ReplicaBatch, _ store: some ReplicaStore) throws -> KeepReceipt {
     var receipt = KeepReceipt()
-    receipt.foreign = parcel.spaces.filter { !replicates($0) }
-    for text in parcel.texts where try canOpen(text, store) == false {
+    receipt.foreign = batch.spaces.filter { !replicates($0) }
+    for text in batch.texts where try canDecrypt(text, store) == false {
       receipt.unreadable.append(text.memory)
     }
     return receipt
   }
 
-  /// What a member wants, as far as it is stored here, fits one parcel and belongs on that member.
-  /// `nil` if there is only something that does not: an empty parcel would deny having it (R5).
-  private func parcel(
-    for wants: ReplicaFetch, of member: NodeID, _ store: some ReplicaStore
+  /// Returns the requested items that are stored here, fit one batch and are placed on the member.
+  /// Returns `nil` if all stored items are withheld, because an empty batch would deny having them
+  /// (R5).
+  private func batch(
+    for fetch: ReplicaFetch, of member: NodeID, _ store: some ReplicaStore
   ) throws -> ReplicaBatch? {
-    var parcel = ReplicaBatch()
+    var batch = ReplicaBatch()
     var isWithholding = false
     var entitlements: [SpaceID: Bool] = [:]
     func mayHave(_ space: SpaceID) -> Bool {
-      let isEntitled = entitlements[space] ?? holders(of: space).contains(member)
+      let isEntitled = entitlements[space] ?? replicaSet(of: space).contains(member)
       entitlements[space] = isEntitled
       if !isEntitled { isWithholding = true }
       return isEntitled && !directory.isForgotten(space)
     }
-    for space in wants.spaces where parcel.secrets.count < ReplicaFetch.countMax {
+    for space in fetch.spaces where batch.secrets.count < ReplicaFetch.countMax {
       let keys = try seeds(of: space, store)
-      if !keys.isEmpty, mayHave(space) { parcel.secrets += keys }
+      if !keys.isEmpty, mayHave(space) { batch.secrets += keys }
     }
     var byteCount = 0
-    for memory in wants.texts where byteCount < ReplicaBatch.textBytesMax {
+    for memory in fetch.texts where byteCount < ReplicaBatch.textBytesMax {
       guard let text = try store.text(of: memory), mayHave(text.space) else { continue }
       byteCount += text.bytes.count
-      parcel.texts.append(text)
+      batch.texts.append(text)
     }
-    return isWithholding && parcel.isEmpty ? nil : parcel
+    return isWithholding && batch.isEmpty ? nil : batch
   }
 
-  /// Stores a parcel, except what is forgotten (R3). Returns the memories whose cards it satisfies.
+  /// Stores a batch, except forgotten items (R3). Returns the memories whose cards it satisfies.
   mutating func accept(
-    _ parcel: ReplicaBatch, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+    _ batch: ReplicaBatch, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws -> Set<MemoryID> {
-    try accept(parcel.secrets, &store, &effects)
+    try accept(batch.secrets, &store, &effects)
     var changes = TextChanges()
     var satisfied: Set<MemoryID> = []
-    for text in parcel.texts where !directory.isForgotten(text.space) {
+    for text in batch.texts where !directory.isForgotten(text.space) {
       let summary = try lookUp(text.reference, store)?.summary
-      if let summary, isGone(summary) { continue }
+      if let summary, isObsolete(summary) { continue }
       let stored = try changes.kept[text.memory] ?? store.text(of: text.memory)
       if try summary.map({ $0.card.digest != text.digest }) == true
         || isClaimed(stored, outside: text.space, store)
@@ -94,7 +95,7 @@ extension MemoryReplication {
         suspectOrphan(text.reference)
       } else {
         satisfied.insert(text.memory)
-        repair.noteStored(text)
+        repair.recordStored(text)
       }
       if stored == text { continue }
       if let stored {
@@ -104,7 +105,7 @@ extension MemoryReplication {
       changes.kept[text.memory] = text
     }
     try changes.commit(to: &store)
-    for space in parcel.spaces { noteSurplus(of: space) }
+    for space in batch.spaces { recordSurplus(of: space) }
     return satisfied
   }
 
@@ -129,14 +130,14 @@ extension MemoryReplication {
     suspectOrphan(spare.reference)
   }
 
-  /// Whether a stored text belongs to a memory of the same name in another space.
+  /// Whether a stored text belongs to a memory with the same id in another space.
   func isClaimed(
     _ stored: EncryptedContent?, outside space: SpaceID, _ store: some ReplicaStore
   ) throws -> Bool {
     guard let stored, stored.space != space, !directory.isForgotten(stored.space),
       let summary = try lookUp(stored.reference, store)?.summary
     else { return false }
-    return !isGone(summary)
+    return !isObsolete(summary)
   }
 
   /// `nil` while the memory has no card.
@@ -147,15 +148,15 @@ extension MemoryReplication {
     var digests: [Digest] = []
     for fact in facts {
       guard let operation = fact.operation else { continue }
-      contents.take(operation, at: fact.stamp)
+      contents.apply(operation, at: fact.stamp)
       if case .remember(let card) = operation { digests.append(card.digest) }
     }
     return contents.memory(memory.memory).map { CardLookup(summary: $0, digests: digests) }
   }
 
-  func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now.wallMilliseconds) }
+  func isObsolete(_ memory: MemorySummary) -> Bool { memory.isObsolete(at: now.wallMilliseconds) }
 
-  func canOpen(_ text: EncryptedContent, _ store: some ReplicaStore) throws -> Bool {
+  func canDecrypt(_ text: EncryptedContent, _ store: some ReplicaStore) throws -> Bool {
     try store.secrets(of: text.space).contains { text.isEncrypted(to: $0.publicKey) }
   }
 
@@ -166,13 +167,13 @@ extension MemoryReplication {
 
 /// Changes to stored texts, collected so that a step needs few transactions.
 struct TextChanges {
-  /// A name that is also in `kept` gets the new text.
+  /// An id that is also in `kept` gets the new text.
   var dropped: [MemoryReference] = []
   var kept: [MemoryID: EncryptedContent] = [:]
 
   func commit(to store: inout some ReplicaStore) throws {
     let texts = kept.keys.sorted().compactMap { kept[$0] }
-    // A text that is renamed has at least one name at every point where a crash can cut this off.
+    // In this order, a renamed text has at least one id at every crash point.
     let freed = Set(dropped.map(\.memory))
     let reusing = texts.filter { freed.contains($0.memory) }
     try store.keep(texts.filter { !freed.contains($0.memory) })
@@ -183,7 +184,7 @@ struct TextChanges {
 }
 
 extension Identifier where Kind == MemoryKind {
-  /// The name under which the text with a digest is kept as a spare.
+  /// Returns the id under which the text with a digest is kept as a spare.
   static func spare(_ digest: Digest) -> MemoryID { MemoryID(truncating: digest) }
 }
 

@@ -8,10 +8,10 @@ internal import Wire
 extension MemoryReplication {
   /// Spaces whose keys one request asks for: few enough that all their keys fit the response.
   private static let keyPage = 128
-  /// The pause after a round in which a reachable member did not respond.
-  private static let retryPause = TimeSpan.seconds(1)
-  /// How often what is lost or unavailable is asked for although nothing has changed.
-  private static let fullPeriod = TimeSpan.seconds(600)
+  /// The retry delay after a round in which a reachable member did not respond.
+  private static let roundRetryDelay = TimeSpan.seconds(1)
+  /// The interval at which lost or unavailable items are requested again if nothing changes.
+  private static let fullRoundInterval = TimeSpan.seconds(600)
 
   /// The memories of a replicated space whose text or key no member has, ascending; `nil` if this
   /// node cannot tell.
@@ -27,23 +27,23 @@ extension MemoryReplication {
     repair.lostKeys[space]?.contains(publicKey) == true
   }
 
-  private func lackingKeys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Digest] {
+  private func missingKeys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Digest] {
     let stored = try store.secrets(of: space).map(\.publicKey)
-    return namedKeys(of: space).filter { !stored.contains($0) }
+    return publicKeys(of: space).filter { !stored.contains($0) }
   }
 
   mutating func checkKeys(of space: SpaceID, _ store: some ReplicaStore) throws {
-    let lacking = try lackingKeys(of: space, store)
-    if lacking.isEmpty {
+    let missing = try missingKeys(of: space, store)
+    if missing.isEmpty {
       repair.abandonKeys(of: space)
-    } else if lacking != repair.lostKeys[space] {
-      repair.wantKeys(of: space, at: now.instant)
+    } else if missing != repair.lostKeys[space] {
+      repair.requestKeys(of: space, at: now.instant)
     } else {
       repair.unavailableKeys.remove(space)
     }
   }
 
-  /// Notices entries that the store added to the missing list itself, for corrupt texts.
+  /// Detects entries that the store added to the missing list itself, for corrupt texts.
   mutating func compareMissingList(_ store: some ReplicaStore) throws {
     repair.missingCount = try store.missingCount()
     guard repair.round == nil, repair.recent.isEmpty,
@@ -67,12 +67,12 @@ extension MemoryReplication {
       texts += repair.unavailable.sorted { $0.key < $1.key }
         .map { MemoryReference($0.key, in: $0.value) }
     }
-    (repair.recent, repair.recentKeys, repair.recentDue, repair.silent) = ([], [], nil, [])
+    (repair.recent, repair.recentKeys, repair.recentDue, repair.unresponsive) = ([], [], nil, [])
     repair.round = Repair.Round(
       isFull: isFull, keysLeft: keys.sorted(), textsLeft: texts, hasMoreRows: isFull)
   }
 
-  /// Asks the next member, or goes on to the next page, or ends the round.
+  /// Queries the next member, advances to the next page, or ends the round.
   mutating func continueRound(
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
@@ -84,10 +84,10 @@ extension MemoryReplication {
       }
       try loadPage(&round, &store, &effects)
     }
-    var wants = ReplicaFetch()
-    (wants.spaces, wants.texts) = (round.spaces, round.texts.map(\.memory))
-    if let source = round.sources.first, !wants.isEmpty {
-      round.request = send(ReplicaRequest(.fetch, body: wants.encoded), to: source, &effects)
+    var fetch = ReplicaFetch()
+    (fetch.spaces, fetch.texts) = (round.spaces, round.texts.map(\.memory))
+    if let source = round.sources.first, !fetch.isEmpty {
+      round.request = send(ReplicaRequest(.fetch, body: fetch.encoded), to: source, &effects)
     }
     repair.round = round
   }
@@ -102,7 +102,7 @@ extension MemoryReplication {
       page = try store.missing(after: round.lastRow, limit: ReplicaFetch.countMax)
       (round.hasMoreRows, round.lastRow) = (page.count == ReplicaFetch.countMax, page.last?.memory)
     }
-    // Only what nobody supplies is compared with its card again, when the page is concluded.
+    // Only texts that no member supplies are rechecked against their cards, when the page ends.
     var stale: [MemoryReference] = []
     for memory in page {
       if try audit.replicated.contains(memory.space) && store.text(of: memory.memory) == nil {
@@ -115,11 +115,11 @@ extension MemoryReplication {
     round.spaces = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
     round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
     let members = otherMembers
-    let able = members.filter { $0.isReachable && !repair.silent.contains($0.node) }.map(\.node)
-    let replicas = (round.texts.first?.space ?? round.spaces.first).map(holders) ?? []
-    round.sources = replicas.filter(able.contains) + able.filter { !replicas.contains($0) }
-    round.isConclusive = view.isCaughtUp && able.count == members.count
-    // Surplus can move from a member that is not yet asked to one that has been (R5).
+    let responsive = members.filter { $0.isReachable && !repair.unresponsive.contains($0.node) }.map(\.node)
+    let replicas = (round.texts.first?.space ?? round.spaces.first).map(replicaSet) ?? []
+    round.sources = replicas.filter(responsive.contains) + responsive.filter { !replicas.contains($0) }
+    round.isConclusive = view.isCaughtUp && responsive.count == members.count
+    // Query twice: surplus can move from a member not yet queried to one already queried (R5).
     if round.isConclusive { round.sources += round.sources }
   }
 
@@ -144,13 +144,13 @@ extension MemoryReplication {
     return findings.missing
   }
 
-  /// Takes a member's response to a fetch; `nil` if it failed.
-  mutating func takeFetched(
-    _ parcel: ReplicaBatch?, from member: NodeID, request: UInt64, _ store: inout some ReplicaStore,
+  /// Handles a member's response to a fetch; `nil` if it failed.
+  mutating func receiveFetched(
+    _ batch: ReplicaBatch?, from member: NodeID, request: UInt64, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
     let keyChanges = effects.changedKeys.count
-    let satisfied = try parcel.map { try accept($0, &store, &effects) } ?? []
+    let satisfied = try batch.map { try accept($0, &store, &effects) } ?? []
     counters.textsFetched += UInt64(satisfied.count)
     repair.missingCount -= min(repair.missingCount, satisfied.count)
     guard repair.round?.request == request, var round = repair.round.take() else { return }
@@ -158,10 +158,10 @@ extension MemoryReplication {
     let wantedCount = round.texts.count
     round.texts.removeAll { satisfied.contains($0.memory) }
     if effects.changedKeys.count > keyChanges {
-      round.spaces = try round.spaces.filter { try lackingKeys(of: $0, store).count > 0 }
+      round.spaces = try round.spaces.filter { try missingKeys(of: $0, store).count > 0 }
     }
-    if parcel == nil {
-      repair.silent.insert(member)
+    if batch == nil {
+      repair.unresponsive.insert(member)
       round.isConclusive = false
       round.sources.removeAll { $0 == member }
     } else if round.texts.count == wantedCount, effects.changedKeys.count == keyChanges {
@@ -170,7 +170,8 @@ extension MemoryReplication {
     repair.round = round
   }
 
-  /// Classifies what nobody supplied. What was lost stays lost while a member is absent.
+  /// Classifies unsupplied items as lost or unavailable. Lost ones stay lost while a member is
+  /// absent.
   private mutating func concludePage(
     _ round: inout Repair.Round, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
@@ -186,12 +187,12 @@ extension MemoryReplication {
       }
     }
     for space in round.spaces where repair.keyless.contains(space) {
-      let lacking = try lackingKeys(of: space, store)
+      let missing = try missingKeys(of: space, store)
       repair.unavailableKeys.remove(space)
-      if lacking.isEmpty || lacking == repair.lostKeys[space] { continue }
-      // A key that was named after the page was loaded has not been asked for everywhere.
+      if missing.isEmpty || missing == repair.lostKeys[space] { continue }
+      // A key added after the page was loaded has not been requested from every member.
       if round.isConclusive, !repair.recentKeys.contains(space), !audit.unchecked.contains(space) {
-        try noteLost(lacking, of: space, store)
+        try recordLost(missing, of: space, store)
       } else {
         repair.unavailableKeys.insert(space)
       }
@@ -199,7 +200,7 @@ extension MemoryReplication {
     (round.spaces, round.texts) = ([], [])
   }
 
-  private mutating func noteLost(
+  private mutating func recordLost(
     _ keys: [Digest], of space: SpaceID, _ store: some ReplicaStore
   ) throws {
     repair.abandonKeys(of: space)
@@ -207,9 +208,9 @@ extension MemoryReplication {
     repair.lostKeys[space] = keys
     for memory in try store.memories(of: space, limit: .max) {
       guard let text = try store.text(of: memory), keys.contains(where: text.isEncrypted),
-        let summary = try lookUp(text.reference, store)?.summary, !isGone(summary)
+        let summary = try lookUp(text.reference, store)?.summary, !isObsolete(summary)
       else { continue }
-      repair.noteStored(text)
+      repair.recordStored(text)
     }
   }
 
@@ -217,11 +218,11 @@ extension MemoryReplication {
     repair.missingCount = try store.missingCount()
     if round.isFull { repair.isVerified = true }
     let isAnyUnavailable = !repair.unavailable.isEmpty || !repair.unavailableKeys.isEmpty
-    if isAnyUnavailable, !repair.silent.isEmpty {
-      repair.retryDue = repair.retryDue ?? now.instant + MemoryReplication.retryPause
+    if isAnyUnavailable, !repair.unresponsive.isEmpty {
+      repair.retryDue = repair.retryDue ?? now.instant + MemoryReplication.roundRetryDelay
     }
     if isAnyUnavailable || !repair.lost.isEmpty || !repair.lostKeys.isEmpty {
-      repair.fullDue = repair.fullDue ?? now.instant + MemoryReplication.fullPeriod
+      repair.fullDue = repair.fullDue ?? now.instant + MemoryReplication.fullRoundInterval
     }
   }
 }

@@ -3,22 +3,22 @@ package import Primitives
 internal import Records
 internal import Wire
 
-/// Who waits for a parcel to be stored at a member.
+/// The operation that waits for a member to store a batch.
 enum TransferOwner: Hashable, Sendable {
   case write(UInt64)
   /// A handover, with a number that distinguishes it from earlier ones of the space.
   case handover(SpaceID, UInt64)
 }
 
-/// The progress of one parcel at one member.
+/// The progress of one batch at one member.
 struct Delivery: Sendable {
-  /// Parts that have not ended.
+  /// The number of parts still queued or in flight.
   var pendingCount: Int
   var hasFailed = false
   var lacksKey = false
-  /// Whether the member's program is too old to report that it lacks the key.
+  /// Whether the member's version is too old to report that it lacks the key.
   var isUnchecked = false
-  /// Whether the member regards itself as no replica of the space.
+  /// Whether the member does not consider itself a replica of the space.
   var isForeign = false
 
   var isStored: Bool { pendingCount == 0 && !hasFailed }
@@ -38,35 +38,35 @@ struct Delivery: Sendable {
   }
 }
 
-/// Queued parcels and requests in flight.
+/// Queued batches and requests in flight.
 struct Transfers: Sendable {
-  /// A part of a parcel that fits one request.
-  struct Shipment: Sendable {
+  /// A part of a batch that fits one request.
+  struct Chunk: Sendable {
     let owner: TransferOwner?
-    let parcel: ReplicaBatch
+    let batch: ReplicaBatch
   }
 
-  /// What is queued for one member.
+  /// The send queue for one member.
   struct Outbox: Sendable {
     /// Requests in flight to a member: a connection has few streams, and others need them too.
     static let inFlightMax = 4
 
-    var shipments: [Shipment] = []
+    var chunks: [Chunk] = []
     var byteCount = 0
     var inFlightCount = 0
-    /// When shipments that nobody waits for may be sent.
+    /// The earliest time to send background chunks, which have no owner.
     var batchDue = Instant.origin
-    /// The pause that ends then.
-    var batchPause = TimeSpan.zero
+    /// The delay that ends at `batchDue`.
+    var batchDelay = TimeSpan.zero
 
-    var canSend: Bool { !shipments.isEmpty && inFlightCount < Outbox.inFlightMax }
+    var canSend: Bool { !chunks.isEmpty && inFlightCount < Outbox.inFlightMax }
   }
 
   struct Request: Sendable {
     let member: NodeID
     let deadline: Instant
-    /// What a `keep` carries; `nil` for a `fetch`.
-    let shipments: [Shipment]?
+    /// The payload of a `keep`; `nil` for a `fetch`.
+    let chunks: [Chunk]?
   }
 
   var outboxes = SortedMap<NodeID, Outbox>()
@@ -80,38 +80,38 @@ struct Transfers: Sendable {
   }
 }
 
-/// Sending parcels. A replica syncs its disk once for a request, so queued parcels share one.
+/// Sending batches. A replica syncs its disk once per request, so queued batches are coalesced.
 extension MemoryReplication {
   private static let requestTimeout = TimeSpan.seconds(10)
-  /// The interval between requests that nobody waits for. It doubles while parcels keep coming.
-  private static let batchPauses = TimeSpan.milliseconds(20)...TimeSpan.milliseconds(80)
-  /// Bytes queued for one member beyond which parcels are dropped; the member fetches them later.
+  /// The interval between background requests. It doubles while batches keep arriving.
+  private static let batchDelays = TimeSpan.milliseconds(20)...TimeSpan.milliseconds(80)
+  /// Bytes queued for one member beyond which batches are dropped; the member fetches them later.
   private static let outboxBytesMax = 32 << 20
 
-  /// The end of the last pause between requests that nobody waits for.
+  /// The latest time until which any outbox delays background requests.
   package var batchDue: Instant {
     transfers.outboxes.entries.lazy.map(\.value.batchDue).max() ?? .origin
   }
 
-  /// Queues the parcel of a write that needs no confirmation. A step must follow.
-  package mutating func enqueue(_ parcel: ReplicaBatch) {
-    for member in parcel.spaces.first.map(holders) ?? [] where member != node {
-      _ = ship(parcel, to: member, for: nil)
+  /// Queues the batch of a write that needs no confirmation. A step must follow.
+  package mutating func enqueue(_ batch: ReplicaBatch) {
+    for member in batch.spaces.first.map(replicaSet) ?? [] where member != node {
+      _ = startDelivery(batch, to: member, for: nil)
     }
   }
 
-  /// Queues a parcel for a member.
-  mutating func ship(_ parcel: ReplicaBatch, to member: NodeID, for owner: TransferOwner?)
+  /// Queues a batch for a member.
+  mutating func startDelivery(_ batch: ReplicaBatch, to member: NodeID, for owner: TransferOwner?)
     -> Delivery
   {
     guard transfers.outboxes[member]?.byteCount ?? 0 < MemoryReplication.outboxBytesMax else {
-      counters.parcelsDropped += 1
+      counters.batchesDropped += 1
       return Delivery(pendingCount: 0, hasFailed: true)
     }
-    let parts = parcel.parts
+    let parts = batch.parts
     for part in parts {
-      transfers.outboxes[member, default: .init()].shipments.append(
-        Transfers.Shipment(owner: owner, parcel: part))
+      transfers.outboxes[member, default: .init()].chunks.append(
+        Transfers.Chunk(owner: owner, batch: part))
       transfers.outboxes[member, default: .init()].byteCount += part.byteCount
     }
     return Delivery(pendingCount: parts.count)
@@ -122,12 +122,12 @@ extension MemoryReplication {
       guard var outbox = transfers.outboxes[member].take() else { continue }
       while outbox.canSend,
         outbox.batchDue <= now.instant || outbox.byteCount >= ReplicaBatch.textBytesMax
-          || outbox.shipments.contains(where: { $0.owner != nil })
+          || outbox.chunks.contains(where: { $0.owner != nil })
       {
         var merged = ReplicaBatch()
         var count = 0
         var byteCount = 0
-        for part in outbox.shipments.lazy.map(\.parcel) {
+        for part in outbox.chunks.lazy.map(\.batch) {
           let fits =
             byteCount + part.byteCount <= ReplicaBatch.textBytesMax
             && merged.texts.count + part.texts.count <= ReplicaFetch.countMax
@@ -142,29 +142,29 @@ extension MemoryReplication {
           count += 1
         }
         _ = send(
-          ReplicaRequest(.keep, body: merged.encoded), Array(outbox.shipments.prefix(count)),
+          ReplicaRequest(.keep, body: merged.encoded), Array(outbox.chunks.prefix(count)),
           to: member, &effects)
-        outbox.shipments.removeFirst(count)
+        outbox.chunks.removeFirst(count)
         outbox.byteCount -= byteCount
         outbox.inFlightCount += 1
-        let pauses = MemoryReplication.batchPauses
-        let doubled = TimeSpan(nanoseconds: 2 * outbox.batchPause.nanoseconds)
-        let isBusy = now.instant < outbox.batchDue + outbox.batchPause
-        outbox.batchPause = isBusy ? min(doubled, pauses.upperBound) : pauses.lowerBound
-        outbox.batchDue = now.instant + outbox.batchPause
+        let delays = MemoryReplication.batchDelays
+        let doubled = TimeSpan(nanoseconds: 2 * outbox.batchDelay.nanoseconds)
+        let isBusy = now.instant < outbox.batchDue + outbox.batchDelay
+        outbox.batchDelay = isBusy ? min(doubled, delays.upperBound) : delays.lowerBound
+        outbox.batchDue = now.instant + outbox.batchDelay
       }
       transfers.outboxes[member] = outbox
     }
   }
 
   mutating func send(
-    _ request: ReplicaRequest, _ shipments: [Transfers.Shipment]? = nil, to member: NodeID,
+    _ request: ReplicaRequest, _ chunks: [Transfers.Chunk]? = nil, to member: NodeID,
     _ effects: inout ReplicationEffects
   ) -> UInt64 {
     transfers.lastNumber += 1
     transfers.requests[transfers.lastNumber] = Transfers.Request(
       member: member, deadline: now.instant + MemoryReplication.requestTimeout,
-      shipments: shipments)
+      chunks: chunks)
     effects.requests.append((transfers.lastNumber, member, request))
     return transfers.lastNumber
   }
@@ -177,34 +177,34 @@ extension MemoryReplication {
     }
   }
 
-  /// Takes the response to a request. One that cannot be decoded counts as a failure.
+  /// Handles the response to a request. One that cannot be decoded counts as a failure.
   mutating func endRequest(
     _ id: UInt64, _ body: [UInt8]?, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
     guard let request = transfers.requests[id].take() else { return }
     let member = request.member
-    guard var shipments = request.shipments else {
-      let parcel = body.flatMap { try? ReplicaBatch(decoding: $0) }
-      return try takeFetched(parcel, from: member, request: id, &store, &effects)
+    guard var chunks = request.chunks else {
+      let batch = body.flatMap { try? ReplicaBatch(decoding: $0) }
+      return try receiveFetched(batch, from: member, request: id, &store, &effects)
     }
     let receipt = body.flatMap { try? KeepReceipt(decoding: $0) }
     transfers.outboxes[member]?.inFlightCount -= 1
     if receipt == nil {
-      // What is queued behind a failed request would only wait for its own timeout.
-      shipments += transfers.outboxes[member]?.shipments ?? []
-      transfers.outboxes[member]?.shipments = []
+      // Fail the queued chunks too, or each would wait for its own timeout.
+      chunks += transfers.outboxes[member]?.chunks ?? []
+      transfers.outboxes[member]?.chunks = []
       transfers.outboxes[member]?.byteCount = 0
     }
-    for shipment in shipments {
-      if receipt != nil { counters.textsSent += UInt64(shipment.parcel.texts.count) }
-      switch shipment.owner {
+    for chunk in chunks {
+      if receipt != nil { counters.textsSent += UInt64(chunk.batch.texts.count) }
+      switch chunk.owner {
       case .write(let write):
-        writes[write]?.deliveries[member]?.end(shipment.parcel, receipt)
+        writes[write]?.deliveries[member]?.end(chunk.batch, receipt)
         writes[write]?.due = now.instant
       case .handover(let space, let number):
         guard handover.active[space]?.number == number else { continue }
-        handover.active[space]?.deliveries[member]?.end(shipment.parcel, receipt)
+        handover.active[space]?.deliveries[member]?.end(chunk.batch, receipt)
       case nil: break
       }
     }

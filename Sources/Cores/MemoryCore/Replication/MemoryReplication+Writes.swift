@@ -5,8 +5,7 @@ package import Primitives
 package import Records
 
 /// The key with which a write encrypts its texts.
-package struct SealingKey: Sendable {
-  /// The public half.
+package struct WriteKey: Sendable {
   package let publicKey: Digest
   /// The secret, if this node has it.
   package let secret: SpaceSecret?
@@ -16,14 +15,14 @@ package struct SealingKey: Sendable {
 struct PendingWrite: Sendable {
   let write: ReplicaWrite
   let space: SpaceID
-  /// Until when a write without the secret waits for a replica that has it.
+  /// The time until which a write without the secret waits for a replica that has it.
   let keyDeadline: Instant
   var deliveries = SortedMap<NodeID, Delivery>()
-  /// Replicas that stored it without having the key, and are being asked again.
+  /// Replicas that stored the write without having the key, and are being retried.
   var keyless: Set<NodeID> = []
-  /// When replicas that failed or lacked the key are tried again.
+  /// The time of the next retry for replicas that failed or lacked the key.
   var retryDue: Instant
-  /// When it is evaluated next.
+  /// The time of the next evaluation.
   var due: Instant
 }
 
@@ -33,31 +32,31 @@ struct PendingWrite: Sendable {
 /// it has no secret and no replica confirms having one, it adds a key (R1).
 extension MemoryReplication {
   private static let keyTimeout = TimeSpan.seconds(1)
-  private static let retryPause = TimeSpan.milliseconds(200)
+  private static let writeRetryDelay = TimeSpan.milliseconds(200)
 
   /// Chooses the key for a write. With `renewing`, after the outcome `needsKey`, it is one whose
   /// secret this node has; `newSeed` supplies the randomness for a new one.
-  package func sealingKey(
+  package func writeKey(
     of space: SpaceID, renewing: Bool, store: inout some ReplicaStore, newSeed: () -> Digest
-  ) throws -> SealingKey {
-    let named = namedKeys(of: space)
+  ) throws -> WriteKey {
+    let announced = publicKeys(of: space)
     let secrets = try store.secrets(of: space)
-    for key in named.reversed() {
+    for key in announced.reversed() {
       guard let secret = secrets.first(where: { $0.publicKey == key }) else { continue }
-      return SealingKey(publicKey: key, secret: secret)
+      return WriteKey(publicKey: key, secret: secret)
     }
-    if let newest = named.last, !renewing, !isLost(newest, of: space) {
-      return SealingKey(publicKey: newest, secret: nil)
+    if let newest = announced.last, !renewing, !isLost(newest, of: space) {
+      return WriteKey(publicKey: newest, secret: nil)
     }
-    // A secret that the space does not name is left from a write that failed.
+    // A secret that the space does not list is left over from a failed write.
     let secret = secrets.first ?? SpaceSecret(seed: newSeed())
     if secrets.isEmpty { try store.keep([(secret, space)]) }
-    return SealingKey(publicKey: secret.publicKey, secret: secret)
+    return WriteKey(publicKey: secret.publicKey, secret: secret)
   }
 
-  /// The operation that must precede the cards of a write, if the space does not name its key yet.
+  /// The operation that must precede the cards of a write, if the space does not list its key yet.
   package func announcement(
-    of key: SealingKey, in space: SpaceID, by agent: AgentID
+    of key: WriteKey, in space: SpaceID, by agent: AgentID
   ) -> MemoryOperation? {
     guard let known = directory.space(space) else {
       let isCommon = space == .common
@@ -67,7 +66,7 @@ extension MemoryReplication {
           readers: isCommon ? .swarm : .owner, key: key.publicKey))
     }
     if known.keys.contains(key.publicKey) { return nil }
-    if view.rules >= SpaceKey.rules {
+    if view.protocolVersion >= SpaceKey.rules {
       return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
     }
     // Any description adds its key (D2). The owner's also competes with a concurrent change of the
@@ -77,36 +76,36 @@ extension MemoryReplication {
     return .describe(description)
   }
 
-  /// Stores the texts of a write on this node and returns the parcel for the replicas. It has keys
-  /// only if they open all of its texts.
+  /// Stores a write's texts locally and returns the batch for the replicas. The batch includes keys
+  /// only if they decrypt all of its texts.
   package mutating func stage(
     _ texts: [EncryptedContent], in space: SpaceID, store: inout some ReplicaStore,
     into effects: inout ReplicationEffects
   ) throws -> ReplicaBatch {
     precondition(texts.allSatisfy { $0.space == space }, "a write to several spaces")
-    var parcel = ReplicaBatch()
-    parcel.texts = texts
-    _ = try accept(parcel, &store, &effects)
-    if try texts.allSatisfy({ try canOpen($0, store) }) {
-      parcel.secrets = try seeds(of: space, store)
+    var batch = ReplicaBatch()
+    batch.texts = texts
+    _ = try accept(batch, &store, &effects)
+    if try texts.allSatisfy({ try canDecrypt($0, store) }) {
+      batch.secrets = try seeds(of: space, store)
     }
-    return parcel
+    return batch
   }
 
   mutating func begin(_ write: ReplicaWrite, _ effects: inout ReplicationEffects) {
-    let spaces = write.parcel.spaces
+    let spaces = write.batch.spaces
     precondition(spaces.count <= 1, "a write to \(spaces.count) spaces")
     guard let space = spaces.first else { return effects.outcomes.append((write.id, .replicated)) }
-    guard write.parcel.needsConfirmation(isQuorum: write.isQuorum) else {
-      enqueue(write.parcel)
+    guard write.batch.needsConfirmation(isQuorum: write.isQuorum) else {
+      enqueue(write.batch)
       return effects.outcomes.append((write.id, .replicated))
     }
     // Half of the time is left for the second attempt.
-    let left = max(write.deadline, now.instant).since(now.instant)
-    let timeout = min(MemoryReplication.keyTimeout, TimeSpan(nanoseconds: left.nanoseconds / 2))
+    let remaining = max(write.deadline, now.instant).since(now.instant)
+    let timeout = min(MemoryReplication.keyTimeout, TimeSpan(nanoseconds: remaining.nanoseconds / 2))
     writes[write.id] = PendingWrite(
       write: write, space: space, keyDeadline: now.instant + timeout,
-      retryDue: now.instant + MemoryReplication.retryPause, due: now.instant)
+      retryDue: now.instant + MemoryReplication.writeRetryDelay, due: now.instant)
   }
 
   mutating func continueWrites(
@@ -114,7 +113,7 @@ extension MemoryReplication {
   ) throws {
     for id in writes.entries.filter({ $0.value.due <= now.instant }).map(\.key) {
       guard var pending = writes[id].take() else { continue }
-      let replicas = holders(of: pending.space)
+      let replicas = replicaSet(of: pending.space)
       try deliver(&pending, to: replicas, store)
       if let outcome = evaluate(pending, replicas) {
         effects.outcomes.append((id, outcome))
@@ -126,16 +125,16 @@ extension MemoryReplication {
     }
   }
 
-  /// Sends a write to the replicas that have not got it, and again where that may help.
+  /// Sends a write to the replicas that have not received it, and retries where that may help.
   private mutating func deliver(
     _ pending: inout PendingWrite, to replicas: [NodeID], _ store: some ReplicaStore
   ) throws {
-    let parcel = pending.write.parcel
+    let batch = pending.write.batch
     let isRetryDue = pending.retryDue <= now.instant
-    if isRetryDue { pending.retryDue = now.instant + MemoryReplication.retryPause }
+    if isRetryDue { pending.retryDue = now.instant + MemoryReplication.writeRetryDelay }
     for member in replicas {
       if member == node {
-        let hasKey = try parcel.texts.allSatisfy { try canOpen($0, store) }
+        let hasKey = try batch.texts.allSatisfy { try canDecrypt($0, store) }
         pending.deliveries[member] = Delivery(pendingCount: 0, lacksKey: !hasKey)
         continue
       }
@@ -145,20 +144,20 @@ extension MemoryReplication {
         else { continue }
         if delivery.isStored { pending.keyless.insert(member) }
       }
-      pending.deliveries[member] = ship(parcel, to: member, for: .write(pending.write.id))
+      pending.deliveries[member] = startDelivery(batch, to: member, for: .write(pending.write.id))
     }
   }
 
   private func isConfirmed(_ delivery: Delivery, _ pending: PendingWrite) -> Bool {
-    // The parts of a parcel may overtake the one with the keys.
-    delivery.isStored && (!delivery.lacksKey || !pending.write.parcel.secrets.isEmpty)
+    // The parts of a batch may overtake the one with the keys.
+    delivery.isStored && (!delivery.lacksKey || !pending.write.batch.secrets.isEmpty)
   }
 
-  /// How many replicas have texts and key. Those with an older program only count if it is known
-  /// that the key exists, or if no other replica can say anything about it.
+  /// Returns the number of replicas that have the texts and the key. Replicas on an older version
+  /// count only if the key is known to exist, or if no other replica can report on it.
   private func confirmations(among deliveries: [Delivery], _ pending: PendingWrite) -> Int {
     let confirmed = deliveries.filter { isConfirmed($0, pending) }
-    if !pending.write.parcel.secrets.isEmpty || confirmed.contains(where: { !$0.isUnchecked }) {
+    if !pending.write.batch.secrets.isEmpty || confirmed.contains(where: { !$0.isUnchecked }) {
       return confirmed.count
     }
     let isDenied = !pending.keyless.isEmpty || deliveries.contains(where: \.lacksKey)
@@ -180,10 +179,10 @@ extension MemoryReplication {
       member == node || !delivery.hasFailed || isReachable(member)
     }
     let isAlone = possible.allSatisfy { $0.0 == node }
-    if write.parcel.secrets.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
+    if write.batch.secrets.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
       let stored = deliveries.count { $0.1.isStored || pending.keyless.contains($0.0) }
       if stored >= majority { return .needsKey }
-      if !write.isQuorum, view.rules >= SpaceKey.rules { return .needsKey }
+      if !write.isQuorum, view.protocolVersion >= SpaceKey.rules { return .needsKey }
     }
     return isAlone || possible.count < needed || write.deadline <= now.instant ? .unavailable : nil
   }

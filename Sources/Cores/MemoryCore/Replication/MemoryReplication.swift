@@ -19,7 +19,7 @@ package import Records
 ///
 /// A step is a function of the state, the event, the time and the `ReplicaStore`, which the core
 /// uses synchronously because a node stores more than fits in RAM. The driver syncs the store
-/// before it carries out the effects. The state is rebuilt from the store after a restart.
+/// before it performs the effects. The state is rebuilt from the store after a restart.
 ///
 /// Invariants:
 /// - **R1** A write is `replicated` only if some node durably has its texts with their key; for a
@@ -35,8 +35,8 @@ package import Records
 /// The simulator checks R1 (`memories-survive`) and R3 (`erased-stays-erased`).
 /// `ReplicaRepairTests` checks R2, R4 and R5, and `ReplicatedWriteTests` checks R6.
 package struct MemoryReplication: Sendable {
-  /// The interval of the work that no event announces.
-  private static let idlePeriod = TimeSpan.seconds(5)
+  /// The interval of periodic work that no event triggers.
+  private static let idleInterval = TimeSpan.seconds(5)
 
   /// This node.
   package let node: NodeID
@@ -73,11 +73,11 @@ package struct MemoryReplication: Sendable {
   /// Applies a durable operation about a whole space or a node. A `tick` must follow.
   package mutating func apply(_ operation: MemoryOperation, at stamp: OperationStamp) {
     guard let space = operation.space else {
-      directory.take(operation, at: stamp)
+      directory.apply(operation, at: stamp)
       return updateCandidates()
     }
     let before = directory.space(space)?.description
-    directory.take(operation, at: stamp)
+    directory.apply(operation, at: stamp)
     audit.unchecked.insert(space)
     if before == nil, audit.cursor != nil, case .describe = operation {
       audit.created.insert(space)
@@ -90,8 +90,8 @@ package struct MemoryReplication: Sendable {
     if isReplica(of: space), !audit.replicated.contains(space) { repair.restart() }
   }
 
-  /// Takes one step. After an error of the store the effects are void, and the core checks
-  /// everything again.
+  /// Handles one event. After a store error the effects must be discarded, and the core rechecks
+  /// everything.
   package mutating func handle(
     _ event: ReplicationEvent, at now: Moment, store: inout some ReplicaStore,
     into effects: inout ReplicationEffects
@@ -119,7 +119,7 @@ package struct MemoryReplication: Sendable {
     }
   }
 
-  /// When the core needs a `tick`, at the latest.
+  /// The latest time for the next `tick`.
   package var nextDeadline: Instant {
     if !audit.isComplete || repair.canContinue { return now.instant }
     let deadlines = [
@@ -129,14 +129,14 @@ package struct MemoryReplication: Sendable {
     return max(now.instant, deadlines.compactMap(\.self).reduce(idleDue, min))
   }
 
-  /// How complete this node's replicas are, as of the latest step.
+  /// The completeness of this node's replicas as of the latest step.
   package var status: ReplicaStatus {
     var status = ReplicaStatus()
     status.isChecked = repair.isVerified && view.isCaughtUp && areLabelsAnnounced
     status.missingCount = repair.missingCount
     status.unavailableCount = repair.unavailable.count + repair.unavailableKeys.count
     if status.unavailableCount > 0 {
-      status.absent = otherMembers.filter { !$0.isReachable || repair.silent.contains($0.node) }
+      status.absent = otherMembers.filter { !$0.isReachable || repair.unresponsive.contains($0.node) }
         .map(\.node)
     }
     status.lostCount = repair.lost.count + repair.undecryptable.count
@@ -148,9 +148,9 @@ package struct MemoryReplication: Sendable {
   // MARK: Placement
 
   /// The replicas of a space, in the order of preference.
-  package func holders(of space: SpaceID) -> [NodeID] {
+  package func replicaSet(of space: SpaceID) -> [NodeID] {
     let description = directory.space(space)?.description
-    return Placement.holders(
+    return Placement.replicas(
       of: space, label: description?.label ?? "", count: Int(description?.holders ?? 0),
       among: candidates)
   }
@@ -158,7 +158,7 @@ package struct MemoryReplication: Sendable {
   /// Whether this node is a replica of a space.
   package func isReplica(of space: SpaceID) -> Bool {
     let description = directory.space(space)?.description
-    return Placement.isHolder(
+    return Placement.isReplica(
       node, of: space, label: description?.label ?? "", count: Int(description?.holders ?? 0),
       among: candidates)
   }
@@ -169,7 +169,7 @@ package struct MemoryReplication: Sendable {
   }
 
   /// The public keys of a space, the earliest first.
-  func namedKeys(of space: SpaceID) -> [Digest] {
+  func publicKeys(of space: SpaceID) -> [Digest] {
     directory.space(space)?.keys ?? []  // order: an array
   }
 
@@ -204,12 +204,12 @@ package struct MemoryReplication: Sendable {
 
   // MARK: Background work
 
-  /// Does a bounded share of everything that is not a reaction to a message.
+  /// Performs a bounded amount of background work.
   private mutating func maintain(
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
     let isIdleDue = idleDue <= now.instant
-    if isIdleDue { idleDue = now.instant + MemoryReplication.idlePeriod }
+    if isIdleDue { idleDue = now.instant + MemoryReplication.idleInterval }
     try expireRequests(&store, &effects)
     try eraseForgotten(&store, &effects)
     try continueAudit(&store, &effects)

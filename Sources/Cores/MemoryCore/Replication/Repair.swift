@@ -1,9 +1,9 @@
 internal import Primitives
 internal import Records
 
-/// The state of anti-entropy: what is to be fetched, and what could not be.
+/// The state of anti-entropy: pending fetches, and items that could not be fetched.
 struct Repair: Sendable {
-  /// How long a text may trail its card before it is fetched: mostly it is on its way.
+  /// The time that a text may trail its card before it is fetched. It is usually in flight.
   private static let fetchDelay = TimeSpan.milliseconds(100)
   /// The longest that later findings postpone the fetch.
   private static let fetchDelayMax = TimeSpan.seconds(1)
@@ -12,18 +12,18 @@ struct Repair: Sendable {
 
   /// One pass over missing keys and texts.
   struct Round: Sendable {
-    /// Whether it covers everything, and not only what was found recently.
+    /// Whether the round covers all missing items rather than only recent ones.
     let isFull: Bool
-    /// What has not been in a page yet.
+    /// The items not yet loaded into a page.
     var keysLeft: [SpaceID]
     var textsLeft: [MemoryReference]
-    /// Where the missing list is read next; only in a full round.
+    /// The cursor in the missing list; only used in a full round.
     var hasMoreRows: Bool
     var lastRow: MemoryID?
-    /// The page: the spaces whose keys are being asked for, and the texts.
+    /// The current page: the spaces whose keys are requested, and the texts.
     var spaces: [SpaceID] = []
     var texts: [MemoryReference] = []
-    /// The members that are yet to be asked for the page, the next one first.
+    /// The members still to query for the page, in order.
     var sources: [NodeID] = []
     /// Whether every member is asked for the page and has responded so far.
     var isConclusive = false
@@ -34,17 +34,17 @@ struct Repair: Sendable {
   /// Whether a full round has ended since the last restart (R4).
   var isVerified = false
   var fullDue: Instant? = .origin
-  /// When `recent` and `recentKeys` are fetched.
+  /// The time at which `recent` and `recentKeys` are fetched.
   var recentDue: Instant?
   private var recentSince = Instant.origin
-  /// When `unavailable` and `unavailableKeys` are asked for again.
+  /// The time at which `unavailable` and `unavailableKeys` are retried.
   var retryDue: Instant?
   var recent: [MemoryReference] = []
   var recentKeys: Set<SpaceID> = []
   /// Replicated spaces of which a key is not stored.
   var keyless: Set<SpaceID> = []
   /// Members that failed to respond in the latest round.
-  var silent: Set<NodeID> = []
+  var unresponsive: Set<NodeID> = []
   /// The length of the missing list: exact after a round, an estimate in between.
   var missingCount = 0
 
@@ -53,12 +53,12 @@ struct Repair: Sendable {
   var unavailableKeys: Set<SpaceID> = []
   /// Texts that no member has.
   var lost: [MemoryID: SpaceID] = [:]
-  /// The public halves of keys that no member has.
+  /// The public keys whose secrets no member has.
   var lostKeys: [SpaceID: [Digest]] = [:]
   /// Stored texts that were encrypted with such a key.
   var undecryptable: [MemoryID: SpaceID] = [:]
 
-  /// Whether the round has work that waits for nothing.
+  /// Whether a round is active and has no request in flight.
   var canContinue: Bool { round.map { $0.request == nil } ?? false }
 
   var nextDeadline: Instant? {
@@ -72,20 +72,20 @@ struct Repair: Sendable {
     fullDue = .origin
   }
 
-  /// Asks again for everything that could not be fetched, because a member has returned.
+  /// Retries all failed fetches after a member has become reachable.
   mutating func retryAll(at now: Instant) {
     retryDue = now
     if !lost.isEmpty || !lostKeys.isEmpty { fullDue = min(fullDue ?? now, now) }
   }
 
-  mutating func want(_ memories: [MemoryReference], at now: Instant) {
+  mutating func requestTexts(_ memories: [MemoryReference], at now: Instant) {
     guard !memories.isEmpty else { return }
     guard recent.count + memories.count <= Repair.recentMax else { return restart() }
     recent += memories
     scheduleFetch(at: now)
   }
 
-  mutating func wantKeys(of space: SpaceID, at now: Instant) {
+  mutating func requestKeys(of space: SpaceID, at now: Instant) {
     keyless.insert(space)
     recentKeys.insert(space)
     scheduleFetch(at: now)
@@ -97,7 +97,7 @@ struct Repair: Sendable {
   }
 
   /// Records that the text which a card names is stored.
-  mutating func noteStored(_ text: EncryptedContent) {
+  mutating func recordStored(_ text: EncryptedContent) {
     abandon(text.memory)
     if lostKeys[text.space]?.contains(where: text.isEncrypted) == true {
       undecryptable[text.memory] = text.space

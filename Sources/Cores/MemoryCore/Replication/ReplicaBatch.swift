@@ -3,13 +3,12 @@ package import Primitives
 package import Records
 package import Wire
 
-/// Texts and keys on their way from one holder of a space to another.
+/// Texts and keys sent from one replica of a space to another.
 package struct ReplicaBatch: Hashable, Sendable {
   /// A secret of a space.
   package struct Key: Hashable, Sendable {
-    /// The space.
     package let space: SpaceID
-    /// What its keys are derived from.
+    /// The seed from which the key pair is derived.
     package let seed: Digest
 
     package init(space: SpaceID, seed: Digest) {
@@ -18,20 +17,17 @@ package struct ReplicaBatch: Hashable, Sendable {
     }
   }
 
-  /// Bytes of texts in one parcel, unless a single one has more.
+  /// The limit on text bytes per batch, unless a single text is larger.
   package static let textBytesMax = 3 << 18
 
-  /// Keys, and texts, that a decoder accepts in one parcel.
+  /// The maximum number of keys, and of texts, that a decoder accepts in one batch.
   static let countMax = 4_096
 
-  /// Secrets.
   package var secrets: [Key] = []
-  /// Texts, sealed.
   package var texts: [EncryptedContent] = []
 
   package init() {}
 
-  /// Whether there is nothing in it.
   package var isEmpty: Bool { secrets.isEmpty && texts.isEmpty }
 
   /// The spaces that it concerns, ascending.
@@ -40,7 +36,7 @@ package struct ReplicaBatch: Hashable, Sendable {
   /// The size of its texts.
   package var byteCount: Int { texts.reduce(0) { $0 + $1.bytes.count } }
 
-  /// The parcel in parts that fit one message each.
+  /// The batch split into parts that fit one message each.
   package var parts: [ReplicaBatch] {
     var parts: [ReplicaBatch] = []
     var (secrets, texts) = (secrets[...], texts[...])
@@ -64,16 +60,15 @@ package struct ReplicaBatch: Hashable, Sendable {
   package func needsConfirmation(isQuorum: Bool) -> Bool { isQuorum || secrets.isEmpty }
 }
 
-/// What a holder of spaces lacks.
+/// A replica's request for missing keys and texts.
 package struct ReplicaFetch: Hashable, Sendable {
-  /// Spaces whose keys it lacks.
+  /// Spaces whose keys are missing.
   package var spaces: [SpaceID] = []
-  /// Memories whose texts it lacks.
+  /// Memories whose texts are missing.
   package var texts: [MemoryID] = []
 
   package init() {}
 
-  /// Whether it lacks nothing.
   package var isEmpty: Bool { spaces.isEmpty && texts.isEmpty }
 }
 
@@ -109,7 +104,7 @@ extension ReplicaBatch: WireCodable {
 }
 
 extension ReplicaFetch: WireCodable {
-  /// Names in one request at most.
+  /// The maximum number of ids of each kind in one request.
   package static let countMax = 1_000
 
   package func encode(into writer: inout WireWriter) {

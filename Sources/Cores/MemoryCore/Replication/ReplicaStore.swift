@@ -4,9 +4,7 @@ package import Records
 
 /// A memory together with its space.
 package struct MemoryReference: Hashable, Sendable {
-  /// The memory.
   package let memory: MemoryID
-  /// Its space.
   package let space: SpaceID
 
   package init(_ memory: MemoryID, in space: SpaceID) {
@@ -19,9 +17,8 @@ package struct MemoryReference: Hashable, Sendable {
 package struct MemoryFact: Sendable {
   /// Its position in this node's order of arrival, from 1.
   package let row: Int64
-  /// The operation; `nil` if this program cannot decode it.
+  /// The operation; `nil` if this version cannot decode it.
   package let operation: MemoryOperation?
-  /// Its timestamp.
   package let stamp: OperationStamp
 
   package init(row: Int64, operation: MemoryOperation?, stamp: OperationStamp) {
@@ -38,23 +35,23 @@ package struct MemoryFact: Sendable {
 package protocol ReplicaStore {
   /// The facts after a row, in order. Their spaces' descriptions were applied to the core before.
   func facts(after row: Int64, limit: Int) throws -> [MemoryFact]
-  /// The facts that decide which card of a memory counts and whether it is forgotten.
+  /// The facts that decide which card of a memory wins and whether it is forgotten.
   func facts(about memory: MemoryReference) throws -> [MemoryFact]
-  /// Every memory of a space that a fact names.
-  func namedMemories(in space: SpaceID) throws -> [MemoryID]
+  /// Returns every memory of a space that a fact refers to.
+  func referencedMemories(in space: SpaceID) throws -> [MemoryID]
 
   /// A text; `nil` if it is not stored.
   func text(of memory: MemoryID) throws -> EncryptedContent?
   /// The first memories of a space whose texts are stored.
   func memories(of space: SpaceID, limit: Int) throws -> [MemoryID]
-  /// The texts that are stored behind a name, of whatever space, ascending.
+  /// Returns the stored texts of all spaces after an id, ascending.
   func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference]
-  /// Stores texts whose names are free, and removes all of them from the missing list.
+  /// Stores texts whose ids are unused, and removes all of them from the missing list.
   mutating func keep(_ texts: [EncryptedContent]) throws
   /// Deletes texts and their entries in the missing list.
   mutating func drop(_ memories: [MemoryID]) throws
   /// Deletes some texts that expired before a time; returns whether there may be more.
-  mutating func dropEnded(before milliseconds: UInt64, limit: Int) throws -> Bool
+  mutating func dropExpired(before milliseconds: UInt64, limit: Int) throws -> Bool
   /// Removes every trace of deleted texts from the files.
   mutating func purge() throws
 

@@ -1,7 +1,7 @@
 package import Operations
 package import Records
 
-/// The outputs of `MemoryReplication`. The driver syncs the store before it carries them out.
+/// The outputs of `MemoryReplication`. The driver syncs the store before it performs them.
 package struct ReplicationEffects: Sendable {
   /// Requests to send. One that gets no response times out in the core.
   package var requests: [(id: UInt64, node: NodeID, request: ReplicaRequest)] = []
@@ -9,7 +9,7 @@ package struct ReplicationEffects: Sendable {
   package var responses: [(token: UInt64, body: [UInt8]?)] = []
   /// Results of writes.
   package var outcomes: [(write: UInt64, outcome: ReplicaOutcome)] = []
-  /// Operations for this node's lane. They are repeated until they have been applied.
+  /// Operations for this node's lane. They are resubmitted until they have been applied.
   package var operations: [MemoryOperation] = []
   /// Spaces whose stored keys changed.
   package var changedKeys: [SpaceID] = []
@@ -17,7 +17,7 @@ package struct ReplicationEffects: Sendable {
   package init() {}
 }
 
-/// How complete a node's replicas are.
+/// The completeness of a node's replicas.
 package struct ReplicaStatus: Hashable, Sendable {
   /// Whether every text and key that the node should store was looked for since it caught up and
   /// since the placement last changed.
@@ -32,7 +32,7 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var lostCount = 0
   /// Whether the node is an edge, so that it hands over everything.
   package var isLeaving = false
-  /// Spaces of which it stores something that belongs on other nodes.
+  /// Spaces with local data that belongs on other nodes.
   package var surplusCount = 0
 
   /// The status of a node that has not checked anything.
@@ -43,7 +43,7 @@ package struct ReplicaStatus: Hashable, Sendable {
     isChecked && unavailableCount == 0 && !(isLeaving && surplusCount > 0)
   }
 
-  /// Whether the node can be removed without taking a text or key with it.
+  /// Whether the node can be removed without losing a text or key.
   package var isHandedOver: Bool { isLeaving && isChecked && surplusCount == 0 }
 }
 
@@ -55,8 +55,8 @@ package struct ReplicationCounters: Hashable, Sendable {
   package var textsSent: UInt64 = 0
   /// Texts that were deleted because no card names them.
   package var orphansDeleted: UInt64 = 0
-  /// Parcels that were not sent because too much was queued for a member.
-  package var parcelsDropped: UInt64 = 0
+  /// Batches dropped because a member's send queue was full.
+  package var batchesDropped: UInt64 = 0
 
   package init() {}
 }

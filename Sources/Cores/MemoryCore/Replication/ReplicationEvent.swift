@@ -17,7 +17,6 @@ package enum ReplicationEvent: Sendable {
 
 /// A member of the cluster that is not removed.
 package struct ReplicaMember: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
   /// Its lanes, which carry its labels.
   package let lanes: [LaneID]
@@ -34,7 +33,7 @@ package struct ReplicaMember: Hashable, Sendable {
   }
 }
 
-/// What replication needs to know about the cluster and its own node.
+/// The state of the cluster and the local node that replication depends on.
 package struct ReplicaView: Hashable, Sendable {
   /// The members, ascending, this node included.
   package var members: [ReplicaMember]
@@ -42,21 +41,21 @@ package struct ReplicaView: Hashable, Sendable {
   package var ownLane: LaneID?
   /// The labels in this node's configuration.
   package var labels: [String]
-  /// The protocol version in force.
-  package var rules: UInt16
+  /// The active protocol version.
+  package var protocolVersion: UInt16
   /// Whether lanes and Raft log have caught up, so that cards and members are current.
   package var isCaughtUp: Bool
   /// An instant such that this node has every bundle that any member had then.
   package var completeAsOf: Instant?
 
   package init(
-    members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [], rules: UInt16 = 0,
+    members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [], protocolVersion: UInt16 = 0,
     isCaughtUp: Bool = false, completeAsOf: Instant? = nil
   ) {
     self.members = members
     self.ownLane = ownLane
     self.labels = labels
-    self.rules = rules
+    self.protocolVersion = protocolVersion
     self.isCaughtUp = isCaughtUp
     self.completeAsOf = completeAsOf
   }
@@ -67,15 +66,14 @@ package struct ReplicaWrite: Sendable {
   /// The driver's identifier, which the outcome carries.
   package let id: UInt64
   /// Texts and keys of one space, as `stage` returned them.
-  package let parcel: ReplicaBatch
+  package let batch: ReplicaBatch
   /// Whether a majority of the replicas must store it.
   package let isQuorum: Bool
-  /// When it fails.
   package let deadline: Instant
 
-  package init(id: UInt64, parcel: ReplicaBatch, isQuorum: Bool, deadline: Instant) {
+  package init(id: UInt64, batch: ReplicaBatch, isQuorum: Bool, deadline: Instant) {
     self.id = id
-    self.parcel = parcel
+    self.batch = batch
     self.isQuorum = isQuorum
     self.deadline = deadline
   }
@@ -93,15 +91,14 @@ package enum ReplicaOutcome: Hashable, Sendable {
 
 /// A request between replicas.
 package struct ReplicaRequest: Hashable, Sendable {
-  /// What is asked.
+  /// The request type.
   package enum Kind: Hashable, Sendable {
     /// Store a `ReplicaBatch`.
     case keep
-    /// Return the `ReplicaFetch`.
+    /// Return the items listed in a `ReplicaFetch`.
     case fetch
   }
 
-  /// What is asked.
   package let kind: Kind
   /// The encoded argument.
   package let body: [UInt8]

@@ -5,7 +5,7 @@ package import Records
 
 /// A `ReplicaStore` in RAM with a model of durability, for simulations and tests.
 package struct VolatileReplicaStore: ReplicaStore, Sendable {
-  /// What a crash rolls back to the last sync.
+  /// The state that a crash rolls back to the last sync.
   private struct Texts: Sendable {
     var stored = SortedMap<MemoryID, EncryptedContent>()
     var missing = SortedMap<MemoryID, SpaceID>()
@@ -21,7 +21,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
 
   package init() {}
 
-  /// A stand-in for encryption, which is random: the header of a sealed text, then `body` as it is.
+  /// Returns a deterministic fake ciphertext: a real header followed by `body` in plaintext.
   package static func text(
     _ memory: MemoryID, in space: SpaceID, to publicKey: Digest, body: [UInt8]
   ) -> EncryptedContent {
@@ -60,7 +60,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
     (factsByMemory[memory.memory] ?? []).filter { $0.operation?.space == memory.space }
   }
 
-  package func namedMemories(in space: SpaceID) -> [MemoryID] {
+  package func referencedMemories(in space: SpaceID) -> [MemoryID] {
     Set(log.compactMap { $0.operation?.space == space ? $0.operation?.memory : nil }).sorted()
   }
 
@@ -92,11 +92,11 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
     }
   }
 
-  package mutating func dropEnded(before milliseconds: UInt64, limit: Int) -> Bool {
-    let ended = texts.expiring.entries.filter { $0.value < milliseconds }.prefix(limit).map(\.key)
-    for memory in ended { texts.expiring[memory] = nil }
-    drop(ended)
-    return ended.count == limit
+  package mutating func dropExpired(before milliseconds: UInt64, limit: Int) -> Bool {
+    let expired = texts.expiring.entries.filter { $0.value < milliseconds }.prefix(limit).map(\.key)
+    for memory in expired { texts.expiring[memory] = nil }
+    drop(expired)
+    return expired.count == limit
   }
 
   package mutating func purge() { sync() }

@@ -59,7 +59,7 @@ package final class ArchivedMemories {
         if let memory = fact.operation.memory, let space = fact.operation.space {
           try index.add(fact, about: memory, in: space)
         } else {
-          directory.take(fact.operation, at: fact.stamp)
+          directory.apply(fact.operation, at: fact.stamp)
         }
       }
     }

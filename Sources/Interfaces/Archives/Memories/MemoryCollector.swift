@@ -88,7 +88,7 @@ package final class MemoryCollector {
       } else if fact.operation.namesKey, let space = fact.operation.space {
         // The live tables of a node that crashed can lag behind its ledger.
         try loadDirectory()
-        directory?.take(fact.operation, at: fact.stamp)
+        directory?.apply(fact.operation, at: fact.stamp)
         keyedSpaces.insert(space)
       }
     }
@@ -231,7 +231,7 @@ package final class MemoryCollector {
   private func loadDirectory() throws {
     guard directory == nil else { return }
     var loaded = SpaceDirectory()
-    try source.forEachSpaceFact { loaded.take($0.operation, at: $0.stamp) }
+    try source.forEachSpaceFact { loaded.apply($0.operation, at: $0.stamp) }
     directory = loaded
   }
 }

@@ -66,9 +66,9 @@ extension SpaceDirectory {
     guard !isForgotten(space) else { return nil }
     var contents = SpaceContents(space: space, owner: self.space(space)?.owner)
     for fact in facts where fact.operation.space == space {
-      contents.take(fact.operation, at: fact.stamp)
+      contents.apply(fact.operation, at: fact.stamp)
     }
-    guard let summary = contents.memory(memory), !summary.isGone(at: milliseconds) else {
+    guard let summary = contents.memory(memory), !summary.isObsolete(at: milliseconds) else {
       return nil
     }
     return summary.card

@@ -63,12 +63,12 @@ extension Evaluation {
       let votes = labels.map { label in question.answers.count { $0.label == label } }
       let cells = [outcomes.nodes[index], outcomes.estimate[index]].map { shares in
         let best = shares.indices.max { (shares[$0], votes[$0]) < (shares[$1], votes[$1]) } ?? 0
-        return (text: crowd.labelTexts[labels[best]], share: shares[best])
+        return (text: crowd.labelTexts[labels[best]], millionths: shares[best])
       }
       let fields =
         [question.name, "\(question.answers.count)", cells[0].text]
-        + [FigureValue.decimal(cells[0].share, 4).text, cells[0].share * 3 > 2 ? "yes" : "no"]
-        + [cells[1].text, FigureValue.decimal(cells[1].share, 4).text]
+        + [FigureValue.decimal(cells[0].millionths, 4).text, cells[0].millionths * 3 > 2 ? "yes" : "no"]
+        + [cells[1].text, FigureValue.decimal(cells[1].millionths, 4).text]
         + [question.truth.map { crowd.labelTexts[$0] } ?? ""]
       lines.append(fields.map(Evaluation.field).joined(separator: ","))
     }

@@ -77,7 +77,7 @@ extension MemoryReplicator {
     }
     return ReplicaView(
       members: members, ownLane: swarm.ask { $0.gossip.ownLane },
-      labels: swarm.configuration.settings.labels, rules: swarm.rules,
+      labels: swarm.configuration.settings.labels, protocolVersion: swarm.rules,
       isCaughtUp: node.catchUp.isCaughtUp, completeAsOf: node.catchUp.completeAsOf)
   }
 
@@ -194,7 +194,7 @@ extension MemoryReplicator {
       self?.driver.writes[id] = nil
       completion(outcome)
     }
-    let write = ReplicaWrite(id: id, parcel: parcel, isQuorum: isQuorum, deadline: deadline)
+    let write = ReplicaWrite(id: id, batch: parcel, isQuorum: isQuorum, deadline: deadline)
     step(.write(write)) { [self] effects in
       if effects == nil { end(id, .unavailable) }
     }

@@ -250,6 +250,6 @@ extension MemoryCounters: MetricSource {
       "Memory contents deleted because their write never completed.", \.replication.orphansDeleted),
     "swarmoracle_memory_parcels_dropped_total": Metric(
       "Batches of memory contents dropped because a peer's queue was full.",
-      \.replication.parcelsDropped),
+      \.replication.batchesDropped),
   ]
 }
