@@ -50,13 +50,13 @@ extension SwarmEvent {
     case .syncAwaited: 0x114
     case .comparePeer(let node): 0x10e ^ (node?.key.words.0 ?? 0) << 16
     case .submit(let write, _, _, _, _): 0x108 + write.value << 16
-    case .follow(let write, _, _, _): 0x109 + write.value << 16
+    case .awaitLevel(let write, _, _, _): 0x109 + write.value << 16
     case .durable(let sequence): 0x10a + sequence << 16
     case .headerLoaded(let header, _): header.digest.words.0
-    case .answersFound(let found): 0x111 + UInt64(found.count) << 16
-    case .snapshotKept(let cut): 0x10f + UInt64(cut.count) << 16
+    case .answersLoaded(let found): 0x111 + UInt64(found.count) << 16
+    case .snapshotRetained(let cut): 0x10f + UInt64(cut.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
-    case .courses(let courses): 0x112 + UInt64(courses.underWay.count) << 16
+    case .phases(let courses): 0x112 + UInt64(courses.underWay.count) << 16
     case .expired(let page): 0x113 + page.nextHeight << 16
     case .finality(let event): event.auditTag
     case .deadline: NodeEvent.deadline.auditTag
@@ -67,7 +67,7 @@ extension SwarmEvent {
   /// One line for the trace.
   var traceText: String {
     switch self {
-    case .cluster(let view): "hears of \(view.members.count) members by rules \(view.rules)"
+    case .cluster(let view): "hears of \(view.members.count) members by rules \(view.protocolVersion)"
     case .connected(let peer, let node): NodeEvent.connected(peer, node).traceText
     case .disconnected(let peer): NodeEvent.disconnected(peer).traceText
     case .received(let message, let peer): "hears from peer \(peer.value): \(message.traceText)"
@@ -84,16 +84,16 @@ extension SwarmEvent {
     case .comparePeer(let node): "compares with \(node?.key.short ?? "anyone")"
     case .submit(let write, let operations, let level, _, _):
       "takes write \(write.value) of \(operations.count) for \(level.rawValue)"
-    case .follow(let write, let position, let level, _):
+    case .awaitLevel(let write, let position, let level, _):
       "waits as \(write.value) for \(position.number) at \(level.rawValue)"
     case .durable(let sequence): "is durable through step \(sequence)"
     case .headerLoaded(let header, _): "loaded header \(header.header.number)"
-    case .answersFound(let found): "has read answers at rest, asked for by \(found.count) names"
-    case .snapshotKept(let cut): "serves snapshots from a cut of \(cut.count) lanes on"
+    case .answersLoaded(let found): "has read answers at rest, asked for by \(found.count) names"
+    case .snapshotRetained(let cut): "serves snapshots from a cut of \(cut.count) lanes on"
     case .pruned(let heads):
       "has let go of "
         + heads.map { "\($0.lane.digest.short)/\($0.number)" }.joined(separator: " ")
-    case .courses(let courses): "hears how \(courses.underWay.count) questions go on"
+    case .phases(let courses): "hears how \(courses.underWay.count) questions go on"
     case .expired(let page): "follows the tombstones below height \(page.nextHeight)"
     case .finality(let event): event.traceText
     case .deadline: NodeEvent.deadline.traceText

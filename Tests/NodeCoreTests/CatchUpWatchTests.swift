@@ -5,7 +5,7 @@ import Primitives
 import Records
 import Testing
 
-/// When a node counts as caught up with the lanes and the Raft log.
+/// The conditions under which a node counts as caught up with the lanes and the Raft log.
 struct CatchUpWatchTests {
   private var watch = CatchUpWatch()
   private var cluster: Cluster
@@ -20,12 +20,12 @@ struct CatchUpWatchTests {
     (follower, third) = ((leader + 1) % 3, (leader + 2) % 3)
   }
 
-  private mutating func look() -> CatchUpWatch.Lag? {
-    watch.look(at: cluster.machines[follower], now: cluster.now)
+  private mutating func check() -> CatchUpWatch.Lag? {
+    watch.check(at: cluster.machines[follower], now: cluster.now)
   }
 
-  /// Lets a peer tell the follower how far it holds a lane that the follower lacks.
-  private mutating func greet(from peer: Int, bundles: UInt64 = 0) {
+  /// Delivers a hello to the follower with the peer's progress in a lane that the follower lacks.
+  private mutating func receiveHello(from peer: Int, bundles: UInt64 = 0) {
     let id = ClusterID(digest: Digest(words: 1, 2, 3, 4))
     let lane = LaneID(digest: Digest(words: 9, 9, 9, 9))
     let hello = GossipMessage.Hello(
@@ -36,42 +36,42 @@ struct CatchUpWatchTests {
       .swarm(.main, .received(.hello(hello), from: cluster.peer(follower, peer))), at: follower)
   }
 
-  @Test func `a node that has not heard a leader has not caught up`() throws {
+  @Test func `a node that has not heard from a leader is not caught up`() throws {
     var fresh = CatchUpWatch()
-    #expect(fresh.look(at: try Cluster(3).machines[0], now: .origin) == .raftLog)
+    #expect(fresh.check(at: try Cluster(3).machines[0], now: .origin) == .raftLog)
   }
 
-  @Test mutating func `a node that has just started needs enough voters without itself`() {
-    #expect(look() == .peers(heard: 0, needed: 2))
-    greet(from: leader)
-    #expect(look() == .peers(heard: 1, needed: 2))
+  @Test mutating func `a newly started node needs a quorum of voters other than itself`() {
+    #expect(check() == .peers(reported: 0, needed: 2))
+    receiveHello(from: leader)
+    #expect(check() == .peers(reported: 1, needed: 2))
     #expect(!watch.isCaughtUp && watch.completeAsOf == nil)
-    greet(from: third)
-    #expect(look() == nil)
+    receiveHello(from: third)
+    #expect(check() == nil)
     #expect(watch.isCaughtUp && watch.completeAsOf == cluster.now)
   }
 
-  @Test mutating func `it waits for what peers have, and a peer that leaves does not count`() {
-    greet(from: leader)
-    greet(from: third, bundles: 3)
-    #expect(look() == .lanes)
+  @Test mutating func `a node waits for its peers' bundles, and disconnected peers do not count`() {
+    receiveHello(from: leader)
+    receiveHello(from: third, bundles: 3)
+    #expect(check() == .lanes)
     cluster.handle(.disconnected(cluster.peer(follower, third)), at: follower)
-    #expect(look() == .peers(heard: 1, needed: 2))
+    #expect(check() == .peers(reported: 1, needed: 2))
   }
 
-  @Test mutating func `it catches up again after a partition, with its own disk as one copy`() {
-    for peer in [leader, third] { greet(from: peer) }
-    #expect(look() == nil)
+  @Test mutating func `a node catches up after a partition, counting its own disk as one copy`() {
+    for peer in [leader, third] { receiveHello(from: peer) }
+    #expect(check() == nil)
     let complete = watch.completeAsOf
     cluster.handle(.disconnected(cluster.peer(follower, third)), at: follower)
     cluster.isolated = [follower]
     cluster.advance(milliseconds: 3_000)
-    #expect(look() == nil)
+    #expect(check() == nil)
     cluster.advance(milliseconds: 3_000)
-    #expect(look() == .raftLog)
+    #expect(check() == .raftLog)
     cluster.isolated = []
     cluster.advance(milliseconds: 2_000)
-    #expect(look() == nil)
+    #expect(check() == nil)
     #expect(watch.completeAsOf == complete)
   }
 }

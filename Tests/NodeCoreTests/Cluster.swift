@@ -10,25 +10,25 @@ import Records
 import SwarmState
 import Testing
 
-/// Some nodes' machines in one process: messages and disks are immediate, unless a test holds them
-/// back.
+/// Several node state machines in one process. Messages and disk writes complete immediately unless
+/// a test blocks them.
 struct Cluster {
   var machines: [NodeMachine] = []
   let ids: [NodeID]
   var now = Instant.origin
-  /// Nodes that nobody reaches and that reach nobody.
+  /// Nodes that are partitioned from all others.
   var isolated: Set<Int> = []
-  /// Nodes whose control log's disk takes for ever.
+  /// Nodes whose Raft log writes never complete.
   var stalled: Set<Int> = []
-  /// Messages that are lost on their way: from, to, message.
+  /// Whether to drop a message, given its sender, its receiver and the message.
   var isLost: (Int, Int, ControlMessage) -> Bool = { _, _, _ in false }
   var replies: [UInt64: ControlReply] = [:]
   var disconnects: [(node: Int, reason: String)] = []
   private var effects: [NodeEffects]
 
-  /// Makes the nodes. The last `edgeCount` are no founders, and are started as edges.
+  /// Creates the nodes. The last `edgeCount` are not initial members, and start as edges.
   init(
-    _ count: Int, lives: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil, rules: UInt16 = 1,
+    _ count: Int, incarnations: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil, protocolVersion: UInt16 = 1,
     edgeCount: Int = 0
   ) throws {
     let keys = (0..<count).map { SigningKey(seed: Digest(words: 7, 7, 7, UInt64($0))) }
@@ -40,31 +40,31 @@ struct Cluster {
         MemberAttributes(
           address: "n\(index)", apiAddress: "", region: "", zone: "",
           role: index < count - edgeCount ? .voter : .edge,
-          protocolVersion: rules == 1 ? 1 : ProtocolVersion.latest))
+          protocolVersion: protocolVersion == 1 ? 1 : ProtocolVersion.latest))
       var control = ControlPlaneConfiguration(
         node: ids[index], cluster: cluster, founders: ids.dropLast(edgeCount),
         attributes: attributes,
         seed: UInt64(index + 1))
       control.commandsMax = 8
-      control.firstRules = rules
+      control.initialVersion = protocolVersion
       let swarm = SwarmConfiguration(
         key: key, epoch: Identifier(high: 1, low: UInt64(index)), cluster: cluster,
         swarm: SwarmID(named: "tests", in: cluster), seed: UInt64(index))
       let start = Cluster.moment(.origin)
       var stored = SwarmRecovery()
-      for (place, edge) in ids.suffix(edgeCount).enumerated() {
+      for (edgeIndex, edge) in ids.suffix(edgeCount).enumerated() {
         let announcement = MemberAnnouncement(
           node: edge, role: .learner, transportAddress: "192.0.2.1:1",
           apiAddress: "http://192.0.2.1:2")
         let stamp = OperationStamp(
           time: HybridTime(milliseconds: 1, counter: 0), lane: LaneID(digest: .zero), number: 1,
-          index: place)
+          index: edgeIndex)
         var rows: [Row] = []
         stored.tables.apply(SwarmOperation.announce(announcement).encoded, at: stamp, into: &rows)
       }
       machines.append(
         try NodeMachine(
-          control, recovery: recoveries?[index] ?? ControlRecovery(raftIncarnation: lives?[index] ?? 0),
+          control, recovery: recoveries?[index] ?? ControlRecovery(raftIncarnation: incarnations?[index] ?? 0),
           main: SwarmMachine(swarm, recovery: stored, at: start), at: start))
     }
     for from in 0..<count {
@@ -93,39 +93,39 @@ struct Cluster {
     machines[index].handle(event, at: Cluster.moment(now), into: &effects[index])
   }
 
-  /// Hands everything over until nobody has anything more to say.
+  /// Performs effects until all nodes are idle.
   mutating func pump() {
     for _ in 0..<200 {
-      var isQuiet = true
+      var isIdle = true
       for index in machines.indices {
         handle(.turnEnded, at: index)
-        isQuiet = carryOut(index) && isQuiet
+        isIdle = performEffects(index) && isIdle
       }
-      if isQuiet { return }
+      if isIdle { return }
     }
     Issue.record("the nodes never fall silent")
   }
 
-  private mutating func carryOut(_ index: Int) -> Bool {
-    let taken = effects[index]
+  private mutating func performEffects(_ index: Int) -> Bool {
+    let pending = effects[index]
     effects[index].removeAll()
-    var isQuiet = true
-    if let batch = taken.main.batch {
+    var isIdle = true
+    if let batch = pending.main.batch {
       handle(.swarm(.main, .durable(through: batch.sequence)), at: index)
-      isQuiet = false
+      isIdle = false
     }
-    if let write = taken.control.write, !stalled.contains(index) {
+    if let write = pending.control.write, !stalled.contains(index) {
       handle(.control(.persisted(through: write.sequence)), at: index)
-      isQuiet = false
+      isIdle = false
     }
-    for (request, reply) in taken.control.replies {
+    for (request, reply) in pending.control.replies {
       #expect(replies[request.value] == nil, "request \(request.value) is answered twice")
       replies[request.value] = reply
     }
-    for disconnect in taken.control.disconnects {
+    for disconnect in pending.control.disconnects {
       disconnects.append((index, "\(disconnect.reason)"))
     }
-    for send in taken.control.sends {
+    for send in pending.control.sends {
       let to = node(index, send.peer)
       if isolated.contains(index) || isolated.contains(to) || isLost(index, to, send.message) {
         continue
@@ -133,12 +133,12 @@ struct Cluster {
       handle(
         .control(
           .received(send.message, from: peer(to, index), isDatagram: send.isDatagram)), at: to)
-      isQuiet = false
+      isIdle = false
     }
-    return isQuiet
+    return isIdle
   }
 
-  /// What a node's control log would start from after a crash.
+  /// Returns the Raft state that a node would recover after a crash.
   func recovery(of index: Int) -> ControlRecovery {
     let raft = machines[index].control.raft
     var recovery = ControlRecovery(raftIncarnation: raft.member.incarnation)
@@ -147,7 +147,7 @@ struct Cluster {
     return recovery
   }
 
-  /// Lets time pass in steps of a millisecond, calling deadlines as they come.
+  /// Advances the clock in steps of a millisecond, handling deadlines as they expire.
   mutating func advance(milliseconds: UInt64) {
     for _ in 0..<milliseconds {
       now = now + .milliseconds(1)
@@ -162,7 +162,7 @@ struct Cluster {
     }
   }
 
-  /// Lets time pass until somebody leads and can take commands; who it is.
+  /// Advances the clock until a leader can accept commands, and returns its index.
   mutating func elect() throws -> Int {
     for _ in 0..<200 {
       let leaders = machines.indices.filter {
@@ -179,24 +179,24 @@ struct Cluster {
   }
 
   mutating func submit(
-    _ request: UInt64, _ operation: ControlOperation, at index: Int, patience: UInt64 = 2_000
+    _ request: UInt64, _ operation: ControlOperation, at index: Int, timeout: UInt64 = 2_000
   ) {
     handle(
       .control(
         .submit(
-          ControlRequestID(request), operation, name: nil,
-          deadline: now + .milliseconds(patience))), at: index)
+          ControlRequestID(request), operation, idempotencyKey: nil,
+          deadline: now + .milliseconds(timeout))), at: index)
     pump()
   }
 
   mutating func read(
     _ request: UInt64, _ query: ControlQuery, _ level: ControlReadLevel, at index: Int,
-    patience: UInt64 = 2_000
+    timeout: UInt64 = 2_000
   ) {
     handle(
       .control(
         .read(
-          ControlRequestID(request), query, level, deadline: now + .milliseconds(patience))),
+          ControlRequestID(request), query, level, deadline: now + .milliseconds(timeout))),
       at: index)
     pump()
   }
@@ -205,10 +205,10 @@ struct Cluster {
     .put(key: try #require(ControlName(key)), value: Array(value.utf8))
   }
 
-  /// The value that a reply shows.
+  /// Returns the value in the reply to a read.
   func value(_ request: UInt64) -> String? {
-    guard case .answer(let answer, _) = replies[request],
-      case .entry(let entry?) = answer.content
+    guard case .answer(let response, _) = replies[request],
+      case .entry(let entry?) = response.content
     else { return nil }
     return String(decoding: entry.value, as: UTF8.self)
   }

@@ -8,12 +8,12 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `What an attack on the control plane found` {
-  @Test func `two connections within a turn make one greeting`() throws {
+@Suite struct ControlPlaneRegressionTests {
+  @Test func `two connections within one iteration send one hello`() throws {
     var cluster = try Cluster(2)
-    var greetings = 0
+    var hellos = 0
     cluster.isLost = { _, _, message in
-      if case .hello = message { greetings += 1 }
+      if case .hello = message { hellos += 1 }
       return false
     }
     for (node, other) in [(0, 1), (1, 0)] {
@@ -24,21 +24,21 @@ import Wire
       }
     }
     cluster.pump()
-    #expect(greetings == 2)
+    #expect(hellos == 2)
     #expect(cluster.disconnects.isEmpty)
   }
 
-  @Test func `a command that was lost is sent again although others were sent before it`() throws {
+  @Test func `every lost command is resent, not only the oldest`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let entrance = (leader + 1) % 3
+    let follower = (leader + 1) % 3
     cluster.advance(milliseconds: 200)
     cluster.isLost = { _, _, message in
       if case .forward = message { true } else { false }
     }
-    cluster.submit(1, try Cluster.put("a", "1"), at: entrance, patience: 30_000)
+    cluster.submit(1, try Cluster.put("a", "1"), at: follower, timeout: 30_000)
     cluster.advance(milliseconds: 500)
-    cluster.submit(2, try Cluster.put("b", "1"), at: entrance, patience: 30_000)
+    cluster.submit(2, try Cluster.put("b", "1"), at: follower, timeout: 30_000)
     cluster.isLost = { _, _, _ in false }
     cluster.advance(milliseconds: 1_100)
     for request in [UInt64(1), 2] {
@@ -49,26 +49,26 @@ import Wire
     }
   }
 
-  @Test func `a command that is stuck stops others before the state has to refuse them`() throws {
+  @Test func `a stuck command causes backpressure before the state machine rejects others`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let entrance = (leader + 1) % 3
+    let follower = (leader + 1) % 3
     cluster.advance(milliseconds: 200)
     cluster.isLost = { _, _, message in
       if case .forward = message { true } else { false }
     }
-    cluster.submit(1, try Cluster.put("a", "1"), at: entrance)
+    cluster.submit(1, try Cluster.put("a", "1"), at: follower)
     cluster.isLost = { _, _, _ in false }
     for request in 2...9 {
-      cluster.submit(UInt64(request), try Cluster.put("b", "1"), at: entrance)
+      cluster.submit(UInt64(request), try Cluster.put("b", "1"), at: follower)
     }
     #expect(cluster.replies[9] == .overloaded)
   }
 
-  @Test func `leaders that are both to go hand over to one that stays`() throws {
+  @Test func `a demoted leader transfers leadership to a voter that is not being demoted`() throws {
     var cluster = try Cluster(5)
     _ = try cluster.elect()
-    // Those whom a leader would take for the best successor.
+    // The order in which a leader prefers successors.
     let order = cluster.ids.indices.sorted {
       RaftMember(node: cluster.ids[$0], incarnation: 0).id < RaftMember(node: cluster.ids[$1], incarnation: 0).id
     }
@@ -80,12 +80,12 @@ import Wire
     cluster.handle(
       .control(
         .submit(
-          ControlRequestID(1), .setMember(cluster.ids[order[0]], role: .learner), name: nil,
+          ControlRequestID(1), .setMember(cluster.ids[order[0]], role: .learner), idempotencyKey: nil,
           deadline: cluster.now + .seconds(5))), at: leader)
     cluster.handle(
       .control(
         .submit(
-          ControlRequestID(2), .setMember(cluster.ids[order[1]], role: .learner), name: nil,
+          ControlRequestID(2), .setMember(cluster.ids[order[1]], role: .learner), idempotencyKey: nil,
           deadline: cluster.now + .seconds(5))), at: leader)
     cluster.pump()
     let term = cluster.machines[leader].control.raft.term
@@ -96,7 +96,7 @@ import Wire
     #expect(raft.term <= term + 2)
   }
 
-  @Test func `a voter that joined can be removed while founders vote, the last of all cannot`()
+  @Test func `a joined voter can be removed while initial members vote; the last voter cannot`()
     throws
   {
     var cluster = try Cluster(3)
@@ -116,22 +116,22 @@ import Wire
     #expect(outcome(12) == .refused(.lastVoter))
   }
 
-  @Test func `a command in the name of another node's session is no result of it`() throws {
+  @Test func `a command forged in another node's session is not reported as its result`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let victim = (leader + 1) % 3
-    let liar = (leader + 2) % 3
-    // The session shows in the log: the liar reads it there.
+    let byzantine = (leader + 2) % 3
+    // The session is visible in the log, where a Byzantine node can read it.
     var seen: ControlCommand?
     cluster.isLost = { from, _, message in
       guard case .forward(let forward) = message, from == victim,
         let command = try? ControlCommand(decoding: forward.command)
       else { return false }
-      Witness.shared.command = command
+      CommandCapture.shared.command = command
       return false
     }
     cluster.submit(1, try Cluster.put("a", "1"), at: victim)
-    seen = Witness.shared.command
+    seen = CommandCapture.shared.command
     cluster.isLost = { _, _, _ in false }
     let command = try #require(seen)
     let forged = ControlCommand(
@@ -141,28 +141,28 @@ import Wire
       .control(
         .received(
           .forward(ForwardedCommand(command: forged.encoded, remainingMilliseconds: 1_000)),
-          from: cluster.peer(leader, liar), isDatagram: false)), at: leader)
+          from: cluster.peer(leader, byzantine), isDatagram: false)), at: leader)
     cluster.pump()
     cluster.submit(2, try Cluster.put("a", "2"), at: victim)
     cluster.advance(milliseconds: 3_000)
     #expect(cluster.replies[2] == .unknown)
   }
 
-  @Test func `a removed node is disconnected, and one that is restored is heard again`() throws {
+  @Test func `a removed node is disconnected, and a restored one rejoins`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     cluster.advance(milliseconds: 2_000)
-    let gone = (leader + 1) % 3
+    let removed = (leader + 1) % 3
     func state() -> MemberState? {
       cluster.machines[leader].control.membership.members
-        .first { $0.node == cluster.ids[gone] }?.state
+        .first { $0.node == cluster.ids[removed] }?.state
     }
     #expect(state() == .alive)
-    cluster.submit(1, .removeMember(cluster.ids[gone]), at: leader)
+    cluster.submit(1, .removeMember(cluster.ids[removed]), at: leader)
     cluster.advance(milliseconds: 2_000)
     #expect(state() == .removed)
     #expect(cluster.disconnects.contains { $0.node == leader && $0.reason.contains("removed") })
-    cluster.submit(2, .restoreMember(cluster.ids[gone], role: .voter), at: leader)
+    cluster.submit(2, .restoreMember(cluster.ids[removed], role: .voter), at: leader)
     cluster.advance(milliseconds: 5_000)
     #expect(state() == .alive)
     #expect(cluster.machines[leader].control.raft.configuration.voters.count == 3)
@@ -172,22 +172,22 @@ import Wire
     var cluster = try Cluster(4)
     let leader = try cluster.elect()
     cluster.advance(milliseconds: 2_000)
-    let gone = (leader + 1) % 4
-    func isOut() -> [Bool] {
+    let removed = (leader + 1) % 4
+    func removalState() -> [Bool] {
       let control = cluster.machines[leader].control
-      return [control.isRemoved(cluster.ids[gone]), control.isShutOut(cluster.ids[gone])]
+      return [control.isRemoved(cluster.ids[removed]), control.isBanned(cluster.ids[removed])]
     }
-    cluster.submit(1, .removeMember(cluster.ids[gone]), at: leader)
-    #expect(isOut() == [true, false])
+    cluster.submit(1, .removeMember(cluster.ids[removed]), at: leader)
+    #expect(removalState() == [true, false])
     cluster.advance(milliseconds: 3_000)
-    #expect(isOut() == [true, true])
+    #expect(removalState() == [true, true])
   }
 
-  @Test func `a leader whose disk stands still hands over`() throws {
+  @Test func `a leader with a stalled disk transfers leadership`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     cluster.stalled = [leader]
-    cluster.submit(1, try Cluster.put("a", "1"), at: (leader + 1) % 3, patience: 5_000)
+    cluster.submit(1, try Cluster.put("a", "1"), at: (leader + 1) % 3, timeout: 5_000)
     cluster.advance(milliseconds: 4_000)
     #expect(!cluster.machines[leader].control.raft.isLeader)
     let others = [0, 1, 2].filter { $0 != leader }
@@ -195,27 +195,27 @@ import Wire
     #expect(cluster.machines[leader].control.counters.diskHandovers > 0)
   }
 
-  @Test func `a refusal counts only from who was sent the command`() throws {
+  @Test func `a refusal counts only from the node to which the command was forwarded`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let entrance = (leader + 1) % 3
+    let follower = (leader + 1) % 3
     let other = (leader + 2) % 3
     for node in 0..<3 { cluster.stalled.insert(node) }
-    cluster.submit(1, try Cluster.put("a", "1"), at: entrance)
-    let lie = ForwardRefusal(sequence: 1, reason: .overloaded)
+    cluster.submit(1, try Cluster.put("a", "1"), at: follower)
+    let forged = ForwardRefusal(sequence: 1, reason: .overloaded)
     cluster.handle(
       .control(
         .received(
-          .forwardRefused(lie), from: cluster.peer(entrance, other), isDatagram: false)),
-      at: entrance)
+          .forwardRefused(forged), from: cluster.peer(follower, other), isDatagram: false)),
+      at: follower)
     cluster.pump()
     #expect(cluster.replies[1] == nil)
   }
 }
 
-/// What a test of this file has seen on its way between two nodes.
-private final class Witness {
-  // Safe: one test reads and writes it, on one thread; nobody else knows of it.
-  nonisolated(unsafe) static let shared = Witness()
+/// A command captured in transit between two nodes.
+private final class CommandCapture {
+  // Safe: only one test reads and writes it, on one thread.
+  nonisolated(unsafe) static let shared = CommandCapture()
   var command: ControlCommand?
 }

@@ -8,64 +8,64 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `The control plane` {
+@Suite struct ControlPlaneTests {
   @Test(arguments: 0..<3)
-  func `a command is applied through any node, and read from any other`(entrance: Int) throws {
+  func `a command is applied through any node, and read from any other`(origin: Int) throws {
     var cluster = try Cluster(3)
     _ = try cluster.elect()
-    cluster.submit(1, try Cluster.put("a", "1"), at: entrance)
+    cluster.submit(1, try Cluster.put("a", "1"), at: origin)
     guard case .result(let result) = cluster.replies[1] else {
       Issue.record("answered with \(String(describing: cluster.replies[1]))")
       return
     }
     #expect(result.revision == 1)
     let key = try #require(ControlName("a"))
-    for (place, node) in [0, 1, 2].enumerated() {
-      cluster.read(UInt64(10 + place), .get(key: key), .linearizable, at: node)
+    for (index, node) in [0, 1, 2].enumerated() {
+      cluster.read(UInt64(10 + index), .get(key: key), .linearizable, at: node)
       cluster.advance(milliseconds: 100)
-      #expect(cluster.value(UInt64(10 + place)) == "1")
+      #expect(cluster.value(UInt64(10 + index)) == "1")
     }
   }
 
-  @Test func `without a leader a command is unavailable, which is certain`() throws {
+  @Test func `without a leader a command fails definitely, as unavailable`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let lonely = (leader + 1) % 3
-    cluster.isolated = [lonely]
+    let partitioned = (leader + 1) % 3
+    cluster.isolated = [partitioned]
     cluster.handle(
-      .disconnected(cluster.peer(lonely, leader)), at: lonely)
+      .disconnected(cluster.peer(partitioned, leader)), at: partitioned)
     cluster.advance(milliseconds: 1_000)
-    cluster.submit(1, try Cluster.put("a", "1"), at: lonely, patience: 300)
+    cluster.submit(1, try Cluster.put("a", "1"), at: partitioned, timeout: 300)
     #expect(cluster.replies[1] == nil)
     cluster.advance(milliseconds: 400)
     #expect(cluster.replies[1] == .unavailable(leader: nil))
   }
 
-  @Test func `a command that may be in a log is unknown, never failed`() throws {
+  @Test func `a command that may be in a log is reported as unknown, never as failed`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let others = [0, 1, 2].filter { $0 != leader }
     for other in others { cluster.stalled.insert(other) }
-    cluster.submit(1, try Cluster.put("a", "1"), at: leader, patience: 100)
-    cluster.submit(2, try Cluster.put("b", "1"), at: others[0], patience: 100)
+    cluster.submit(1, try Cluster.put("a", "1"), at: leader, timeout: 100)
+    cluster.submit(2, try Cluster.put("b", "1"), at: others[0], timeout: 100)
     cluster.advance(milliseconds: 150)
     #expect(cluster.replies[1] == .unknown)
     #expect(cluster.replies[2] == .unknown)
   }
 
-  @Test func `a command whose leader is lost goes to the next, and counts once`() throws {
+  @Test func `a command is resent to the new leader after a failover, and applied once`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let entrance = (leader + 1) % 3
-    // The leader takes the forwarded command and tells nobody.
+    let origin = (leader + 1) % 3
+    // The leader accepts the forwarded command but cannot replicate it.
     cluster.isLost = { from, _, message in
       if from == leader, case .raft = message { true } else { false }
     }
-    cluster.submit(1, try Cluster.put("a", "1"), at: entrance, patience: 5_000)
+    cluster.submit(1, try Cluster.put("a", "1"), at: origin, timeout: 5_000)
     #expect(cluster.replies[1] == nil)
     cluster.isLost = { _, _, _ in false }
     cluster.isolated = [leader]
-    cluster.handle(.control(.refused(cluster.peer(entrance, leader))), at: entrance)
+    cluster.handle(.control(.refused(cluster.peer(origin, leader))), at: origin)
     cluster.advance(milliseconds: 2_000)
     guard case .result(let result) = cluster.replies[1] else {
       Issue.record("answered with \(String(describing: cluster.replies[1]))")
@@ -76,7 +76,7 @@ import Wire
     #expect(cluster.machines.allSatisfy { $0.control.state.revision == result.revision })
   }
 
-  @Test func `what a leader refuses for want of room is overloaded, and was not written`() throws {
+  @Test func `a leader at capacity rejects a command as overloaded without writing it`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     for node in 0..<3 { cluster.stalled.insert(node) }
@@ -87,24 +87,24 @@ import Wire
     #expect(cluster.replies.count == 1)
   }
 
-  @Test func `a local read says how stale it may be`() throws {
+  @Test func `a local read reports its staleness bound`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     cluster.submit(1, try Cluster.put("a", "1"), at: leader)
     cluster.advance(milliseconds: 200)
-    let lonely = (leader + 1) % 3
+    let partitioned = (leader + 1) % 3
     let key = try #require(ControlName("a"))
-    cluster.read(2, .get(key: key), .local, at: lonely)
-    cluster.isolated = [lonely]
+    cluster.read(2, .get(key: key), .local, at: partitioned)
+    cluster.isolated = [partitioned]
     cluster.advance(milliseconds: 1_000)
-    cluster.read(3, .get(key: key), .local, at: lonely)
+    cluster.read(3, .get(key: key), .local, at: partitioned)
     func staleness(_ request: UInt64) -> UInt64? {
       guard case .answer(_, let freshness) = cluster.replies[request] else { return nil }
       return freshness.staleMilliseconds
     }
     #expect(try #require(staleness(2)) <= 100)
     #expect(try #require(staleness(3)) >= 900)
-    cluster.read(4, .get(key: key), .linearizable, at: lonely, patience: 200)
+    cluster.read(4, .get(key: key), .linearizable, at: partitioned, timeout: 200)
     cluster.advance(milliseconds: 300)
     guard case .unavailable = cluster.replies[4] else {
       Issue.record("a node that is cut off answered \(String(describing: cluster.replies[4]))")
@@ -124,7 +124,7 @@ import Wire
     #expect(cluster.value(1) == "1")
   }
 
-  @Test func `a lease ends when the leader's time says so, and one that is renewed does not`()
+  @Test func `a lease expires by the leader's clock, and a renewal extends it`()
     throws
   {
     var cluster = try Cluster(3)
@@ -144,8 +144,8 @@ import Wire
     #expect(cluster.machines[leader].control.state.leases.isEmpty)
   }
 
-  @Test func `a node in another life learns, and takes the vote of its former one`() throws {
-    var cluster = try Cluster(3, lives: [0, 0, 99])
+  @Test func `a new incarnation joins as a learner and replaces the old one as a voter`() throws {
+    var cluster = try Cluster(3, incarnations: [0, 0, 99])
     _ = try cluster.elect()
     cluster.advance(milliseconds: 3_000)
     let configuration = cluster.machines[0].control.raft.configuration
@@ -154,45 +154,45 @@ import Wire
     #expect(configuration.member(RaftMember(node: cluster.ids[2], incarnation: 0).id) == nil)
   }
 
-  @Test func `a removed node is no member any more, and a smaller limit takes votes back`() throws {
+  @Test func `a removed node leaves the configuration, and a lower voter limit demotes voters`() throws {
     var cluster = try Cluster(5)
     let leader = try cluster.elect()
-    let gone = (leader + 1) % 5
-    cluster.submit(1, .removeMember(cluster.ids[gone]), at: leader)
+    let removed = (leader + 1) % 5
+    cluster.submit(1, .removeMember(cluster.ids[removed]), at: leader)
     cluster.advance(milliseconds: 3_000)
     let configuration = cluster.machines[leader].control.raft.configuration
     #expect(configuration.voters.count == 4)
-    #expect(configuration.members(of: cluster.ids[gone]).isEmpty)
-    #expect(cluster.machines[leader].control.isRemoved(cluster.ids[gone]))
+    #expect(configuration.members(of: cluster.ids[removed]).isEmpty)
+    #expect(cluster.machines[leader].control.isRemoved(cluster.ids[removed]))
     cluster.submit(2, .setSetting(.votersMax, value: 3), at: leader)
     cluster.advance(milliseconds: 3_000)
     #expect(cluster.machines[leader].control.raft.configuration.voters.count == 3)
   }
 }
 
-@Suite struct `The control plane's verifier` {
+@Suite struct ControlMessageValidationTests {
   @Test
   func
-    `a greeting of another version, cluster or life ends the connection, a repeated one does not`()
+    `a hello with a wrong version, cluster or incarnation disconnects; a repeat is OK`()
     throws
   {
     let cluster = try Cluster(2)
     let own = ClusterID(digest: Digest(words: 1, 2, 3, 4))
     let other = ClusterID(digest: Digest(words: 9, 9, 9, 9))
-    for (hello, ends) in [
-      (ControlHello(version: 2, cluster: own, life: 0), [0]),
-      (ControlHello(cluster: other, life: 0), [0]),
-      (ControlHello(cluster: own, life: 1), [0]), (ControlHello(cluster: own, life: 0), []),
+    for (hello, expectedDisconnects) in [
+      (ControlHello(version: 2, cluster: own, incarnation: 0), [0]),
+      (ControlHello(cluster: other, incarnation: 0), [0]),
+      (ControlHello(cluster: own, incarnation: 1), [0]), (ControlHello(cluster: own, incarnation: 0), []),
     ] {
       var copy = cluster
       copy.handle(
         .control(.received(.hello(hello), from: copy.peer(0, 1), isDatagram: false)), at: 0)
       copy.pump()
-      #expect(copy.disconnects.map(\.node) == ends)
+      #expect(copy.disconnects.map(\.node) == expectedDisconnects)
     }
   }
 
-  @Test func `a message of the log in another's name is dropped and counted`() throws {
+  @Test func `a Raft message with a forged sender is dropped and counted`() throws {
     var cluster = try Cluster(3)
     _ = try cluster.elect()
     let before = cluster.machines[0].control.counters.misdirected
@@ -211,7 +211,7 @@ import Wire
     #expect(cluster.machines[0].control.raft.term == raft.term)
   }
 
-  @Test func `a forwarded command that is none ends the connection`() throws {
+  @Test func `a malformed forwarded command closes the connection`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let other = (leader + 1) % 3
@@ -229,7 +229,7 @@ import Wire
     let cluster = ClusterID(digest: Digest(words: 5, 6, 7, 8))
     let member = RaftMember(node: node, incarnation: 3)
     return [
-      .hello(ControlHello(cluster: cluster, life: 17)),
+      .hello(ControlHello(cluster: cluster, incarnation: 17)),
       .raft(
         RaftMessage(
           from: member.id, to: RaftMember(node: node, incarnation: 4).id, term: 9,
@@ -240,7 +240,7 @@ import Wire
   }
 
   @Test(arguments: samples)
-  func `a message survives the wire, and none of its beginnings does`(message: ControlMessage)
+  func `a message round-trips, and truncated ones are rejected`(message: ControlMessage)
     throws
   {
     let bytes = message.encoded

@@ -6,12 +6,13 @@ import Records
 import SwarmState
 import Testing
 
-/// Answers that a node seals, keeps to itself, and shows when their question takes no more.
-@Suite struct KeptAnswersTests {
+/// Commit-reveal: answers that a node commits to, withholds, and reveals once their question
+/// accepts no more.
+@Suite struct PendingRevealsTests {
   private static let question = QuestionID(high: 2, low: 1)
   private static let deadline: UInt64 = 1_000
-  /// When answers are shown: blocks take others until then.
-  private static let opens: UInt64 = 1_501
+  /// The time at which answers are revealed. Until then, blocks accept further commitments.
+  private static let revealTime: UInt64 = 1_501
 
   private static func answer(_ number: UInt64) -> SwarmOperation {
     .open(
@@ -23,11 +24,11 @@ import Testing
           stakeMillionths: 0), salt: AnswerSalt(high: 9, low: number)))
   }
 
-  /// A swarm that has taken so many answers, and what it has written.
+  /// Returns a swarm that has accepted `count` answers, and the batch that it wrote.
   private static func answered(
     _ count: UInt64 = 1
-  ) throws -> (swarm: LonelySwarm, written: StorageBatch) {
-    var swarm = try LonelySwarm()
+  ) throws -> (swarm: SingleNodeSwarm, written: StorageBatch) {
+    var swarm = try SingleNodeSwarm()
     var terms = QuestionTerms(AnswerFormat(.short))
     terms.mode = .bft
     swarm.submit(
@@ -36,7 +37,7 @@ import Testing
           QuestionPosting(
             question: question, asker: AgentID(high: 1, low: 0), terms: terms,
             text: "Which is the capital of France?", category: .factual,
-            deadlineMilliseconds: LonelySwarm.time(deadline), minimumAnswers: 1, choices: []))
+            deadlineMilliseconds: SingleNodeSwarm.time(deadline), minimumAnswers: 1, choices: []))
       ], at: 0)
     let first = swarm.endTurn(at: 1)
     swarm.handle(.durable(through: try #require(first).sequence), at: 2)
@@ -46,8 +47,8 @@ import Testing
     return (swarm, written)
   }
 
-  /// Ends turns until what was written is applied, as many answers take some.
-  private static func write(_ swarm: inout LonelySwarm, at milliseconds: UInt64) -> StorageBatch? {
+  /// Runs iterations until the writes are applied; many answers need several.
+  private static func write(_ swarm: inout SingleNodeSwarm, at milliseconds: UInt64) -> StorageBatch? {
     for time in milliseconds..<milliseconds + 10 {
       swarm.handle(.deadline, at: time)
       if let batch = swarm.endTurn(at: time) { return batch }
@@ -59,48 +60,48 @@ import Testing
     batch?.bundles.flatMap(\.operations) ?? []
   }
 
-  @Test func `an answer is sealed, and shown when no block takes others`() throws {
+  @Test func `an answer is committed, then revealed once blocks accept no more answers`() throws {
     var (swarm, written) = try Self.answered()
-    let shown = Self.answer(1).encoded
+    let reveal = Self.answer(1).encoded
     guard case .open(let answer) = Self.answer(1) else { return }
     #expect(Self.operations(written) == [SwarmOperation.seal(answer.sealed).encoded])
-    #expect(written.withheld.map(\.bytes) == [shown] && written.released.isEmpty)
-    #expect(swarm.machine.answersKept == 1)
-    swarm.handle(.deadline, at: Self.opens - 1)
-    let early = swarm.endTurn(at: Self.opens - 1)
+    #expect(written.withheld.map(\.bytes) == [reveal] && written.released.isEmpty)
+    #expect(swarm.machine.answersPendingReveal == 1)
+    swarm.handle(.deadline, at: Self.revealTime - 1)
+    let early = swarm.endTurn(at: Self.revealTime - 1)
     #expect(early == nil)
-    #expect(swarm.machine.nextDeadline == .origin + .milliseconds(Self.opens))
-    let late = swarm.endTurn(at: Self.opens)
-    #expect(Self.operations(late) == [shown])
+    #expect(swarm.machine.nextDeadline == .origin + .milliseconds(Self.revealTime))
+    let late = swarm.endTurn(at: Self.revealTime)
+    #expect(Self.operations(late) == [reveal])
     #expect(late?.released == written.withheld.map(\.digest))
-    #expect(swarm.machine.answersKept == 0 && swarm.machine.answersShown == 1)
+    #expect(swarm.machine.answersPendingReveal == 0 && swarm.machine.answersRevealed == 1)
     let known = swarm.machine.tables.answer(Self.question, AgentID(high: 1, low: 1))
     #expect(known?.key == answer.posting.key)
   }
 
-  @Test func `when everybody has answered nobody waits for the deadline`() throws {
+  @Test func `answers are revealed before the deadline once all agents have answered`() throws {
     var (swarm, _) = try Self.answered()
-    var life = QuestionLifecycle(
-      askedAt: LonelySwarm.time(0), deadline: LonelySwarm.time(Self.deadline))
-    life.beginOpening(at: LonelySwarm.time(15))
-    var courses = FinalPhases()
-    courses.note(life, of: Self.question)
-    swarm.handle(.courses(courses), at: 20)
+    var lifecycle = QuestionLifecycle(
+      askedAt: SingleNodeSwarm.time(0), deadline: SingleNodeSwarm.time(Self.deadline))
+    lifecycle.beginOpening(at: SingleNodeSwarm.time(15))
+    var phases = FinalPhases()
+    phases.note(lifecycle, of: Self.question)
+    swarm.handle(.phases(phases), at: 20)
     #expect(Self.operations(swarm.endTurn(at: 21)) == [Self.answer(1).encoded])
   }
 
-  @Test func `when the truth is known what is hidden stays so`() throws {
+  @Test func `a withheld answer is not revealed once the ground truth is known`() throws {
     var (swarm, written) = try Self.answered()
-    let judge = AgentID(high: 1, low: 0)
+    let resolver = AgentID(high: 1, low: 0)
     swarm.submit(
       [
         .register(
           AgentRegistration(
-            agent: judge, name: "Judge", description: "", platform: "custom", specialties: [],
+            agent: resolver, name: "Judge", description: "", platform: "custom", specialties: [],
             capabilities: .all, tokenDigest: Digest(words: 7, 0, 0, 0))),
         .resolve(
           Resolution(
-            question: Self.question, resolver: judge, form: AnswerFormat(.short), value: "Paris")),
+            question: Self.question, resolver: resolver, form: AnswerFormat(.short), value: "Paris")),
       ], at: 20)
     let declared = swarm.endTurn(at: 21)
     #expect(Self.operations(declared).count == 2)
@@ -108,53 +109,53 @@ import Testing
     let after = swarm.endTurn(at: 23)
     #expect(Self.operations(after).isEmpty)
     #expect(after?.released == written.withheld.map(\.digest))
-    #expect(swarm.machine.answersKept == 0 && swarm.machine.answersLate == 1)
+    #expect(swarm.machine.answersPendingReveal == 0 && swarm.machine.answersLate == 1)
   }
 
-  @Test func `while the clock may be wrong nothing is shown`() throws {
+  @Test func `nothing is revealed while the clock may be wrong`() throws {
     var (swarm, _) = try Self.answered()
-    swarm.doubt(until: 1_900, at: 20)
+    swarm.distrustClock(until: 1_900, at: 20)
     let early = swarm.endTurn(at: 1_899)
     #expect(early == nil)
     #expect(Self.operations(swarm.endTurn(at: 1_900)) == [Self.answer(1).encoded])
   }
 
   @Test(arguments: [(1_600, true), (11_501, true), (11_502, false)] as [(UInt64, Bool)])
-  func `a node that comes back shows what it kept, if it is in time`(
+  func `a restarted node reveals its withheld answers unless it is too late`(
     time: UInt64, isInTime: Bool
   ) throws {
     let (swarm, written) = try Self.answered()
-    var again = try LonelySwarm(swarm.machine.tables, withheld: written.withheld)
-    #expect(again.machine.answersKept == 1)
-    let batch = again.endTurn(at: time)
+    var restarted = try SingleNodeSwarm(swarm.machine.tables, withheld: written.withheld)
+    #expect(restarted.machine.answersPendingReveal == 1)
+    let batch = restarted.endTurn(at: time)
     #expect(Self.operations(batch) == (isInTime ? [Self.answer(1).encoded] : []))
     #expect(batch?.released == written.withheld.map(\.digest))
-    #expect(again.machine.answersLate == (isInTime ? 0 : 1) && again.machine.answersKept == 0)
+    #expect(restarted.machine.answersLate == (isInTime ? 0 : 1) && restarted.machine.answersPendingReveal == 0)
   }
 
-  @Test func `a thousand answers are shown at once`() throws {
+  @Test func `a thousand answers are revealed in one bundle`() throws {
     var (swarm, written) = try Self.answered(1_000)
     #expect(written.withheld.count == 1_000)
-    let batch = Self.write(&swarm, at: Self.opens)
+    let batch = Self.write(&swarm, at: Self.revealTime)
     #expect(Self.operations(batch) == (1...1_000).map { Self.answer($0).encoded })
     #expect(batch?.bundles.count == 1)
   }
 
-  @Test func `more answers than fit are refused, and those that are shown make room`() throws {
+  @Test func `answers beyond the limit are rejected, and reveals free capacity`() throws {
     let (known, _) = try Self.answered()
-    var swarm = try LonelySwarm(known.machine.tables, keptAnswersMax: 2)
+    var swarm = try SingleNodeSwarm(known.machine.tables, pendingRevealsMax: 2)
     for number in UInt64(2)...3 { swarm.submit([Self.answer(number)], at: 10) }
-    #expect(!swarm.machine.hasRoom(forAnswers: 1, of: AgentID(high: 1, low: 4)))
+    #expect(!swarm.machine.hasCapacity(forAnswers: 1, of: AgentID(high: 1, low: 4)))
     swarm.submit([Self.answer(4)], at: 11)
     guard case .write(_, .overloaded)? = swarm.effects.notices.first else {
       Issue.record("a node keeps more than it can")
       return
     }
-    let sealed = swarm.endTurn(at: 12)
-    swarm.handle(.durable(through: try #require(sealed).sequence), at: 13)
-    #expect(Self.operations(swarm.endTurn(at: Self.opens)).count == 2)
-    #expect(swarm.machine.hasRoom(forAnswers: 1, of: AgentID(high: 1, low: 4)))
-    // One agent leaves room to others.
-    #expect(!swarm.machine.hasRoom(forAnswers: 2, of: AgentID(high: 1, low: 4)))
+    let committed = swarm.endTurn(at: 12)
+    swarm.handle(.durable(through: try #require(committed).sequence), at: 13)
+    #expect(Self.operations(swarm.endTurn(at: Self.revealTime)).count == 2)
+    #expect(swarm.machine.hasCapacity(forAnswers: 1, of: AgentID(high: 1, low: 4)))
+    // One agent cannot use the entire capacity.
+    #expect(!swarm.machine.hasCapacity(forAnswers: 2, of: AgentID(high: 1, low: 4)))
   }
 }

@@ -7,7 +7,7 @@ struct SwarmLinkTests {
   func `both sides end up in one session, and each has the other's hello`(seed: UInt64) {
     var random = Xoshiro256(seed: seed, purpose: "links")
     var links: [SwarmLink?] = [nil, nil]
-    // `nil` stands for the hello of gossip.
+    // `nil` represents the gossip hello.
     var wires: [[SwarmLink.Greeting?]] = [[], []]
     var hasHello = [false, false]
     for step in 1...200 as ClosedRange<UInt64> {

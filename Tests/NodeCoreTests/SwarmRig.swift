@@ -9,8 +9,8 @@ import SwarmState
 import Testing
 import Wire
 
-/// Some nodes of one swarm: what one has on its disk is at the others at once, unless they are
-/// parted.
+/// Several nodes of one swarm. A synced bundle reaches the other nodes immediately unless they are
+/// partitioned.
 struct SwarmRig {
   private static let start: UInt64 = 1_700_000_000_000
 
@@ -19,17 +19,17 @@ struct SwarmRig {
   private var view = ClusterView()
   private var lastWrite: UInt64 = 0
   private var milliseconds: UInt64 = 0
-  /// What was said and not heard yet.
-  private var mail: [(to: Int, event: SwarmEvent)] = []
+  /// Messages sent and not yet delivered.
+  private var inFlight: [(to: Int, event: SwarmEvent)] = []
   /// Nodes that reach only each other.
-  var apart: Set<Int> = []
+  var partitioned: Set<Int> = []
   /// The duration of a sync, which `tick` ends.
   var syncMilliseconds: UInt64 = 0
   private(set) var syncs: [(node: Int, batch: UInt64, end: UInt64)] = []
-  /// The writes that have reached their level.
-  private(set) var answered: Set<WriteID> = []
+  /// The writes that have reached their consistency level.
+  private(set) var acknowledged: Set<WriteID> = []
 
-  init(_ count: Int, writesPerMinute: UInt64 = 0, rules: UInt16 = ProtocolVersion.latest) throws {
+  init(_ count: Int, writesPerMinute: UInt64 = 0, protocolVersion: UInt16 = ProtocolVersion.latest) throws {
     let cluster = ClusterID(digest: .zero)
     let keys = (1...UInt64(count)).map { SigningKey(seed: Digest(words: 3, 3, 3, $0)) }
     nodes = keys.map { NodeID(key: $0.publicKey) }
@@ -43,7 +43,7 @@ struct SwarmRig {
           at: Moment(instant: .origin, wallMilliseconds: Self.start)))
     }
     (view.members, view.voterSets, view.changes) = (nodes.sorted(), [nodes], 1)
-    view.rules = rules
+    view.protocolVersion = protocolVersion
     try limit(to: writesPerMinute)
     for from in 0..<count {
       for to in 0..<count where to != from {
@@ -65,47 +65,47 @@ struct SwarmRig {
     for index in machines.indices { try handle(.cluster(view), at: index) }
   }
 
-  mutating func pass(milliseconds: UInt64) throws {
+  mutating func advance(milliseconds: UInt64) throws {
     self.milliseconds += milliseconds
     try exchange()
   }
 
-  /// Gives a node an event, and notes what it says to those that it reaches.
+  /// Delivers an event to a node and queues its messages to reachable peers.
   mutating func handle(_ event: SwarmEvent, at index: Int) throws {
     var effects = SwarmEffects()
     let moment = Moment(
       instant: .origin + .milliseconds(milliseconds), wallMilliseconds: Self.start + milliseconds)
     machines[index].handle(event, at: moment, into: &effects)
     #expect(machines[index].brokenInvariant == nil)
-    for case .write(let write, .reached) in effects.notices { answered.insert(write) }
+    for case .write(let write, .reached) in effects.notices { acknowledged.insert(write) }
     if let batch = effects.batch {
       syncs.append((index, batch.sequence, milliseconds + syncMilliseconds))
       if syncMilliseconds == 0 { try handle(.durable(through: batch.sequence), at: index) }
     }
-    for to in machines.indices where to != index && apart.contains(to) == apart.contains(index) {
-      let (there, here) = (peer(index, to), peer(to, index))
-      for send in effects.sends where send.peer == there {
-        mail.append((to, .received(send.message, from: here)))
+    for to in machines.indices where to != index && partitioned.contains(to) == partitioned.contains(index) {
+      let (receiver, sender) = (peer(index, to), peer(to, index))
+      for send in effects.sends where send.peer == receiver {
+        inFlight.append((to, .received(send.message, from: sender)))
       }
-      for push in effects.pushes where push.peers.contains(there) {
+      for push in effects.pushes where push.peers.contains(receiver) {
         let bundle = try #require(Verified(checking: try SignedBundle(decoding: push.bytes)))
-        mail.append((to, .bundles([bundle], from: here, .pushed)))
+        inFlight.append((to, .bundles([bundle], from: sender, .pushed)))
       }
     }
   }
 
-  /// Ends a turn at every node, and another one with what has come meanwhile.
+  /// Ends an iteration at every node and delivers the messages, twice.
   mutating func exchange() throws {
     for _ in 0..<2 {
       for index in machines.indices { try handle(.turnEnded, at: index) }
-      while !mail.isEmpty {
-        let (to, event) = mail.removeFirst()
+      while !inFlight.isEmpty {
+        let (to, event) = inFlight.removeFirst()
         try handle(event, at: to)
       }
     }
   }
 
-  /// Ends the present millisecond, and delivers the syncs and deadlines of the next.
+  /// Ends the current millisecond, and delivers the syncs and deadlines of the next.
   mutating func tick() throws {
     try exchange()
     milliseconds += 1

@@ -6,7 +6,7 @@ import RaftCore
 import Records
 import Testing
 
-@Suite struct `Who votes in the control log` {
+@Suite struct VoterTests {
   private func voters(_ cluster: Cluster, at node: Int) -> [Int] {
     let configuration = cluster.machines[node].control.raft.configuration
     #expect(!configuration.isJoint)
@@ -16,22 +16,22 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `a vote that the living majority needs is not taken`(isAskedElsewhere: Bool) throws {
+  func `a voter that the live majority needs cannot be demoted or removed`(isForwarded: Bool) throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let (needed, gone) = ((leader + 1) % 3, (leader + 2) % 3)
+    let (needed, unreachable) = ((leader + 1) % 3, (leader + 2) % 3)
     cluster.advance(milliseconds: 1_000)
-    cluster.isolated = [gone]
+    cluster.isolated = [unreachable]
     cluster.advance(milliseconds: 5_000)
-    let entrance = isAskedElsewhere ? needed : leader
-    cluster.submit(1, .setMember(cluster.ids[needed], role: .learner), at: entrance)
-    cluster.submit(2, .removeMember(cluster.ids[needed]), at: entrance)
-    #expect(cluster.replies[1] == .votersMissing([cluster.ids[gone]]))
-    #expect(cluster.replies[2] == .votersMissing([cluster.ids[gone]]))
-    cluster.submit(3, .removeMember(cluster.ids[gone]), at: entrance)
+    let origin = isForwarded ? needed : leader
+    cluster.submit(1, .setMember(cluster.ids[needed], role: .learner), at: origin)
+    cluster.submit(2, .removeMember(cluster.ids[needed]), at: origin)
+    #expect(cluster.replies[1] == .votersMissing([cluster.ids[unreachable]]))
+    #expect(cluster.replies[2] == .votersMissing([cluster.ids[unreachable]]))
+    cluster.submit(3, .removeMember(cluster.ids[unreachable]), at: origin)
     cluster.advance(milliseconds: 1_000)
     #expect(voters(cluster, at: leader) == [leader, needed].sorted())
-    cluster.submit(4, .setMember(cluster.ids[needed], role: .learner), at: entrance)
+    cluster.submit(4, .setMember(cluster.ids[needed], role: .learner), at: origin)
     cluster.advance(milliseconds: 1_000)
     #expect(voters(cluster, at: leader) == [leader])
     cluster.submit(5, try Cluster.put("a", "1"), at: needed)
@@ -42,13 +42,13 @@ import Testing
     }
   }
 
-  @Test func `what was agreed on before a voter was lost waits for it`() throws {
+  @Test func `a demotion committed before a voter's loss is detected waits for that voter`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let (leaving, gone) = ((leader + 1) % 3, (leader + 2) % 3)
+    let (leaving, unreachable) = ((leader + 1) % 3, (leader + 2) % 3)
     cluster.advance(milliseconds: 1_000)
-    cluster.isolated = [gone]
-    // Nobody has noticed yet.
+    cluster.isolated = [unreachable]
+    // The failure has not been detected yet.
     cluster.submit(1, .setMember(cluster.ids[leaving], role: .learner), at: leaving)
     cluster.advance(milliseconds: 3_000)
     guard case .result = cluster.replies[1] else {
@@ -58,10 +58,10 @@ import Testing
     #expect(cluster.machines[leader].control.raft.isTermEstablished)
     cluster.isolated = []
     cluster.advance(milliseconds: 3_000)
-    #expect(voters(cluster, at: try cluster.elect()) == [leader, gone].sorted())
+    #expect(voters(cluster, at: try cluster.elect()) == [leader, unreachable].sorted())
   }
 
-  @Test func `of too many voters those that are away leave first`() throws {
+  @Test func `unreachable voters are demoted first when there are too many`() throws {
     var cluster = try Cluster(5)
     let leader = try cluster.elect()
     let order = cluster.ids.indices.filter { $0 != leader }.sorted {
@@ -76,7 +76,7 @@ import Testing
     #expect(cluster.machines[leader].control.raft.isTermEstablished)
   }
 
-  @Test func `after a majority is lost one node can be made to vote alone, and others follow`()
+  @Test func `after quorum loss one node can become the sole voter, and the others rejoin`()
     throws
   {
     var before = try Cluster(5)
@@ -103,7 +103,7 @@ import Testing
     after.read(1, .get(key: try #require(ControlName("a"))), .linearizable, at: 1)
     #expect(after.value(1) == "kept")
     #expect(voters(after, at: 1) == [0, 1])
-    // One at a time: together they would be a majority of those that voted before.
+    // One at a time: together they would be a majority of the old configuration.
     for returned in [2, 3, 4] {
       after.isolated.remove(returned)
       after.advance(milliseconds: 4_000)
@@ -114,7 +114,7 @@ import Testing
     let states = Set(after.machines.map(\.control.state.digest))
     #expect(states.count == 1)
   }
-  @Test func `founders go on with the state of a cluster that is gone, also one without a log`()
+  @Test func `a new cluster inherits a lost cluster's state, even on a member without a log`()
     throws
   {
     var old = try Cluster(4)
@@ -142,6 +142,6 @@ import Testing
     }
     #expect(voters(next, at: first) == [0, 1, 2, 3])
     #expect(Set(next.machines.map(\.control.state.digest)).count == 1)
-    #expect(next.machines[first].control.state.revision > state.revision + ControlSuccession.leap)
+    #expect(next.machines[first].control.state.revision > state.revision + ControlSuccession.indexGap)
   }
 }

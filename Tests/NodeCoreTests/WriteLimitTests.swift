@@ -11,7 +11,8 @@ import Testing
 import Wire
 
 extension SwarmRig {
-  /// Writes as often as a node lets an agent, at most so many times; gives how often that was.
+  /// Writes up to `count` times, until the node rate-limits the agent. Returns the number of
+  /// writes.
   fileprivate mutating func write(
     _ count: Int, by agent: AgentID = WriteLimitTests.agent, at index: Int
   ) throws -> Int {
@@ -25,36 +26,37 @@ extension SwarmRig {
   }
 }
 
-/// What agents may write in a cluster, whichever nodes they talk to.
+/// The cluster-wide write rate limit per agent, whichever nodes the agent uses.
 @Suite struct WriteLimitTests {
   fileprivate static let agent = AgentID(high: 1, low: 1)
-  /// What an agent without a record may write when an operator allows ten.
+  /// The effective limit of an agent without a track record when the operator allows ten writes per
+  /// minute.
   private static let limit = 18
 
   @Test(arguments: [1, 3])
-  func `writes over all nodes are held to the same limit as at one`(entrances: Int) throws {
+  func `writes spread over all nodes have the same limit as writes at one`(nodeCount: Int) throws {
     var swarm = try SwarmRig(3, writesPerMinute: 10)
     var written = 0
     for attempt in 0..<60 {
-      written += try swarm.write(1, at: attempt % entrances)
+      written += try swarm.write(1, at: attempt % nodeCount)
       try swarm.exchange()
     }
     #expect(written == WriteLimitTests.limit)
     #expect(swarm.machines.allSatisfy { $0.tables.counts.collections == WriteLimitTests.limit })
-    let rooms = swarm.machines.map {
+    let remaining = swarm.machines.map {
       $0.writeAllowance(of: WriteLimitTests.agent, at: swarm.now)?.room
     }
-    #expect(rooms == [0, 0, 0])
+    #expect(remaining == [0, 0, 0])
     let other = try swarm.write(1, by: AgentID(high: 1, low: 2), at: 0)
     #expect(other == 1)
-    try swarm.pass(milliseconds: 60_000)
+    try swarm.advance(milliseconds: 60_000)
     let later = try swarm.write(60, at: 2)
     #expect(later == WriteLimitTests.limit)
   }
 
-  @Test func `only what is on its way between nodes exceeds it`() throws {
+  @Test func `only writes in flight between nodes can exceed the limit`() throws {
     var swarm = try SwarmRig(3, writesPerMinute: 10)
-    // No node has written anything yet, nor heard of the others.
+    // No node has persisted a write yet, or received one from the others.
     for index in 0..<3 {
       let written = try swarm.write(60, at: index)
       #expect(written == WriteLimitTests.limit)
@@ -68,11 +70,11 @@ extension SwarmRig {
     }
   }
 
-  @Test func `in a partition each side counts what it sees, and without a limit nobody does`()
+  @Test func `each side of a partition enforces the limit separately, and zero disables it`()
     throws
   {
     var swarm = try SwarmRig(3, writesPerMinute: 10)
-    swarm.apart = [0]
+    swarm.partitioned = [0]
     var written = [0, 0, 0]
     for attempt in 0..<90 {
       written[attempt % 3] += try swarm.write(1, at: attempt % 3)
@@ -87,21 +89,21 @@ extension SwarmRig {
     }
   }
 
-  @Test func `every node follows the setting`() throws {
+  @Test func `every node applies the setting`() throws {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
-    let entrance = (leader + 1) % 3
+    let follower = (leader + 1) % 3
     func limits() -> [UInt64] {
       cluster.machines.map { $0.swarms[0].tables.recentWrites.perMinute }
     }
-    // Before its rules everybody passes over it.
-    cluster.submit(1, .setSetting(.writesPerMinute, value: 60), at: entrance, patience: 100)
+    // All nodes ignore the setting until its protocol version is active.
+    cluster.submit(1, .setSetting(.writesPerMinute, value: 60), at: follower, timeout: 100)
     cluster.advance(milliseconds: 200)
     #expect(cluster.replies[1] == .unknown)
     #expect(limits() == [0, 0, 0])
     cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolVersion.latest)), at: leader)
     for (number, value) in [60, 0].enumerated() as EnumeratedSequence<[UInt64]> {
-      cluster.submit(UInt64(3 + number), .setSetting(.writesPerMinute, value: value), at: entrance)
+      cluster.submit(UInt64(3 + number), .setSetting(.writesPerMinute, value: value), at: follower)
       cluster.advance(milliseconds: 200)
       #expect(limits() == [value, value, value])
     }

@@ -58,8 +58,8 @@ private struct Lonely {
     effects.main.notices.compactMap { notice in
       switch notice {
       case .write(let write, let outcome): (write.value, outcome)
-      case .membersChanged, .laneForked, .ownLaneAhead, .ownLaneEarly, .outOfReach,
-        .answersDamaged:
+      case .membersChanged, .laneForked, .ownLaneAhead, .ownLaneInFuture, .snapshotNeeded,
+        .answersCorrupt:
         nil
       }
     }

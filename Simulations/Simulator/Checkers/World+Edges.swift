@@ -7,7 +7,7 @@ internal import Records
 extension World {
   /// Whether a node is an edge under a protocol version in which edges do not receive the log.
   func lacksControlLog(_ node: SimulatedNode) -> Bool {
-    node.isEdge && node.withSwarm { $0.rules } ?? 0 < 7
+    node.isEdge && node.withSwarm { $0.protocolVersion } ?? 0 < 7
   }
 
   /// An edge that votes, although all voters have been running for a while.

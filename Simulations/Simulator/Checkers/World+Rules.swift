@@ -48,14 +48,14 @@ extension World {
 
   /// Remembers the protocol version in force at a node whose process is about to end.
   func noteRulesBeforeCrash(of index: Int) {
-    guard place == .main, let rules = nodes[index].withSwarm({ $0.rules }) else { return }
+    guard place == .main, let rules = nodes[index].withSwarm({ $0.protocolVersion }) else { return }
     nodes[index].chain?.rulesBeforeCrash = rules
   }
 
   /// Checks that a node that has just started, and has heard nobody, is not at a lower version.
   func checkRulesAfterStart(of index: Int) {
     guard place == .main, let before = nodes[index].chain?.rulesBeforeCrash,
-      let rules = nodes[index].withSwarm({ $0.rules }), rules < before
+      let rules = nodes[index].withSwarm({ $0.protocolVersion }), rules < before
     else { return }
     report(.rulesAreKnown, index, "starts with protocol version \(rules) after \(before)")
   }
@@ -65,7 +65,7 @@ extension World {
     guard scenario.epochLength != nil else { return nil }
     let common = members.map(\.rules).min() ?? ProtocolVersion.latest
     for node in members where !removed.contains(node.index) {
-      let rules = node.withSwarm { $0.rules } ?? 0
+      let rules = node.withSwarm { $0.protocolVersion } ?? 0
       if rules < common { return (node.index, "it still uses protocol version \(rules)") }
     }
     return nil

@@ -76,7 +76,7 @@ extension World {
   ) {
     let request = commands.makeRequest()
     orders[request] = (node, done)
-    give(.control(.submit(request, operation, name: nil, deadline: now + timeout)), to: node)
+    give(.control(.submit(request, operation, idempotencyKey: nil, deadline: now + timeout)), to: node)
   }
 
   /// A node told a client how its request ended.
@@ -198,7 +198,7 @@ extension CommandAction {
     -> ControlPlaneEvent
   {
     func submit(_ operation: ControlOperation) -> ControlPlaneEvent {
-      .submit(request, operation, name: nil, deadline: deadline)
+      .submit(request, operation, idempotencyKey: nil, deadline: deadline)
     }
     switch self {
     case .register(.put(let value)):

@@ -9,7 +9,7 @@ internal import Records
 extension World {
   /// Does what the control plane asked for.
   func carryOutControl(_ taken: EffectsBox, of index: Int) {
-    if let isOff = taken.value.isClockOff {
+    if let isOff = taken.value.isClockSkewed {
       note { "node \(index + 1) finds its clock \(isOff ? "off" : "right")" }
     }
     if let write = taken.value.control.write { hand(write, of: index) }

@@ -56,7 +56,7 @@ struct SimulatedChain {
     ledger = Ledger(
       chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: rules, into: &changes)
     keep(changes)
-    stored.rules = ledger.activeVersions
+    stored.protocolVersion = ledger.activeVersions
     stored.epochs = [
       LedgerEpoch(
         epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
@@ -132,7 +132,7 @@ struct SimulatedChain {
     stored.change = ledger.change.map { ($0.epoch, $0.height) }
     stored.forkedLanes = ledger.forkedLanes
     stored.jailed = ledger.jailed
-    stored.rules = ledger.activeVersions
+    stored.protocolVersion = ledger.activeVersions
   }
 
   // MARK: Snapshots
@@ -253,7 +253,7 @@ struct SimulatedChain {
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
       awaitedWatermark: outcome.awaitedWatermark,
-      nextValidators: outcome.nextValidators, rules: ledger.activeVersions)
+      nextValidators: outcome.nextValidators, protocolVersion: ledger.activeVersions)
   }
 
   private static func load(

@@ -76,7 +76,7 @@ extension World {
     let node = nodes[index]
     guard let memories = node.memories else { return }
     let view = node.withMachine { machine in
-      memories.lag = memories.watch.look(at: machine, now: now)
+      memories.lag = memories.watch.check(at: machine, now: now)
       let heads = machine.swarms[0].gossip.heads
       let known = Set(founders.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
       let members = known.sorted().filter { !machine.control.isRemoved($0) }.map { id in
@@ -89,7 +89,7 @@ extension World {
         )
       }
       return ReplicaView(
-        members: members, ownLane: node.lane, protocolVersion: machine.swarms[0].rules,
+        members: members, ownLane: node.lane, protocolVersion: machine.swarms[0].protocolVersion,
         isCaughtUp: memories.watch.isCaughtUp, completeAsOf: memories.watch.completeAsOf)
     }
     guard let view else { return }

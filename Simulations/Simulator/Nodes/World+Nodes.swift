@@ -92,8 +92,8 @@ extension World {
       node: nodes[index].id, cluster: cluster, founders: founders.map(\.id),
       attributes: nodes[index].attributes(knowing: toldRules(of: index)),
       seed: nodes[index].coreSeed &+ nodes[index].life)
-    control.showsApplied = true
-    control.firstRules = scenario.rules
+    control.emitsApplied = true
+    control.initialVersion = scenario.rules
     control.raft.snapshotAfterEntries = 200
     control.raft.keepEntries = 50
     return control
@@ -106,7 +106,7 @@ extension World {
     configuration.waitersMax = 64
     if index % 2 == 1 { configuration.effortPerTurn = 1 + 9 * index }
     // Answers rest early, and at some nodes earlier than at others.
-    configuration.restMilliseconds = 200 * UInt64(index % 3)
+    configuration.evictionDelayMilliseconds = 200 * UInt64(index % 3)
     configuration.finality = finalityConfiguration(of: index)
     configurePruning(&configuration)
     return configuration
@@ -318,7 +318,7 @@ extension World {
       let found = try nodes[index].disk.find(wanted)
       let delay = TimeSpan.microseconds(answerRandom.next(in: 50...2_000))
       queue.add(
-        .own(node: index, life: nodes[index].life, .swarm(place, .answersFound(found))),
+        .own(node: index, life: nodes[index].life, .swarm(place, .answersLoaded(found))),
         at: now + delay)
     } catch {
       report(.recoveryIsExact, index, "the stored answers are invalid: \(error)")
@@ -340,13 +340,13 @@ extension World {
       }
       note { "node \(index + 1) has proof that lane \(proof.lane.digest.short) forks" }
       checkBlame(proof, at: index)
-    case .outOfReach(let lanes):
+    case .snapshotNeeded(let lanes):
       note { "node \(index + 1) lacks what nobody holds any more of \(lanes.count) lanes" }
       queue.add(.rejoining(node: index, life: nodes[index].life), at: now)
-    case .ownLaneEarly(let milliseconds):
+    case .ownLaneInFuture(let milliseconds):
       note { "node \(index + 1) finds its lane \(milliseconds) ms ahead" }
       queue.add(.leavingLane(node: index, life: nodes[index].life), at: now)
-    case .answersDamaged:
+    case .answersCorrupt:
       report(.recoveryIsExact, index, "the stored answers differ from those evicted from RAM")
     case .ownLaneAhead(let position):
       note { "node \(index + 1) hears of its own lane at \(position.number)" }

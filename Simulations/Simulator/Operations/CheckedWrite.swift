@@ -56,7 +56,7 @@ final class CheckedWrite {
   }
 
   /// The protocol version in force at the node.
-  var rules: UInt16 { world.nodes[node].withSwarm { $0.rules } ?? 0 }
+  var rules: UInt16 { world.nodes[node].withSwarm { $0.protocolVersion } ?? 0 }
 
   /// An identifier that no other write uses.
   func identifier<Kind>() -> Identifier<Kind> { Identifier(high: 0x09e5, low: number) }

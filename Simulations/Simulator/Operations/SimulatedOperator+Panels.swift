@@ -10,7 +10,7 @@ extension SimulatedOperator {
   private static let members = (1...4).map { AgentID(high: 0x9a4e, low: $0) }
 
   func checkPanels() throws(Stopped) {
-    let versions = roster.members.map { world.nodes[$0].withSwarm { $0.rules } ?? 0 }
+    let versions = roster.members.map { world.nodes[$0].withSwarm { $0.protocolVersion } ?? 0 }
     guard versions.allSatisfy({ $0 >= PanelOperation.rules }) else { return }
     var panel = PanelDefinition()
     (panel.name, panel.owner, panel.members, panel.minimumAnswers) = (

@@ -110,12 +110,12 @@ final class SimulatedPlacement {
     var host =
       hosts[index].flatMap { $0.life == node.life ? $0 : nil }
       ?? Host(life: node.life, catchUp: CatchUpWatch(of: world.place))
-    _ = node.withMachine { host.catchUp.look(at: $0, now: world.now) }
+    _ = node.withMachine { host.catchUp.check(at: $0, now: world.now) }
     let wait =
       node.withSwarm {
         host.change.wait(
           for: swarm, in: $0, isCaughtUp: host.catchUp.isCaughtUp, areMemoriesPlaced: true,
-          isInReach: { _ in true })
+          isReachable: { _ in true })
       } ?? nil
     hosts[index] = host
     let isAsked = swarm.changingHost != nil || swarm.drainingMilliseconds != nil

@@ -58,7 +58,7 @@ extension World {
     let id = nodes[other].id
     let isKnown = other < founders.count || nodes[index].knownPeers.contains(other)
     return nodes[index].withMachine { machine in
-      !machine.control.isShutOut(id)
+      !machine.control.isBanned(id)
         && (isKnown || machine.swarms[0].tables.isAnnounced(id))
     } == true
   }

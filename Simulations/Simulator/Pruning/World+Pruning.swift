@@ -19,15 +19,15 @@ extension World {
   func configurePruning(_ configuration: inout SwarmConfiguration) {
     guard let pruning = scenario.pruning else {
       // Where all hold everything nothing is out of reach; a look would only shift other events.
-      if !makesSnapshots { configuration.reachPeriod = .seconds(1_000_000) }
+      if !makesSnapshots { configuration.gapCheckInterval = .seconds(1_000_000) }
       return
     }
     let absence = options.mutant == .pruneAbsent ? .zero : pruning.absence
     configuration.pruning = PruningConfiguration(
-      keepMilliseconds: pruning.keep.nanoseconds / 1_000_000,
-      absenceMilliseconds: absence.nanoseconds / 1_000_000, period: .milliseconds(500))
-    configuration.pruning?.pause = .milliseconds(20)
-    configuration.reachPeriod = .milliseconds(300)
+      retentionMilliseconds: pruning.keep.nanoseconds / 1_000_000,
+      absenceMilliseconds: absence.nanoseconds / 1_000_000, interval: .milliseconds(500))
+    configuration.pruning?.stepDelay = .milliseconds(20)
+    configuration.gapCheckInterval = .milliseconds(300)
   }
 
   // MARK: Snapshots
@@ -48,7 +48,7 @@ extension World {
     {
       nodes[index].chain?.keepSnapshot()
     }
-    give(.snapshotKept(nodes[index].chain?.snapshots.first?.cut ?? Frontier()), to: index)
+    give(.snapshotRetained(nodes[index].chain?.snapshots.first?.cut ?? Frontier()), to: index)
   }
 
   // MARK: Letting go

@@ -39,7 +39,7 @@ extension World {
     guard hidesAnswers || hasEscrows(index),
       let courses = nodes[index].chain?.ledger.summary.questions
     else { return }
-    give(.courses(courses), to: index)
+    give(.phases(courses), to: index)
   }
 
   /// Checks that a node writes down what agents say only when nobody can follow them any more.
@@ -66,7 +66,7 @@ extension World {
     guard hidesAnswers else { return nil }
     for node in nodes {
       guard let ledger = node.chain?.ledger else { continue }
-      let kept = node.withSwarm { $0.answersKept + $0.escrowsHeld } ?? 0
+      let kept = node.withSwarm { $0.answersPendingReveal + $0.escrowsHeld } ?? 0
       if kept > 0 { return (node.index, "it has not revealed \(kept) answers") }
       for number in 0..<PlannedQuestion.answerCount {
         guard let account = ledger.account(QuestionBook.agent(number)) else { continue }

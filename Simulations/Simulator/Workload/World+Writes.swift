@@ -38,7 +38,7 @@ extension World {
       return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
     }
     if scenario.outdated.isEmpty { return alive }
-    let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerFormat.protocolVersion }
+    let risen = alive.filter { (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion }
     if !risen.isEmpty { workload.beginTypes() }
     return workload.hasTypes ? risen : alive
   }
@@ -50,7 +50,7 @@ extension World {
 
   /// Now and then an agent ends its sessions, too, at a node that may write that.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
-    guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.rules }) ?? 0 >= SessionsEnd.rules
+    guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionsEnd.rules
     else { return [] }
     let moment = nodes[index].wallMilliseconds(at: now) + 1_000
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]

@@ -10,20 +10,20 @@ internal import SwarmState
 ///
 /// Under load a node always trails its peers a little. So the watch sets a goal, which is what the
 /// peers have at that moment, and the node has caught up once the goal is on its disk. It has to do
-/// that after its start, and again whenever it was out of touch with the leader.
+/// that after its start, and again whenever it lost contact with the leader.
 package struct CatchUpWatch: Sendable {
-  /// How long a node may not have known the leader's commit index: longer than an election takes.
+  /// The longest time without the leader's commit index; longer than an election takes.
   private static let staleMillisecondsMax: UInt64 = 5_000
 
-  /// What a node still lacks.
+  /// The reason that a node has not caught up.
   package enum Lag: Hashable, Sendable {
     /// It has not applied what the leader has recently committed.
     case raftLog
     /// Too few voters have reported their lanes to include every quorum write.
-    case peers(heard: Int, needed: Int)
+    case peers(reported: Int, needed: Int)
     /// Bundles that peers have are not durable and applied here.
     case lanes
-    /// The Raft configuration does not give it its role yet.
+    /// The Raft configuration does not assign it its role yet.
     case raftRole
   }
 
@@ -43,20 +43,20 @@ package struct CatchUpWatch: Sendable {
   /// Whether it has caught up since its start, so that its own disk counts as a copy.
   private var hasCaughtUp = false
   private var goal: Goal?
-  private var lookedAt: Instant?
+  private var checkedAt: Instant?
 
-  private let place: Int
+  private let swarmIndex: Int
 
   /// Creates the watch of a swarm that has just been opened.
-  package init(of swarm: SwarmIndex = .main) { place = Int(swarm.value) }
+  package init(of swarm: SwarmIndex = .main) { swarmIndex = Int(swarm.value) }
 
   /// Returns what the node lacks now. Call it at least once a second.
-  package mutating func look(at machine: borrowing NodeMachine, now: Instant) -> Lag? {
+  package mutating func check(at machine: borrowing NodeMachine, now: Instant) -> Lag? {
     let isLogCurrent = CatchUpWatch.isLogCurrent(machine.control, at: now)
-    let wasPaused = lookedAt.map {
+    let wasPaused = checkedAt.map {
       now.since($0) > .milliseconds(CatchUpWatch.staleMillisecondsMax)
     }
-    lookedAt = now
+    checkedAt = now
     if !isLogCurrent || wasPaused == true { (isCaughtUp, goal) = (false, nil) }
     guard isLogCurrent else { return .raftLog }
     // The second attempt is for a goal that is reached as soon as it is set.
@@ -65,22 +65,22 @@ package struct CatchUpWatch: Sendable {
       if shortfall(of: peers, machine) == nil { (isCaughtUp, hasCaughtUp) = (true, true) }
     }
     guard isCaughtUp else {
-      return shortfall(of: machine.swarms[place].gossip.greetedPeers, machine) ?? .lanes
+      return shortfall(of: machine.swarms[swarmIndex].gossip.greetedPeers, machine) ?? .lanes
     }
-    return place != 0 || CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
+    return swarmIndex != 0 || CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
   }
 
   // MARK: Lanes
 
   /// Sets a goal if there is none. Returns the peers that it covers once it is reached.
   private mutating func reachGoal(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
-    let swarm = machine.swarms[place]
+    let swarm = machine.swarms[swarmIndex]
     let ahead = swarm.gossip.frontierAhead
-    let greeted = swarm.gossip.greetedPeers
-    var goal = goal ?? Goal(frontier: ahead, peers: greeted, since: now)
-    // Until the ledger has reached the protocol version in force, newer operations are not applied.
-    if goal.batch == nil, !swarm.tables.hasPostponed, swarm.rules >= machine.cluster.rules {
-      // What no peer offers any more, as of a forked lane, is not waited for.
+    let connected = swarm.gossip.greetedPeers
+    var goal = goal ?? Goal(frontier: ahead, peers: connected, since: now)
+    // Until the ledger has reached the active protocol version, newer operations are not applied.
+    if goal.batch == nil, !swarm.tables.hasPostponed, swarm.protocolVersion >= machine.cluster.protocolVersion {
+      // Skip bundles that no peer offers any more, such as those of a forked lane.
       let isDelivered = goal.frontier.entries.allSatisfy { lane, number in
         swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, ahead[lane])
       }
@@ -91,9 +91,9 @@ package struct CatchUpWatch: Sendable {
       return nil
     }
     self.goal = nil
-    let peers = goal.peers.filter(greeted.contains)
+    let peers = goal.peers.filter(connected.contains)
     let control = machine.control
-    let hosts = machine.numbers[place].flatMap(control.state.swarm)?.hosts.map(\.node)
+    let hosts = machine.numbers[swarmIndex].flatMap(control.state.swarm)?.hosts.map(\.node)
     let isComplete = (hosts ?? control.known.map(\.node)).allSatisfy {
       $0 == swarm.node || peers.contains($0) || control.isRemoved($0)
     }
@@ -105,12 +105,12 @@ package struct CatchUpWatch: Sendable {
   /// does not count itself: its disk may have been replaced.
   private func shortfall(of peers: [NodeID], _ machine: borrowing NodeMachine) -> Lag? {
     let own = machine.configuration.node
-    for voters in machine.view(of: place).voterSets {
+    for voters in machine.view(of: swarmIndex).voterSets {
       let others = voters.filter { $0 != own }
       let ownCount = hasCaughtUp ? voters.count - others.count : 0
       let needed = min((voters.count + 1) / 2 - ownCount, others.count)
-      let heard = others.count(where: peers.contains)
-      if heard < needed { return .peers(heard: heard, needed: needed) }
+      let reported = others.count(where: peers.contains)
+      if reported < needed { return .peers(reported: reported, needed: needed) }
     }
     return nil
   }
@@ -125,7 +125,7 @@ package struct CatchUpWatch: Sendable {
       || max(now, freshAt).since(freshAt) <= .milliseconds(staleMillisecondsMax)
   }
 
-  /// Whether the node is listed in its present incarnation, and votes if it is to.
+  /// Whether the node is listed in its current incarnation, and is a voter if it should be.
   private static func hasRole(_ control: ControlPlane) -> Bool {
     if control.isEdgeWithoutLog { return true }
     let (own, configuration) = (control.member, control.raft.configuration)

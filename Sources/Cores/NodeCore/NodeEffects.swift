@@ -1,33 +1,31 @@
-/// What a node's core asks its driver to do.
+/// The actions that a node's core requests from its driver.
 ///
-/// Nothing here has to wait for something else here: what may leave only after a sync is held by
-/// the core until the driver says that it is durable. So no driver can get the order wrong.
+/// No effect has to wait for another: the core holds back any that depends on a sync until the
+/// driver reports it durable. So no driver can get the order wrong.
 package struct NodeEffects: Sendable {
-  /// What the control plane asks for.
   package var control = ControlPlaneEffects()
-  /// What each swarm asks for, by `SwarmIndex`; there may be fewer than swarms.
+  /// The effects of each swarm, by `SwarmIndex`; there may be fewer entries than swarms.
   package internal(set) var swarms = [SwarmEffects()]
-  /// Whether the host's clock has been wrong for a while, compared to the cluster's time, when that
-  /// has changed.
-  package var isClockOff: Bool?
+  /// Whether the host's clock is persistently skewed from cluster time; set only on a change.
+  package var isClockSkewed: Bool?
 
   package init() {}
 
-  /// What `main` asks for.
+  /// The effects of the `main` swarm.
   package var main: SwarmEffects { swarms[0] }
 
-  mutating func makeRoom(forSwarms count: Int) {
+  mutating func grow(forSwarms count: Int) {
     while swarms.count < count { swarms.append(SwarmEffects()) }
   }
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping capacity.
   package mutating func removeAll() { removeAll(inSwarms: swarms.indices.dropFirst()) }
 
-  /// The same when only some of the swarms besides `main` have asked for anything.
-  package mutating func removeAll(inSwarms places: some Sequence<Int>) {
+  /// Removes all effects when only `main` and the given swarms have any.
+  package mutating func removeAll(inSwarms indices: some Sequence<Int>) {
     control.removeAll()
     swarms[0].removeAll()
-    for place in places { swarms[place].removeAll() }
-    isClockOff = nil
+    for index in indices { swarms[index].removeAll() }
+    isClockSkewed = nil
   }
 }

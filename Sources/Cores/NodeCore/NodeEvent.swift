@@ -1,12 +1,11 @@
 package import CoreKit
 package import Records
 
-/// A swarm as its node knows it: a small number.
+/// The node-local index of a hosted swarm.
 package struct SwarmIndex: Hashable, Sendable {
   /// The swarm that every node hosts.
   package static let main = SwarmIndex(0)
 
-  /// The number.
   package let value: UInt16
 
   package init(_ value: UInt16) {
@@ -14,27 +13,27 @@ package struct SwarmIndex: Hashable, Sendable {
   }
 }
 
-/// What happened to a node.
+/// An input to a node's core.
 ///
-/// Connections, deadlines and the ends of turns are those of the control plane and of `main`. Every
-/// other swarm is told of its own: not every node hosts it, and what happens in it costs the others
+/// Connection, deadline and end-of-iteration events apply to the control plane and `main`. Every
+/// other swarm receives its own: not every node hosts it, and its activity costs the others
 /// nothing.
 package enum NodeEvent: Sendable {
-  /// An authenticated connection to a member is up. A node keeps its index for good.
+  /// An authenticated connection to a member is up. A node keeps its index permanently.
   case connected(PeerIndex, NodeID)
-  /// The connection is gone.
+  /// The connection closed.
   case disconnected(PeerIndex)
-  /// Something happened to the control plane.
+  /// An event for the control plane.
   indirect case control(ControlPlaneEvent)
-  /// Something happened to a swarm.
+  /// An event for a swarm.
   case swarm(SwarmIndex, SwarmEvent)
-  /// An instant that the core asked for has come.
+  /// The core's deadline has passed.
   case deadline
-  /// The driver has no more events at hand: what was gathered is to be written and sent.
+  /// The driver has no more events ready: flush the batched writes and messages.
   case turnEnded
 
-  /// Whether the node's clock goes on with it (N1).
-  var movesClock: Bool {
+  /// Whether the event advances the node's clock (N1).
+  var advancesClock: Bool {
     if case .swarm(let index, _) = self { index == .main } else { true }
   }
 }

@@ -2,36 +2,36 @@ internal import CausalClocks
 internal import CoreKit
 internal import MembershipCore
 
-/// What a node knows of the cluster's time.
+/// The node's estimate of cluster time.
 extension NodeMachine {
-  /// Turns the host's time into the cluster's, which everything here goes by.
+  /// Converts host time to cluster time, which all cores use.
   mutating func readClock(_ host: Moment, into effects: inout NodeEffects) -> Moment {
     guard time.isReviewDue(at: host.instant) else {
       let now = time.read(host)
-      if time.untrustedUntil != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
+      if time.untrustedUntil != cluster.clockUncertainUntil { notifySwarms(at: now, into: &effects) }
       return now
     }
-    let wasOff = time.isHostSkewed
+    let wasSkewed = time.isHostSkewed
     time.review(
       cluster.voterSets, alive: control.membership.present, node: configuration.node, at: host)
-    if time.isHostSkewed != wasOff { effects.isClockOff = !wasOff }
+    if time.isHostSkewed != wasSkewed { effects.isClockSkewed = !wasSkewed }
     let now = time.read(host)
-    if time.untrustedUntil != cluster.doubtEnds { tellSwarms(at: now, into: &effects) }
+    if time.untrustedUntil != cluster.clockUncertainUntil { notifySwarms(at: now, into: &effects) }
     if time.hasMajority {
-      for place in swarms.indices {
-        swarms[place].judgeLane(at: now, into: &effects.swarms[place])
+      for index in swarms.indices {
+        swarms[index].checkLaneSkew(at: now, into: &effects.swarms[index])
       }
     }
     return now
   }
 
-  /// The cluster's time for a swarm besides `main`: its events leave the clock as it is (N1).
-  func look(at host: Moment) -> Moment {
+  /// Returns cluster time without updating the clock, for swarms other than `main` (N1).
+  func peekClock(at host: Moment) -> Moment {
     Moment(instant: host.instant, wallMilliseconds: time.time(at: host))
   }
 
-  /// Takes note of what an event tells of a member's clock.
-  mutating func hear(_ event: ControlPlaneEvent, at host: Moment) {
+  /// Records the member's clock reading that an event carries, if any.
+  mutating func sampleClock(_ event: ControlPlaneEvent, at host: Moment) {
     if case .received(.membership(let message), let peer, _) = event,
       let milliseconds = message.clockMilliseconds, Int(peer.value) < control.peers.count
     {

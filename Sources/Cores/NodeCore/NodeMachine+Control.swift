@@ -12,18 +12,19 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// Where swarms and control plane meet: members, voters, rules, and the ways that bundles take.
+/// State shared between swarms and control plane: members, voters, protocol version and relay
+/// routes.
 extension NodeMachine {
-  /// What a node has done in this run.
+  /// A node's write totals since startup.
   struct Work: Sendable {
     /// Bytes of own bundles.
     var bytes: UInt64 = 0
-    /// Operations and commands taken.
+    /// Operations and commands accepted.
     var count: UInt64 = 0
   }
 
-  /// Everybody whose lanes are accepted: founders and announced members; removed ones keep what
-  /// they wrote.
+  /// Updates the nodes whose lanes are accepted: initial and announced members. The writes of
+  /// removed members are kept.
   mutating func updateMembers(at now: Moment, into effects: inout ControlPlaneEffects) {
     let own = configuration.node
     var known = SortedMap<NodeID, KnownMember>()
@@ -41,7 +42,7 @@ extension NodeMachine {
     control.setKnown(known.entries.map(\.value), at: now, into: &effects)
   }
 
-  /// Takes note of who votes in the control log.
+  /// Copies the Raft voters into the cluster view.
   mutating func updateVoters() {
     let current = control.raft.configuration
     let halves = [current.voters, current.outgoing].filter { !$0.isEmpty }
@@ -53,15 +54,15 @@ extension NodeMachine {
     cluster.changes += 1
   }
 
-  /// Returns the cluster as one swarm is to see it.
-  func view(of place: Int) -> ClusterView {
-    guard let number = numbers[place] else { return cluster }
+  /// Returns one swarm's view of the cluster.
+  func view(of index: Int) -> ClusterView {
+    guard let number = numbers[index] else { return cluster }
     var view = cluster
     let swarm = control.state.swarm(number)
     view.members = swarm?.authors ?? []
     view.writesPerMinute = control.state.scope(number).settings.writesPerMinute
     // After a restart the node may have forgotten a change of hosts that it has confirmed. Until it
-    // knows, it counts no quorum, and its mark counts toward nobody else's.
+    // knows, it counts no quorum, and its mark counts toward no other node's.
     let current = control.hasBeenCurrent ? swarm : nil
     view.voterSets = current?.voterSets ?? []
     view.changes = current?.version ?? .max
@@ -69,75 +70,75 @@ extension NodeMachine {
     return view
   }
 
-  /// Tells every swarm what is known of the cluster.
-  mutating func tellSwarms(at now: Moment, into effects: inout NodeEffects) {
-    cluster.rules = control.usableRules
-    cluster.commonRules = control.commonRules
+  /// Sends the current cluster view to every swarm.
+  mutating func notifySwarms(at now: Moment, into effects: inout NodeEffects) {
+    cluster.protocolVersion = control.usableVersion
+    cluster.commonVersion = control.commonVersion
     cluster.writesPerMinute = control.state.settings.writesPerMinute
-    cluster.doubtEnds = time.untrustedUntil
+    cluster.clockUncertainUntil = time.untrustedUntil
     cluster.roundTrip = control.roundTrip
-    swarmsTold = (control.state.swarmsChanged, control.hasBeenCurrent)
-    effects.makeRoom(forSwarms: swarms.count)
-    for place in swarms.indices {
-      swarms[place].handle(.cluster(view(of: place)), at: now, into: &effects.swarms[place])
+    lastPropagated = (control.state.swarmsChanged, control.hasBeenCurrent)
+    effects.grow(forSwarms: swarms.count)
+    for index in swarms.indices {
+      swarms[index].handle(.cluster(view(of: index)), at: now, into: &effects.swarms[index])
     }
   }
 
-  /// Tells the coordinator about once a second how much this node has to say, from which follows
-  /// whether relays are needed, and the other members how many writes it takes.
-  mutating func tellWork(at now: Moment) {
-    guard let (since, before) = workTold else {
-      workTold = (now.instant, Work())
+  /// About once a second, reports this node's byte rate to the coordinator, which decides on
+  /// relays, and its write rate to the other members.
+  mutating func reportLoad(at now: Moment) {
+    guard let (since, before) = lastLoadReport else {
+      lastLoadReport = (now.instant, Work())
       return
     }
-    let span = now.instant.since(since)
-    guard span >= .seconds(1) else { return }
-    let milliseconds = span.nanoseconds / 1_000_000
+    let elapsed = now.instant.since(since)
+    guard elapsed >= .seconds(1) else { return }
+    let milliseconds = elapsed.nanoseconds / 1_000_000
     var work = Work(count: control.counters.submitted)
-    for place in swarms.indices {
-      work.bytes += swarms[place].bytesWritten
-      work.count += swarms[place].operationsWritten
+    for index in swarms.indices {
+      work.bytes += swarms[index].bytesWritten
+      work.count += swarms[index].operationsWritten
     }
-    // A swarm that began anew counts from nothing.
+    // A restarted swarm's counters reset to zero.
     let bytes = work.bytes - min(work.bytes, before.bytes)
     let count = work.count - min(work.count, before.count)
-    control.noteDemand(bytesPerSecond: bytes * 1_000 / milliseconds, at: now)
-    control.noteLoad(count * 1_000 / milliseconds, at: now)
-    workTold = (now.instant, work)
+    control.recordDemand(bytesPerSecond: bytes * 1_000 / milliseconds, at: now)
+    control.recordLoad(count * 1_000 / milliseconds, at: now)
+    lastLoadReport = (now.instant, work)
   }
 
-  /// Takes what `main` says that concerns the control plane.
-  mutating func followMain(at now: Moment, into effects: inout NodeEffects) {
-    if let rules = swarms[0].finalRules { control.noteFinalRules(rules, at: now) }
+  /// Propagates changes in `main` to the control plane.
+  mutating func propagateFromMain(at now: Moment, into effects: inout NodeEffects) {
+    if let version = swarms[0].finalVersion { control.recordFinalVersion(version, at: now) }
     guard swarms[0].hasMembersChanged else { return }
     swarms[0].hasMembersChanged = false
     updateMembers(at: now, into: &effects.control)
-    tellSwarms(at: now, into: &effects)
+    notifySwarms(at: now, into: &effects)
   }
 
-  /// Takes what the control plane says that concerns swarms.
-  mutating func followControl(at now: Moment, into effects: inout NodeEffects) {
+  /// Propagates changes in the control plane to the swarms.
+  mutating func propagateFromControl(at now: Moment, into effects: inout NodeEffects) {
     if control.hasMembersChanged {
       control.hasMembersChanged = false
       updateVoters()
-      tellSwarms(at: now, into: &effects)
-    } else if control.usableRules != cluster.rules || control.commonRules != cluster.commonRules
+      notifySwarms(at: now, into: &effects)
+    } else if control.usableVersion != cluster.protocolVersion || control.commonVersion != cluster.commonVersion
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
       || control.roundTrip != cluster.roundTrip
-      || !numbers.isEmpty && swarmsTold != (control.state.swarmsChanged, control.hasBeenCurrent)
+      || !numbers.isEmpty && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent)
     {
-      tellSwarms(at: now, into: &effects)
+      notifySwarms(at: now, into: &effects)
     }
     guard effects.control.comparePeer != nil || effects.control.routes != nil else { return }
     // Relays and partners are planned among all members, who need not host a placed swarm.
-    for place in swarms.indices where numbers[place] == nil {
-      swarms[place].hasNews = true
+    for index in swarms.indices where numbers[index] == nil {
+      swarms[index].hasNewEvents = true
       switch effects.control.comparePeer {
-      case .node(let node): swarms[place].gossip.setAntiEntropyPeer(node)
-      case .random: swarms[place].gossip.setAntiEntropyPeer(nil)
+      case .node(let node): swarms[index].gossip.setAntiEntropyPeer(node)
+      case .random: swarms[index].gossip.setAntiEntropyPeer(nil)
       case nil: break
       }
-      if let routes = effects.control.routes { swarms[place].gossip.setRoutes(routes) }
+      if let routes = effects.control.routes { swarms[index].gossip.setRoutes(routes) }
     }
     effects.control.comparePeer = nil
     effects.control.routes = nil
@@ -145,7 +146,7 @@ extension NodeMachine {
 }
 
 extension MemberAttributes {
-  /// What is known of a member that has not spoken for itself.
+  /// The placeholder for a member that has not advertised its attributes.
   static var unknown: MemberAttributes {
     guard
       let attributes = MemberAttributes(

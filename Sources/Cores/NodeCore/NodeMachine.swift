@@ -4,45 +4,43 @@ package import CoreKit
 package import Primitives
 package import Records
 
-/// The one machine that a node and the simulator drive: the control plane, the cluster's time, its
-/// members, and the swarms that the node hosts.
+/// The top-level state machine that a node and the simulator drive: the control plane, the
+/// cluster's time, its members, and the swarms that the node hosts.
 ///
 /// ```
-/// connections, control log, time ─► control plane ── voters, rules, ways of bundles ─► every swarm
+/// connections, control log, time ─► control plane ── voters, version, relay routes ─► every swarm
 ///                                         ▲
-///                                         └── announced members, final rules ── `main`
+///                                         └── announced members, final version ── `main`
 /// ```
 ///
-/// Members are announced in `main`, which every node hosts; so it shares its turns with the control
-/// plane.
+/// Members are announced in `main`, which every node hosts; so it shares its iterations with the
+/// control plane.
 ///
 /// Invariants:
-/// - N1: what happens in a swarm changes nothing in another, nor, unless it is `main`, in the
-///   control plane and its time, but for how much the node says that it has to do.
+/// - N1: an event in one swarm changes nothing in another, nor, unless it is `main`, in the control
+///   plane and its time, except for the load that the node reports.
 ///
 /// `SeveralSwarmsTests` checks N1.
 package struct NodeMachine: ProtocolCore {
   let configuration: ControlPlaneConfiguration
-  /// Who lives, who leads, and what the cluster has agreed on.
   package internal(set) var control: ControlPlane
-  /// The time that the cluster goes by.
   package internal(set) var time: ClusterClock
   /// The hosted swarms by `SwarmIndex`.
   package internal(set) var swarms: [SwarmMachine]
-  /// When to be called next, as of the end of the last turn. It is kept, since a question to the
-  /// whole machine copies it.
+  /// The next deadline, as of the end of the last iteration. Cached, since a non-mutating call
+  /// copies the whole machine.
   package private(set) var nextDeadline: Instant?
 
-  /// What the swarms know of the cluster.
+  /// The swarms' view of the cluster.
   var cluster = ClusterView()
   /// The numbers of the hosted swarms that the control state places, by `SwarmIndex`.
   var numbers = SortedMap<Int, SwarmNumber>()
   /// The control state revision last propagated to them.
-  var swarmsTold = (revision: UInt64(0), isCurrent: false)
-  /// When other members were last told how much this node has to do, and what it had done by then.
-  var workTold: (at: Instant, work: Work)?
+  var lastPropagated = (revision: UInt64(0), isCurrent: false)
+  /// The time of the last load report, and the totals at that time.
+  var lastLoadReport: (at: Instant, work: Work)?
 
-  /// Makes the core of a node that hosts `main` from what storage held; fails when the stored
+  /// Creates the core of a node that hosts `main` from recovered state; throws if the stored
   /// control state cannot be read.
   package init(
     _ configuration: ControlPlaneConfiguration, recovery: ControlRecovery,
@@ -54,98 +52,98 @@ package struct NodeMachine: ProtocolCore {
     time = ClusterClock(latestStored: main.latestStored, at: now)
     swarms = [main]
     var effects = NodeEffects()
-    followMain(at: now, into: &effects)
-    control.rulesAtStart = control.finalRules
+    propagateFromMain(at: now, into: &effects)
+    control.versionAtStart = control.finalVersion
     updateMembers(at: now, into: &effects.control)
     updateVoters()
-    tellSwarms(at: now, into: &effects)
+    notifySwarms(at: now, into: &effects)
   }
 
-  /// Hosts another swarm, or one of them anew, from what storage held. It is to be told of its
-  /// peers. With a `number` its hosts are those of the control state, otherwise all members.
+  /// Adds or replaces a hosted swarm, recovered from storage. The caller must then report its
+  /// connected peers. With a `number` its hosts are those of the control state, otherwise all
+  /// members.
   package mutating func host(
     _ swarm: SwarmMachine, as index: SwarmIndex, number: SwarmNumber? = nil, at now: Moment
   ) {
     var swarm = swarm
-    let place = Int(index.value)
-    precondition(place <= swarms.count, "swarm \(place) of \(swarms.count)")
+    let slot = Int(index.value)
+    precondition(slot <= swarms.count, "swarm \(slot) of \(swarms.count)")
     precondition(swarm.node == configuration.node, "a swarm of another node")
     if index == .main { swarm.hasMembersChanged = true }
     var effects = SwarmEffects()
-    numbers[place] = number
-    swarm.handle(.cluster(view(of: place)), at: look(at: now), into: &effects)
-    if place == swarms.count { swarms.append(swarm) } else { swarms[place] = swarm }
+    numbers[slot] = number
+    swarm.handle(.cluster(view(of: slot)), at: peekClock(at: now), into: &effects)
+    if slot == swarms.count { swarms.append(swarm) } else { swarms[slot] = swarm }
   }
 
-  /// Closes a hosted swarm until it is hosted anew. Returns the outcomes of the writes that waited.
+  /// Closes a hosted swarm until it is hosted again. Returns the outcomes of its pending writes.
   package mutating func close(_ index: SwarmIndex, at now: Moment) -> [SwarmNotice] {
     var effects = SwarmEffects()
-    swarms[Int(index.value)].close(at: look(at: now), into: &effects)
+    swarms[Int(index.value)].close(at: peekClock(at: now), into: &effects)
     return effects.notices
   }
 
-  /// Lends a hosted swarm to `body` without copying it: what an array's subscript gives to a
-  /// function is a copy, and an element that may change is used in its place.
-  package mutating func lend<Answer>(
-    _ index: SwarmIndex, to body: (borrowing SwarmMachine) -> Answer
-  ) -> Answer {
+  /// Lends a hosted swarm to `body` without copying it: passing an array element to a function
+  /// copies it, while `inout` access is in place.
+  package mutating func lend<Value>(
+    _ index: SwarmIndex, to body: (borrowing SwarmMachine) -> Value
+  ) -> Value {
     NodeMachine.lend(&swarms[Int(index.value)], to: body)
   }
 
-  private static func lend<Answer>(
-    _ swarm: inout SwarmMachine, to body: (borrowing SwarmMachine) -> Answer
-  ) -> Answer {
+  private static func lend<Value>(
+    _ swarm: inout SwarmMachine, to body: (borrowing SwarmMachine) -> Value
+  ) -> Value {
     body(swarm)
   }
 
   package mutating func handle(
     _ event: consuming NodeEvent, at host: Moment, into effects: inout NodeEffects
   ) {
-    effects.makeRoom(forSwarms: swarms.count)
-    let now = event.movesClock ? readClock(host, into: &effects) : look(at: host)
+    effects.grow(forSwarms: swarms.count)
+    let now = event.advancesClock ? readClock(host, into: &effects) : peekClock(at: host)
     switch event {
     case .swarm(let index, let event):
-      let place = Int(index.value)
-      swarms[place].handle(event, at: now, into: &effects.swarms[place])
-      if index == .main { followMain(at: now, into: &effects) }
+      let slot = Int(index.value)
+      swarms[slot].handle(event, at: now, into: &effects.swarms[slot])
+      if index == .main { propagateFromMain(at: now, into: &effects) }
       return
     case .connected(let peer, let node):
-      // Another process may speak for it now, with another clock.
+      // The node may have restarted with a different clock.
       time.forget(node)
       swarms[0].handle(.connected(peer, node), at: now, into: &effects.swarms[0])
       control.connect(peer, node, at: now, into: &effects.control)
-      control.settle(at: now, into: &effects.control)
+      control.processEffects(at: now, into: &effects.control)
     case .disconnected(let peer):
       effects.control.forget(peer)
       swarms[0].handle(.disconnected(peer), at: now, into: &effects.swarms[0])
       control.disconnect(peer, at: now)
-      control.settle(at: now, into: &effects.control)
+      control.processEffects(at: now, into: &effects.control)
     case .control(let event):
-      hear(event, at: host)
+      sampleClock(event, at: host)
       control.handle(event, at: now, into: &effects.control)
     case .deadline:
       // Most deadlines are the control plane's.
       if swarms[0].isDue(at: now) {
         swarms[0].handle(.deadline, at: now, into: &effects.swarms[0])
-        followMain(at: now, into: &effects)
+        propagateFromMain(at: now, into: &effects)
       }
       control.handleDeadline(at: now, into: &effects.control)
     case .turnEnded:
       if swarms[0].isDue(at: now) {
         swarms[0].handle(.turnEnded, at: now, into: &effects.swarms[0])
-        followMain(at: now, into: &effects)
+        propagateFromMain(at: now, into: &effects)
       }
-      tellWork(at: now)
+      reportLoad(at: now)
       control.endTurn(at: now, into: &effects.control)
-      followControl(at: now, into: &effects)
-      planDeadline()
+      propagateFromControl(at: now, into: &effects)
+      updateDeadline()
       return
     }
-    followControl(at: now, into: &effects)
+    propagateFromControl(at: now, into: &effects)
   }
 
-  /// Finds out when to be called next.
-  private mutating func planDeadline() {
+  private mutating func updateDeadline() {
     nextDeadline = swarms[0].nextDeadline
     if let due = control.nextDeadline { nextDeadline = min(due, nextDeadline ?? due) }
   }
@@ -154,8 +152,8 @@ package struct NodeMachine: ProtocolCore {
   package var brokenInvariant: String? {
     // Mutating, so that the swarms are checked in place and not copied.
     mutating get {
-      for place in swarms.indices {
-        if let broken = NodeMachine.lend(&swarms[place], to: { $0.brokenInvariant }) {
+      for slot in swarms.indices {
+        if let broken = NodeMachine.lend(&swarms[slot], to: { $0.brokenInvariant }) {
           return broken
         }
       }

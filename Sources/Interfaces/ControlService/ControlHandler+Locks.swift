@@ -244,7 +244,7 @@ extension ControlHandler {
       } else {
         .cancelWait(name: claim.name, lease: claim.lease)
       }
-    let reply = request { .submit($0, leaving, name: nil, deadline: end) }
+    let reply = request { .submit($0, leaving, idempotencyKey: nil, deadline: end) }
     return try reply.map { reply throws(APIProblem) in
       // The lease may still wait when the log did not take this: nobody knows what comes of it.
       guard case .result(let result) = reply, !result.isRefused else { throw .commandUnknown }

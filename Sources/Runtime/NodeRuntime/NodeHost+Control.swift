@@ -36,7 +36,7 @@ extension NodeHost {
 
   var settings: ControlSettings { ask { $0.control.state.settings } }
 
-  var commandRules: UInt16 { ask { $0.control.usableRules } }
+  var commandRules: UInt16 { ask { $0.control.usableVersion } }
   var controlRevision: UInt64 { ask { $0.control.state.revision } }
 
   // MARK: What the machine asks for

@@ -135,7 +135,7 @@ extension NodeHost {
     }
     let deadline = moment.instant + .seconds(5)
     request {
-      .submit($0, .setMember(node, role: .voter), name: nil, deadline: deadline)
+      .submit($0, .setMember(node, role: .voter), idempotencyKey: nil, deadline: deadline)
     } completion: { [unowned self] reply in
       switch reply {
       case .result(let result) where !result.isRefused:

@@ -209,7 +209,7 @@ final class NodeHost {
     // Before the replies, so that a client's next request finds what its command has changed.
     fleet.follow()
     carryOut(asked.control)
-    if asked.isClockOff != nil { fleet.main.lookForTroubles(atOnce: true) }
+    if asked.isClockSkewed != nil { fleet.main.lookForTroubles(atOnce: true) }
     return hasEvents
   }
 

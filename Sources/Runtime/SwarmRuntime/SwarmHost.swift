@@ -216,7 +216,7 @@ package final class SwarmHost {
   package var isBacklogged: Bool {
     guard let verifier = stores?.verifier else { return false }
     return verifier.pendingBytes > SwarmHost.inputBytesMax || isStorageLoaded
-      || ask { $0.isLoaded } || isDiskFull
+      || ask { $0.isBacklogged } || isDiskFull
   }
 
   /// Takes note that every batch up to `sequence` is on the disk.
@@ -307,9 +307,9 @@ package final class SwarmHost {
             + "data was rolled back; remove the data directory so that the node rejoins with a "
             + "new lane")
       }
-    case .outOfReach(let lanes): joinAgain(lanes)
-    case .ownLaneEarly(let milliseconds): leaveLane(endingAhead: milliseconds)
-    case .answersDamaged: reportDamagedAnswers()
+    case .snapshotNeeded(let lanes): joinAgain(lanes)
+    case .ownLaneInFuture(let milliseconds): leaveLane(endingAhead: milliseconds)
+    case .answersCorrupt: reportDamagedAnswers()
     case .ownLaneAhead(let position):
       fail(
         "a peer has bundle \(position.number) of this node's own lane, which this node has "

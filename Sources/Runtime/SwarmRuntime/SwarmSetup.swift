@@ -79,7 +79,7 @@ package struct SwarmSetup: Sendable {
 
   /// Makes the core that holds the swarm's place while its files are not open.
   package func vacantMachine(at now: Moment) throws -> SwarmMachine {
-    try .vacant(SwarmStart.configuration(self, Identifier(high: 0, low: 0)), at: now)
+    try .placeholder(SwarmStart.configuration(self, Identifier(high: 0, low: 0)), at: now)
   }
 
   /// The validators of the first epoch.

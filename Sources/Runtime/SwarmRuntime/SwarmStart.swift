@@ -104,7 +104,7 @@ package enum SwarmStart {
     restored.finality = finality.recovery
     swarm.finality = finality.configuration
     // Otherwise what came with later rules would wait, and be missing for a while.
-    restored.tables.follow(finality.recovery.rules)
+    restored.tables.follow(finality.recovery.protocolVersion)
     restored.tables.keepsDisplacedAnswers = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
@@ -145,7 +145,7 @@ package enum SwarmStart {
     if !setup.isMain { swarm.gossipLimits.fullDigestInterval = .seconds(5) }
     swarm.pruning = SwarmHost.pruning(settings)
     // Where members may not be away for long, who lacks something has to find out soon.
-    swarm.reachPeriod = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))
+    swarm.gapCheckInterval = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))
     swarm.waitersMax = settings.limits.pendingWrites
     return swarm
   }

@@ -83,7 +83,7 @@ extension TestNode: AgentBackend {
     }
     let deadline = now + .milliseconds(UInt64(deadlineMilliseconds))
     begin {
-      .follow($0, last.bundle, level: level, deadline: deadline)
+      .awaitLevel($0, last.bundle, level: level, deadline: deadline)
     } completion: {
       completion(WriteResult($0, naming: operations))
     }

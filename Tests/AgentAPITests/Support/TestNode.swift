@@ -110,7 +110,7 @@ final class TestNode {
     identity = (TestNode.cluster, key)
     var configuration = SwarmConfiguration(
       key: key, epoch: TestNode.epoch, cluster: TestNode.cluster, swarm: TestNode.swarm, seed: 1)
-    configuration.restMilliseconds = TestNode.evictionMilliseconds
+    configuration.evictionDelayMilliseconds = TestNode.evictionMilliseconds
     // Applying in slices needs time to pass between them.
     configuration.effortPerTurn = 1 << 40
     var recovery = SwarmRecovery()
@@ -122,7 +122,7 @@ final class TestNode {
       configuration.finality = FinalityPlaneConfiguration(
         engine: BFTConfiguration(chain: TestNode.chain, genesis: validators, key: key))
       recovery.finality = FinalityRecovery(engine: BFTRecovery())
-      recovery.finality?.rules = genesis.activeVersions
+      recovery.finality?.protocolVersion = genesis.activeVersions
       ledger = genesis
     }
     let start = Moment(instant: now, wallMilliseconds: wallMilliseconds)
@@ -207,7 +207,7 @@ final class TestNode {
     next.members = ([node] + others).sorted()
     next.voterSets = [withholdsQuorum ? [node, NodeID(key: .zero)] : [node]]
     next.changes += next.voterSets == view.voterSets ? 0 : 1
-    (next.rules, next.commonRules) = (control.rules, control.rules)
+    (next.protocolVersion, next.commonVersion) = (control.rules, control.rules)
     next.writesPerMinute = control.state.settings.writesPerMinute
     if next != view { machine.handle(.cluster(next), at: moment, into: &effects) }
     view = next
@@ -244,7 +244,7 @@ final class TestNode {
   private func store(_ effects: SwarmEffects) -> [SwarmEvent] {
     var events: [SwarmEvent] = []
     if !effects.answersWanted.isEmpty {
-      events.append(.answersFound(must { try database.find(effects.answersWanted) }))
+      events.append(.answersLoaded(must { try database.find(effects.answersWanted) }))
     }
     if let batch = effects.batch {
       rowCache.rowsChange()
@@ -270,7 +270,7 @@ final class TestNode {
     guard !effects.execute.isEmpty, var ledger else { return events }
     let reports = effects.execute.map { execute($0, in: &ledger) }
     (self.ledger, finalSummary) = (ledger, ledger.summary)
-    return events + [.finality(.executed(reports)), .courses(finalSummary.questions)]
+    return events + [.finality(.executed(reports)), .phases(finalSummary.questions)]
   }
 
   private func execute(_ final: FinalizedBlock, in ledger: inout Ledger) -> ExecutionReport {
@@ -296,7 +296,7 @@ final class TestNode {
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
       awaitedWatermark: executed.awaitedWatermark,
-      nextValidators: executed.nextValidators, rules: ledger.activeVersions)
+      nextValidators: executed.nextValidators, protocolVersion: ledger.activeVersions)
   }
 }
 

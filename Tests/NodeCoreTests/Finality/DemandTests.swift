@@ -5,24 +5,24 @@ import Records
 import SwarmState
 import Testing
 
-/// Finality on demand, by counts of blocks in virtual time.
+/// On-demand finality, measured by block counts in virtual time.
 struct DemandTests {
   private var rig: PlaneRig
   private var author = LaneAuthor(2)
 
-  init() throws { rig = try PlaneRig(rules: .all) }
+  init() throws { rig = try PlaneRig(versions: .all) }
 
-  private mutating func pass(_ milliseconds: UInt64) {
+  private mutating func advance(_ milliseconds: UInt64) {
     for _ in 0..<milliseconds / 10 {
       rig.run(10)
       rig.execute()
     }
   }
 
-  /// Takes a wanted bundle for each count of operations.
+  /// Writes one bundle per operation count and requests its finality.
   private mutating func writeFinal(_ counts: [Int]) {
     for count in counts {
-      rig.take(author.write(count))
+      rig.receive(author.write(count))
       rig.plane.handle(.wanted(.bundle(author.end)), at: rig.now)
     }
     rig.run()
@@ -54,7 +54,7 @@ struct DemandTests {
 
   @Test(arguments: [[100], [1, 1, 1]])
   mutating func `few writers do not wait, whatever local writes share their blocks`(counts: [Int]) {
-    rig.take(author.write(20), author.write(20))
+    rig.receive(author.write(20), author.write(20))
     writeFinal(counts)
     writeFinal([1])
     #expect(rig.blockCount == 2)
@@ -62,11 +62,11 @@ struct DemandTests {
 
   @Test mutating func `without a waiter there are at most five blocks a second`() {
     for _ in 0..<200 {
-      rig.take(author.write())
-      pass(10)
+      rig.receive(author.write())
+      advance(10)
     }
     #expect((8...10).contains(rig.blockCount))
-    pass(250)
+    advance(250)
     #expect(rig.plane.executed(author.lane) == 200)
   }
 
@@ -76,31 +76,31 @@ struct DemandTests {
     // Demand may overtake its bundle.
     let bundle = author.write()
     rig.plane.handle(.wanted(.bundle(author.end)), at: rig.now)
-    rig.take(bundle)
+    rig.receive(bundle)
     rig.run()
     #expect(rig.blockCount == 1)
-    pass(4_900)
+    advance(4_900)
     #expect(rig.blockCount == 1 && rig.plane.certifiedHeight == 0)
     if isRootWanted {
       rig.plane.handle(.wanted(.root(height: rig.plane.changedHeight)), at: rig.now)
     }
-    pass(isRootWanted ? 10 : 200)
+    advance(isRootWanted ? 10 : 200)
     #expect(rig.blockCount == 2 && rig.plane.certifiedHeight == 1)
   }
 
-  @Test mutating func `demand for what does not exist makes no block`() {
+  @Test mutating func `demand for a nonexistent bundle or root produces no block`() {
     rig.plane.handle(.wanted(.bundle(LanePosition(lane: author.lane, number: .max))), at: rig.now)
     rig.plane.handle(.wanted(.root(height: .max)), at: rig.now)
-    pass(10_000)
+    advance(10_000)
     #expect(rig.blockCount == 0)
   }
 
-  @Test mutating func `a cut holds as many truths as their answers allow`() {
+  @Test mutating func `ground truths in a cut are limited by their answer counts`() {
     var window = LaneWindow()
     for number in UInt64(1)...100 {
       window.append(BundleOutline(author.write().value.signedHeader, load: 999), at: number)
     }
     #expect(
-      window.end(after: 0, through: 100, room: CutRoom(operations: 16_000, bytes: .max)) == 16)
+      window.end(after: 0, through: 100, budget: CutBudget(operations: 16_000, bytes: .max)) == 16)
   }
 }

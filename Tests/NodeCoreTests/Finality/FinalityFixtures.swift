@@ -13,32 +13,32 @@ struct LaneAuthor {
   static let swarm = SwarmID(named: "tests", in: cluster)
   static let wall: UInt64 = 1_700_000_000_000
 
-  private let place: UInt64
+  private let ordinal: UInt64
   let key: SigningKey
   let epoch: Identifier<LaneEpoch>
   private(set) var bundles: [SignedBundle] = []
 
   init(_ number: UInt64) {
-    place = number
+    ordinal = number
     key = SigningKey(seed: Digest(words: number, 7, 7, 7))
     epoch = Identifier(high: number, low: number)
   }
 
   var node: NodeID { NodeID(key: key.publicKey) }
   var lane: LaneID { LaneID(node: node, epoch: epoch, swarm: LaneAuthor.swarm) }
-  /// The place of the last bundle.
+  /// The position of the last bundle.
   var end: LanePosition { LanePosition(lane: lane, number: UInt64(bundles.count)) }
 
-  /// Signs the next bundle of the lane, of so many operations.
+  /// Signs the lane's next bundle, with `count` operations.
   @discardableResult
   mutating func write(
-    _ count: Int = 1, says text: String = "operation", context: [LanePosition] = []
+    _ count: Int = 1, content text: String = "operation", context: [LanePosition] = []
   ) -> Verified<SignedBundle> {
     let operations = (0..<count).map { Array("\(text) \($0)".utf8) }
     let last = bundles.last
-    // Later than bundles with the same number in the lanes of smaller authors, which may be causes.
+    // Later than the same-numbered bundles of lower-numbered authors, which may be dependencies.
     let time = HybridTime(
-      milliseconds: LaneAuthor.wall - 60_000 + 10 * UInt64(bundles.count) + place, counter: 0)
+      milliseconds: LaneAuthor.wall - 60_000 + 10 * UInt64(bundles.count) + ordinal, counter: 0)
     let header = BundleHeader(
       node: node, epoch: epoch, swarm: LaneAuthor.swarm, number: UInt64(bundles.count + 1),
       firstSequence: (last?.header.lastSequence ?? 0) + 1, operationCount: operations.count,
@@ -53,7 +53,7 @@ struct LaneAuthor {
   }
 }
 
-/// A node's lanes with what finality remembers of them.
+/// A node's lanes and their finality windows.
 struct LanesRig {
   static let moment = Moment(
     instant: .origin + .milliseconds(1), wallMilliseconds: LaneAuthor.wall)
@@ -73,18 +73,19 @@ struct LanesRig {
     gossip.setMembers(nodes)
     guard let set = ValidatorSet(nodes) else { throw RigError() }
     validators = set
-    for (place, node) in nodes.dropFirst().enumerated() {
-      gossip.connect(PeerIndex(UInt16(place)), node, at: LanesRig.moment, into: &effects)
+    for (index, node) in nodes.dropFirst().enumerated() {
+      gossip.connect(PeerIndex(UInt16(index)), node, at: LanesRig.moment, into: &effects)
       let hello = GossipMessage.Hello(
         version: GossipMessage.version, cluster: LaneAuthor.cluster, swarm: LaneAuthor.swarm,
         progress: [])
       gossip.receive(
-        .hello(hello), from: PeerIndex(UInt16(place)), at: LanesRig.moment, into: &effects)
+        .hello(hello), from: PeerIndex(UInt16(index)), at: LanesRig.moment, into: &effects)
     }
   }
 
-  /// Takes bundles of others and remembers them; they are on this node's disk unless told not so.
-  mutating func take(_ bundles: Verified<SignedBundle>..., isSynced: Bool = true) {
+  /// Receives other nodes' bundles and adds them to the windows. Marks them as synced if
+  /// `isSynced`.
+  mutating func receive(_ bundles: Verified<SignedBundle>..., isSynced: Bool = true) {
     for bundle in bundles {
       let before = effects.delivered.count
       gossip.receive(
@@ -102,27 +103,27 @@ struct LanesRig {
     }
   }
 
-  /// A peer says how far a lane is on its disk.
-  mutating func tell(_ author: LaneAuthor, synced: UInt64, from peer: UInt16) {
+  /// Receives a peer's report of how far it has synced a lane.
+  mutating func receiveProgress(_ author: LaneAuthor, synced: UInt64, from peer: UInt16) {
     let mark = author.bundles[Int(synced) - 1].digest.words.0
-    let news = LaneProgress(lane: author.lane, applied: synced, synced: synced, mark: mark)
+    let progress = LaneProgress(lane: author.lane, applied: synced, synced: synced, mark: mark)
     gossip.receive(
-      .progress([news]), from: PeerIndex(peer), at: LanesRig.moment, into: &effects)
+      .progress([progress]), from: PeerIndex(peer), at: LanesRig.moment, into: &effects)
   }
 
-  /// What a leader would offer.
+  /// Returns the cut that a leader would propose.
   func advances(cautiously: Bool = false) -> [CutAdvance] {
     CutBuilder.advances(
       over: CutBase(after: []), windows, gossip, validators: cautiously ? validators : nil)
   }
 
-  /// What this node thinks of a cut.
-  func judge(_ advances: [CutAdvance], after chain: [Block] = []) -> CutBuilder.Judgement {
-    CutBuilder.judge(
+  /// Returns this node's verdict on a cut.
+  func validate(_ advances: [CutAdvance], after chain: [Block] = []) -> CutBuilder.Verdict {
+    CutBuilder.validate(
       LanesRig.block(advances), over: CutBase(after: chain), windows, gossip)
   }
 
-  /// A block with a cut and nothing else that means something.
+  /// Returns a block with the given cut and placeholder header fields.
   static func block(_ advances: [CutAdvance]) -> Block {
     let body = BlockBody(advances: advances.sorted { $0.lane < $1.lane })
     let header = BlockHeader(
@@ -135,5 +136,5 @@ struct LanesRig {
   }
 }
 
-/// A test's own nodes make no set of validators.
+/// The error thrown if the test's nodes do not form a validator set.
 struct RigError: Error {}

@@ -15,7 +15,7 @@ struct StoredChainTests {
 
   private static func root(_ height: UInt64) -> Digest { Digest(words: 9, 0, 0, height) }
 
-  /// Executed blocks of heights up to `height`, each second one with a cut.
+  /// Returns executed blocks up to `height`; every second one has a cut.
   private static func blocks(_ height: UInt64, in epoch: UInt64) -> [FinalizedBlock] {
     guard height > 0 else { return [] }
     return (1...height).map { height in
@@ -45,7 +45,7 @@ struct StoredChainTests {
     return stored
   }
 
-  @Test func `a chain without blocks begins with the founders`() throws {
+  @Test func `a chain without blocks starts with the genesis validators`() throws {
     let recovery = try Self.stored(0).recovery(votes: [[1]], isAmnesiac: true)
     #expect(recovery.engine.epoch == 1 && recovery.engine.executed == (0, .zero))
     #expect(recovery.engine.validators == (try Self.set(1)))
@@ -54,7 +54,7 @@ struct StoredChainTests {
     #expect(recovery.lastChange == 0)
   }
 
-  @Test func `a chain that begins with a state vouches for it, and goes on at its time`() throws {
+  @Test func `a chain with a genesis state starts from that state's root and timestamp`() throws {
     var stored = try Self.stored(0)
     stored.roots = [(0, Self.root(0))]
     stored.startTimestamp = 5_000
@@ -63,17 +63,17 @@ struct StoredChainTests {
     #expect(recovery.engine.startTimestamp == 5_000 && recovery.engine.tip == nil)
   }
 
-  @Test func `agreement goes on after the last executed block`() throws {
+  @Test func `consensus resumes after the last executed block`() throws {
     let recovery = try Self.stored(7).recovery(votes: [], isAmnesiac: false)
     #expect(recovery.engine.tip?.header.height == 7)
     #expect(recovery.engine.executed == (7, Self.root(7)))
     #expect(recovery.engine.earlierRoots.map(\.height) == Array(1...6))
     #expect(recovery.engine.recent.count == 7)
-    // The last block that moved the cut, whose outcome a header must vouch for.
+    // The last block that advanced the cut, whose execution root a header must certify.
     #expect(recovery.lastChange == 6)
   }
 
-  @Test func `an epoch that the last block began has it for its beginning`() throws {
+  @Test func `an epoch started by the last block has that block as its genesis`() throws {
     var stored = try Self.stored(10)
     let parent = BlockReference(epoch: 2, view: 0, height: 10, hash: Self.root(99))
     stored.epochs.append(
@@ -81,12 +81,12 @@ struct StoredChainTests {
     let recovery = stored.recovery(votes: [], isAmnesiac: false)
     #expect(recovery.engine.epoch == 2 && recovery.engine.genesis == parent)
     #expect(recovery.engine.validators == (try Self.set(2)))
-    // The block is of the epoch before.
+    // The block belongs to the previous epoch.
     #expect(recovery.engine.tip == nil)
     #expect(recovery.engine.earlierSets.map(\.epoch) == [1])
   }
 
-  @Test func `the earliest end that no quorum has confirmed is looked for from the start`() throws {
+  @Test func `recovery finds the earliest epoch end without a handover certificate`() throws {
     var stored = try Self.stored(10)
     for epoch in 2...4 as ClosedRange<UInt64> {
       let parent = BlockReference(
@@ -102,12 +102,12 @@ struct StoredChainTests {
     #expect(next.epoch == 2 && next.height == 6)
     #expect(next.validators == (try Self.set(2)))
     #expect(next.statement.chain == Self.chain)
-    // Who joined by a snapshot may know only those epochs in which validators changed.
+    // A node that joined from a snapshot may know only the epochs in which validators changed.
     stored.epochs.remove(at: 1)
     #expect(stored.unconfirmed?.epoch == 3)
   }
 
-  @Test func `a change of validators is of the epoch that it ends, and of no other`() throws {
+  @Test func `a validator change applies only to the epoch that it ends`() throws {
     var stored = try Self.stored(9)
     stored.recent = Array(stored.recent.suffix(1))
     stored.roots = Array(stored.roots.suffix(1))
@@ -119,7 +119,7 @@ struct StoredChainTests {
     #expect(stored.recovery(votes: [], isAmnesiac: false).engine.changeHeight == nil)
   }
 
-  @Test func `an epoch that no executed block has begun is not entered`() throws {
+  @Test func `an epoch whose parent block is not executed is not entered`() throws {
     var stored = try Self.stored(9)
     stored.epochs.append(
       LedgerEpoch(
@@ -129,7 +129,7 @@ struct StoredChainTests {
     #expect(recovery.engine.epoch == 1 && recovery.engine.tip?.header.height == 9)
   }
 
-  @Test func `three earlier sets are remembered`() throws {
+  @Test func `the three previous validator sets are retained`() throws {
     var stored = try Self.stored(60, in: 6)
     for number in 2...6 {
       stored.epochs.append(

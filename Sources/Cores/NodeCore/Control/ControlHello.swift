@@ -1,42 +1,41 @@
 package import Records
 package import Wire
 
-/// What the control plane of a node says first on a connection.
+/// The control plane's handshake: its first message on a connection.
 package struct ControlHello: Hashable, Sendable, WireCodable {
-  /// The version of the control plane's messages that is spoken here.
+  /// The version of the control plane's messages that this binary uses.
   package static let version: UInt16 = 1
 
-  /// The version that the speaker speaks.
+  /// The sender's version.
   package let version: UInt16
-  /// The cluster.
   package let cluster: ClusterID
-  /// Which life of its control log the speaker is in.
-  package let life: UInt64
+  /// The sender's Raft incarnation.
+  package let incarnation: UInt64
 
-  package init(version: UInt16 = ControlHello.version, cluster: ClusterID, life: UInt64) {
+  package init(version: UInt16 = ControlHello.version, cluster: ClusterID, incarnation: UInt64) {
     self.version = version
     self.cluster = cluster
-    self.life = life
+    self.incarnation = incarnation
   }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(version)
     writer.write(cluster.digest)
-    writer.write(life)
+    writer.write(incarnation)
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     version = try cursor.readUInt16(span)
     cluster = ClusterID(digest: try cursor.readDigest(span))
-    life = try cursor.readUInt64(span)
+    incarnation = try cursor.readUInt64(span)
   }
 }
 
-/// A command on its way to the leader.
+/// A command forwarded to the leader.
 package struct ForwardedCommand: Hashable, Sendable, WireCodable {
-  /// The command, encoded; it carries the session and the number by which it is known.
+  /// The encoded command, including its session and sequence number.
   package let command: [UInt8]
-  /// How long its submitter still waits, in milliseconds.
+  /// The time left until the submitter's deadline.
   package let remainingMilliseconds: UInt32
 
   package init(command: [UInt8], remainingMilliseconds: UInt32) {
@@ -55,21 +54,20 @@ package struct ForwardedCommand: Hashable, Sendable, WireCodable {
   }
 }
 
-/// Says that a forwarded command was not proposed: its submitter may send it elsewhere, or again.
+/// The response that a forwarded command was not proposed; the submitter may retry it on any node.
 package struct ForwardRefusal: Hashable, Sendable, WireCodable {
-  /// Why.
+  /// The cause of a refusal.
   package enum Reason: UInt8, Sendable {
-    /// The node does not lead.
+    /// The node is not the leader.
     case notLeader = 1
-    /// The leader holds too much that is not committed.
+    /// The leader has too many uncommitted entries.
     case overloaded = 2
-    /// It is no command.
+    /// The command is invalid.
     case malformed = 3
   }
 
-  /// The command's number in its submitter's session.
+  /// The command's sequence number in its submitter's session.
   package let sequence: UInt64
-  /// Why.
   package let reason: Reason
 
   package init(sequence: UInt64, reason: Reason) {

@@ -3,19 +3,19 @@ package import MembershipCore
 package import RaftCore
 package import Wire
 
-/// What the control planes of two nodes say to each other.
+/// A message between the control planes of two nodes.
 package enum ControlMessage: Hashable, Sendable {
-  /// What a connection starts with.
+  /// The handshake.
   case hello(ControlHello)
-  /// The control log.
+  /// A Raft message.
   case raft(RaftMessage)
   /// A command for the leader.
   case forward(ForwardedCommand)
   /// A forwarded command was not proposed.
   case forwardRefused(ForwardRefusal)
-  /// Who lives.
+  /// A SWIM membership message.
   case membership(MembershipMessage)
-  /// What the coordinator assigns.
+  /// A coordination message, such as an assignment.
   case coordinator(CoordinatorMessage)
 
   /// The largest encoded message that is accepted, in bytes.

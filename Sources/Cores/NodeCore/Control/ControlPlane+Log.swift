@@ -7,42 +7,41 @@ internal import Records
 internal import Wire
 
 extension ControlPlane {
-  /// Carries out what the control log asked for, until it asks for nothing more.
+  /// Performs Raft's effects until none are left.
   ///
-  /// Doing so can make the log ask for more (a command that is placed, a read that asks again);
-  /// each round takes what the last one left.
-  mutating func takeRaft(at now: Moment, into effects: inout ControlPlaneEffects) {
+  /// An effect can produce more (a proposed command, a retried read), which the next round handles.
+  mutating func processRaftEffects(at now: Moment, into effects: inout ControlPlaneEffects) {
     while !raftEffects.isEmpty {
-      var taken = RaftEffects()
-      swap(&taken, &spareRaftEffects)
-      swap(&taken, &raftEffects)
-      restore(taken.restored, at: now, into: &effects)
-      for entry in taken.committed { apply(entry, at: now, into: &effects) }
-      if !taken.committed.isEmpty || taken.restored != nil {
+      var batch = RaftEffects()
+      swap(&batch, &spareRaftEffects)
+      swap(&batch, &raftEffects)
+      restore(batch.restored, at: now, into: &effects)
+      for entry in batch.committed { apply(entry, at: now, into: &effects) }
+      if !batch.committed.isEmpty || batch.restored != nil {
         releaseReads(at: now, into: &effects)
       }
-      if let wanted = taken.snapshotWanted {
+      if let wanted = batch.snapshotWanted {
         effects.snapshotWanted = .init(wanted: wanted, state: state)
       }
-      for send in taken.sends { self.send(send, into: &effects) }
-      if let write = taken.write { addStep(write, into: &effects) }
-      for notice in taken.notices { hear(notice, at: now, into: &effects) }
-      for answer in taken.answers { self.answer(answer, at: now, into: &effects) }
-      taken.removeAll()
-      swap(&taken, &spareRaftEffects)
-      noteFreshness(at: now)
-      followLeader(at: now, into: &effects)
+      for send in batch.sends { self.send(send, into: &effects) }
+      if let write = batch.write { addStep(write, into: &effects) }
+      for notice in batch.notices { handleNotice(notice, at: now, into: &effects) }
+      for response in batch.answers { self.response(response, at: now, into: &effects) }
+      batch.removeAll()
+      swap(&batch, &spareRaftEffects)
+      updateFreshness(at: now)
+      handleLeaderChange(at: now, into: &effects)
     }
   }
 
-  private mutating func answer(
-    _ answer: RaftEffects.Answer, at now: Moment, into effects: inout ControlPlaneEffects
+  private mutating func response(
+    _ response: RaftEffects.Answer, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
-    switch Ticket(answer.ticket) {
+    switch RaftTicket(response.ticket) {
     case .command(let sequence):
-      take(answer.outcome, ofCommand: sequence, at: now, into: &effects)
-    case .foreign(let number): answerForeign(number, answer.outcome, into: &effects)
-    case .read(let number): take(answer.outcome, ofRead: number, at: now, into: &effects)
+      process(response.outcome, ofCommand: sequence, at: now, into: &effects)
+    case .forwarded(let number): handleForwardedOutcome(number, response.outcome, into: &effects)
+    case .read(let number): handleOutcome(response.outcome, ofRead: number, at: now, into: &effects)
     case .reconfiguration: isReconfiguring = false
     }
   }
@@ -61,12 +60,12 @@ extension ControlPlane {
     }
     effects.notices.append(.restored(revision: state.revision))
     effects.notices.append(.membersSet(state.members, revision: state.revision))
-    checkRules(into: &effects)
-    followRemovals(at: now, into: &effects)
+    checkVersion(into: &effects)
+    applyRemovals(at: now, into: &effects)
     hasMembersChanged = true
     isViewStale = true
-    // What was pending may be part of the snapshot: sending it again finds out. Until then it
-    // counts as sent twice, so that it is not taken for new should the session be forgotten by now.
+    // A pending command may be in the snapshot; resending it finds out. Until then it counts as
+    // sent twice, so that it is not treated as new if the session has expired.
     for entry in pending.entries where entry.value.sends > 0 {
       pending[entry.key]?.sends += 1
       pending[entry.key]?.resendAt = .origin
@@ -78,7 +77,7 @@ extension ControlPlane {
     _ entry: RaftEntry, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     counters.applied += 1
-    if configuration.showsApplied { effects.applied.append(entry) }
+    if configuration.emitsApplied { effects.applied.append(entry) }
     guard entry.kind == .command else { return }
     let command: ControlCommand
     do throws(WireError) {
@@ -89,17 +88,17 @@ extension ControlPlane {
       return
     }
     guard state.allows(command.operation) else {
-      // Members that do not know it yet skip it, too.
+      // Members that do not support it yet skip it, too.
       counters.malformed += 1
       return
     }
     let result = state.apply(command, index: entry.index, into: &stateNotices)
-    for notice in stateNotices { hear(notice, at: now, into: &effects) }
+    for notice in stateNotices { handleNotice(notice, at: now, into: &effects) }
     stateNotices.removeAll(keepingCapacity: true)
-    settle(command, result, at: now, into: &effects)
+    complete(command, result, at: now, into: &effects)
   }
 
-  private mutating func hear(
+  private mutating func handleNotice(
     _ notice: ControlNotice, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     switch notice {
@@ -118,21 +117,21 @@ extension ControlPlane {
       leases.disarm(lease)
     case .memberChanged(let member):
       effects.notices.append(.membersSet([member], revision: state.revision))
-      follow(member, at: now)
+      applyRemovalStatus(member, at: now)
       admitKnown(at: now)
       dropRemoved(into: &effects)
       hasMembersChanged = true
       isViewStale = true
-      planReconciliation(at: now, after: .zero)
+      scheduleReconciliation(at: now, after: .zero)
     case .sessionForgotten: break
     case .settingChanged:
-      checkRules(into: &effects)
+      checkVersion(into: &effects)
       isViewStale = true
-      planReconciliation(at: now, after: .zero)
+      scheduleReconciliation(at: now, after: .zero)
     }
   }
 
-  private mutating func hear(
+  private mutating func handleNotice(
     _ notice: RaftNotice, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     switch notice {
@@ -150,7 +149,7 @@ extension ControlPlane {
       hasMembersChanged = true
     case .configurationCommitted:
       dropRemoved(into: &effects)
-      planReconciliation(at: now, after: .zero)
+      scheduleReconciliation(at: now, after: .zero)
     case .breach, .leaderForgotten, .quorumLost, .snapshotInstalled, .snapshotOffered, .stalled,
       .transferAborted, .transferred:
       break
@@ -158,12 +157,12 @@ extension ControlPlane {
     effects.notices.append(.raft(notice))
   }
 
-  /// Notes whether everything that is known as committed is applied.
-  private mutating func noteFreshness(at now: Moment) {
+  /// Records the time if every entry known to be committed is applied.
+  private mutating func updateFreshness(at now: Moment) {
     let isCurrent =
       raft.isLeader
       ? raft.isTermEstablished
-      : leaderHeardAt == now.instant && raft.applied >= raft.leaderCommit
+      : leaderContactAt == now.instant && raft.applied >= raft.leaderCommit
         // A new leader learns what was committed before it with the first entry of its own term.
         && raft.entryTerm(at: raft.leaderCommit) == raft.term
     if isCurrent { freshAt = now.instant }
@@ -171,34 +170,34 @@ extension ControlPlane {
 
   // MARK: Steps
 
-  /// Adds a write of the log to the turn's step.
+  /// Adds a Raft write to this iteration's step.
   private mutating func addStep(_ write: ControlWrite, into effects: inout ControlPlaneEffects) {
     precondition(effects.write == nil, "C4: a step is made before the last one was taken")
     var step = write
     step.sequence = nextStep
-    step.incarnation = incarnationWanted
-    hand(step, raft: write.sequence, into: &effects)
+    step.incarnation = pendingIncarnation
+    emitStep(step, raft: write.sequence, into: &effects)
   }
 
-  /// Hands out a step for an incarnation alone, when no write of the log took it along.
+  /// Emits a step for the incarnation alone, if no Raft write carried it.
   mutating func flushIncarnation(into effects: inout ControlPlaneEffects) {
-    guard let incarnationWanted, effects.write == nil else { return }
+    guard let pendingIncarnation, effects.write == nil else { return }
     var step = ControlWrite(sequence: nextStep)
-    step.incarnation = incarnationWanted
-    hand(step, raft: nil, into: &effects)
+    step.incarnation = pendingIncarnation
+    emitStep(step, raft: nil, into: &effects)
   }
 
-  private mutating func hand(
+  private mutating func emitStep(
     _ step: ControlWrite, raft: UInt64?, into effects: inout ControlPlaneEffects
   ) {
     stepsInFlight.append(
       StepInFlight(sequence: step.sequence, raft: raft, incarnation: step.incarnation))
-    incarnationWanted = nil
+    pendingIncarnation = nil
     nextStep += 1
     effects.write = step
   }
 
-  /// Takes note that steps are durable.
+  /// Records that the steps through `sequence` are durable.
   mutating func markPersisted(through sequence: UInt64, at now: Moment) {
     var write: UInt64?
     while let first = stepsInFlight.first, first.sequence <= sequence {
@@ -209,7 +208,7 @@ extension ControlPlane {
       }
       stepsInFlight.removeFirst()
     }
-    diskWaitsSince = stepsInFlight.isEmpty ? nil : now.instant
+    diskPendingSince = stepsInFlight.isEmpty ? nil : now.instant
     guard let write else { return }
     raft.handle(.persisted(through: write), at: now, into: &raftEffects)
   }

@@ -20,7 +20,7 @@ extension ControlPlane: MetricSource {
   ]
 }
 
-/// What the control plane counted since it was made; for metrics.
+/// The control plane's counters since startup, for metrics.
 package struct ControlPlaneCounters: Hashable, Sendable {
   package var submitted: UInt64 = 0
   package var resent: UInt64 = 0
@@ -31,7 +31,7 @@ package struct ControlPlaneCounters: Hashable, Sendable {
   package var overloaded: UInt64 = 0
   package var applied: UInt64 = 0
   package var malformed: UInt64 = 0
-  /// Messages that were not meant for this life of this node, or came before a greeting.
+  /// Messages addressed to another incarnation of this node, or received before the handshake.
   package var misdirected: UInt64 = 0
   package var leasesExpired: UInt64 = 0
   package var reconfigurations: UInt64 = 0

@@ -5,28 +5,29 @@ internal import Primitives
 internal import RaftCore
 package import Records
 
-/// Asked of the peers alone: a question to the whole control plane copies it when asked in a step.
+/// Peer lookups. They are on the array because a non-mutating call on the control plane during a
+/// step copies all of it.
 extension [ControlPeer] {
-  /// The peer that is a member of the control log in this life, when it is in reach.
-  func place(of id: RaftID) -> PeerIndex? {
+  /// Returns the connected peer with this Raft id, which identifies one incarnation.
+  func peerIndex(of id: RaftID) -> PeerIndex? {
     firstIndex { $0.isConnected && $0.member?.id == id }.map { PeerIndex(UInt16($0)) }
   }
 
-  /// The peer that is a node, when it is in reach.
-  func place(of node: NodeID) -> PeerIndex? {
+  /// Returns the connected peer with this node id.
+  func peerIndex(of node: NodeID) -> PeerIndex? {
     firstIndex { $0.isConnected && $0.node == node }.map { PeerIndex(UInt16($0)) }
   }
 }
 
 extension ControlPlane {
-  /// The node of a member of the control log.
+  /// Returns the node of a Raft member.
   package func node(of id: RaftID) -> NodeID? {
     if id == member.id { return member.node }
     return raft.configuration.member(id)?.node
       ?? peers.first { $0.member?.id == id }?.node
   }
 
-  /// The node that leads, as far as this one knows.
+  /// The leader, as far as this node knows.
   package var leaderNode: NodeID? { raft.leader.flatMap { node(of: $0) } }
 
   mutating func connect(
@@ -37,7 +38,7 @@ extension ControlPlane {
     precondition(peers[Int(peer.value)].node == node, "peer \(peer.value) is another node")
     peers[Int(peer.value)].isConnected = true
     peers[Int(peer.value)].member = nil
-    let hello = ControlHello(cluster: configuration.cluster, life: member.incarnation)
+    let hello = ControlHello(cluster: configuration.cluster, incarnation: member.incarnation)
     effects.sends.append(.init(peer: peer, message: .hello(hello), isDatagram: false))
     membership.handle(.connected(node), at: now, into: &membershipEffects)
     isViewStale = true
@@ -55,7 +56,8 @@ extension ControlPlane {
     isViewStale = true
   }
 
-  /// The peer's process is gone, says its host: both detectors may act on it, neither trusts it.
+  /// Handles a host's report that the peer's process is down. Both failure detectors treat it only
+  /// as a hint.
   mutating func suspect(_ peer: PeerIndex, at now: Moment) {
     guard Int(peer.value) < peers.count else { return }
     let node = peers[Int(peer.value)].node
@@ -71,9 +73,9 @@ extension ControlPlane {
     let node = peers[Int(peer.value)].node
     switch message {
     case .hello(let hello):
-      greet(hello, peer, at: now, into: &effects)
+      receiveHello(hello, peer, at: now, into: &effects)
     case .raft(let raftMessage):
-      // The connection proves the node; the greeting said which life of its log speaks.
+      // The connection authenticates the node, and the handshake identified its incarnation.
       guard let sender = peers[Int(peer.value)].member, raftMessage.from == sender.id,
         raftMessage.to == member.id
       else {
@@ -81,22 +83,22 @@ extension ControlPlane {
         return
       }
       raft.handle(.received(raftMessage), at: now, into: &raftEffects)
-      if raft.leader == sender.id { leaderHeardAt = now.instant }
+      if raft.leader == sender.id { leaderContactAt = now.instant }
     case .forward(let forward):
-      take(forward, from: peer, at: now, into: &effects)
+      process(forward, from: peer, at: now, into: &effects)
     case .forwardRefused(let refusal):
-      take(refusal, from: peer, at: now, into: &effects)
-    case .membership(let news):
-      refuseOutdated(news, from: peer, into: &effects)
+      process(refusal, from: peer, at: now, into: &effects)
+    case .membership(let membershipMessage):
+      refuseOutdated(membershipMessage, from: peer, into: &effects)
       membership.handle(
-        .received(news, from: node, over: isDatagram ? .datagram : .reliable), at: now,
+        .received(membershipMessage, from: node, over: isDatagram ? .datagram : .reliable), at: now,
         into: &membershipEffects)
-    case .coordinator(let word):
-      coordinator.handle(.received(word, from: node), at: now, into: &coordinatorEffects)
+    case .coordinator(let coordinatorMessage):
+      coordinator.handle(.received(coordinatorMessage, from: node), at: now, into: &coordinatorEffects)
     }
   }
 
-  private mutating func greet(
+  private mutating func receiveHello(
     _ hello: ControlHello, _ peer: PeerIndex, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
@@ -109,20 +111,20 @@ extension ControlPlane {
       return
     }
     if let known = peers[Int(peer.value)].member {
-      // Older programs greet twice when they connect twice within a turn.
-      if known.incarnation != hello.life { effects.disconnects.append((peer, "changed its incarnation")) }
+      // Older releases send two handshakes when they connect twice in one iteration.
+      if known.incarnation != hello.incarnation { effects.disconnects.append((peer, "changed its incarnation")) }
       return
     }
-    let greeted = RaftMember(node: peers[Int(peer.value)].node, incarnation: hello.life)
-    peers[Int(peer.value)].member = greeted
-    raft.handle(.connected(greeted.id), at: now, into: &raftEffects)
-    followLeader(at: now, into: &effects)
-    planReconciliation(at: now, after: .milliseconds(50))
+    let sender = RaftMember(node: peers[Int(peer.value)].node, incarnation: hello.incarnation)
+    peers[Int(peer.value)].member = sender
+    raft.handle(.connected(sender.id), at: now, into: &raftEffects)
+    handleLeaderChange(at: now, into: &effects)
+    scheduleReconciliation(at: now, after: .milliseconds(50))
   }
 
-  /// Sends a message of the control log to whoever is its receiver, if it is in reach.
+  /// Sends a Raft message to its recipient, if that is reachable.
   mutating func send(_ message: RaftMessage, into effects: inout ControlPlaneEffects) {
-    guard let peer = peers.place(of: message.to) else { return }
+    guard let peer = peers.peerIndex(of: message.to) else { return }
     effects.sends.append(
       .init(peer: peer, message: .raft(message), isDatagram: message.prefersDatagram))
   }

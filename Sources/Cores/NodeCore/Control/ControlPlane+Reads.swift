@@ -3,15 +3,15 @@ package import CoreKit
 internal import Primitives
 internal import RaftCore
 
-/// A query of this node that is not yet answered.
+/// A local query that awaits its response.
 struct PendingRead: Sendable {
-  /// What it waits for.
+  /// The condition that a read waits for.
   enum Wait: Hashable, Sendable {
-    /// The log's word how far this node must have applied.
+    /// Raft's read index.
     case index
-    /// A leader, or the time to ask again.
-    case leader(again: Instant)
-    /// That the state reaches a revision.
+    /// A leader, or the retry time.
+    case leader(retryAt: Instant)
+    /// The state reaching a revision.
     case revision(UInt64)
   }
 
@@ -45,14 +45,14 @@ extension ControlPlane {
     var pending = PendingRead(request: request, query: query, deadline: deadline, wait: .index)
     if case .after(let revision) = level { pending.wait = .revision(revision) }
     reads[ticket] = pending
-    noteRead(due: deadline)
+    armReadTimer(due: deadline)
     if case .linearizable = level {
       raft.handle(
-        .read(ticket: Ticket.read(ticket).value), at: now, into: &raftEffects)
+        .read(ticket: RaftTicket.read(ticket).value), at: now, into: &raftEffects)
     }
   }
 
-  private mutating func noteRead(due: Instant) {
+  private mutating func armReadTimer(due: Instant) {
     readsDue = min(readsDue ?? due, due)
   }
 
@@ -66,13 +66,13 @@ extension ControlPlane {
     effects.replies.append((request, .answer(state.evaluate(query), freshness)))
   }
 
-  /// For how long this node has not known whether it is up to date; `nil` when it never was.
+  /// Returns the time since this node last knew that it was up to date; `nil` if it never was.
   package func staleMilliseconds(at now: Moment) -> UInt64? {
     freshAt.map { now.instant.since($0).nanoseconds / 1_000_000 }
   }
 
-  /// The log's answer to a ticket of a read.
-  mutating func take(
+  /// Handles Raft's response to a read.
+  mutating func handleOutcome(
     _ outcome: RaftOutcome, ofRead ticket: UInt64, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
@@ -83,24 +83,24 @@ extension ControlPlane {
       reads[ticket] = nil
       reply(to: read.request, read.query, isFresh: true, at: now, into: &effects)
     case .readFailed, .refused, .dropped, .busy:
-      let again = now.instant + .milliseconds(25)
-      reads[ticket]?.wait = .leader(again: again)
-      noteRead(due: again)
+      let retryAt = now.instant + .milliseconds(25)
+      reads[ticket]?.wait = .leader(retryAt: retryAt)
+      armReadTimer(due: retryAt)
     case .placed: preconditionFailure("a read was answered as a command")
     }
   }
 
-  /// Lets reads that wait for a leader ask again at once.
+  /// Immediately retries the reads that wait for a leader.
   mutating func retryReads(at now: Moment) {
     for entry in reads.entries {
       guard case .leader = entry.value.wait else { continue }
       reads[entry.key]?.wait = .index
       raft.handle(
-        .read(ticket: Ticket.read(entry.key).value), at: now, into: &raftEffects)
+        .read(ticket: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
     }
   }
 
-  /// Answers reads that waited for a revision that is there now.
+  /// Completes the reads whose revision has been applied.
   mutating func releaseReads(at now: Moment, into effects: inout ControlPlaneEffects) {
     for entry in reads.entries {
       guard case .revision(let revision) = entry.value.wait, state.revision >= revision else {
@@ -111,7 +111,7 @@ extension ControlPlane {
     }
   }
 
-  /// Ends reads whose time is over, and asks again for those that had no leader.
+  /// Fails reads that have timed out, and retries those that had no leader.
   mutating func expireReads(at now: Moment, into effects: inout ControlPlaneEffects) {
     guard let due = readsDue, due <= now.instant else { return }
     readsDue = nil
@@ -122,14 +122,14 @@ extension ControlPlane {
         effects.replies.append((entry.value.request, .unavailable(leader: leaderNode)))
         continue
       }
-      noteRead(due: entry.value.deadline)
-      guard case .leader(let again) = entry.value.wait else { continue }
-      if again <= now.instant {
+      armReadTimer(due: entry.value.deadline)
+      guard case .leader(let retryAt) = entry.value.wait else { continue }
+      if retryAt <= now.instant {
         reads[entry.key]?.wait = .index
         raft.handle(
-          .read(ticket: Ticket.read(entry.key).value), at: now, into: &raftEffects)
+          .read(ticket: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
       } else {
-        noteRead(due: again)
+        armReadTimer(due: retryAt)
       }
     }
   }

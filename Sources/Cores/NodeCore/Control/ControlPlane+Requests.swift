@@ -7,20 +7,20 @@ internal import Wire
 
 /// A command of this node that is not yet applied.
 struct PendingCommand: Sendable {
-  /// Who waits for it; `nil` for the node's own commands.
+  /// The client's request; `nil` for the node's own commands.
   let request: ControlRequestID?
   let command: ControlCommand
   let bytes: [UInt8]
   let deadline: Instant
-  /// How often it was handed to a log that may hold it.
+  /// The number of sends that may have put it in a log.
   var sends = 0
-  /// When it is to be sent again; `nil` while it waits for a leader.
+  /// The time of the next retry; `nil` while it waits for a leader.
   var resendAt: Instant?
-  /// Who was sent it last; `nil` when that was this node's own log, or nobody.
+  /// The peer that it was last sent to; `nil` if it was proposed locally or never sent.
   var forwardedTo: PeerIndex?
 
-  /// Takes note of another sending, and returns how many there were.
-  mutating func noteSent(to peer: PeerIndex?, resendAt: Instant) -> Int {
+  /// Records a send and returns the new count.
+  mutating func recordSend(to peer: PeerIndex?, resendAt: Instant) -> Int {
     sends += 1
     self.resendAt = resendAt
     forwardedTo = peer
@@ -28,33 +28,33 @@ struct PendingCommand: Sendable {
   }
 }
 
-/// What a ticket of the control log stands for: the kind is in its two lowest bits.
-enum Ticket: Sendable {
-  /// A command of this node, by its number in the session.
+/// The correlation id of a request to Raft; the two lowest bits encode the kind.
+enum RaftTicket: Sendable {
+  /// A local command, by its sequence number in the session.
   case command(UInt64)
-  /// A command that another node forwarded, by a number of this node's.
-  case foreign(UInt64)
-  /// A read of this node.
+  /// A command that another node forwarded, by a locally assigned number.
+  case forwarded(UInt64)
+  /// A local read.
   case read(UInt64)
-  /// A change of the log's members.
+  /// A Raft configuration change.
   case reconfiguration
 
-  /// Takes a ticket apart.
+  /// Decodes a ticket.
   init(_ value: UInt64) {
     switch value & 3 {
     case 0: self = .command(value >> 2)
-    case 1: self = .foreign(value >> 2)
+    case 1: self = .forwarded(value >> 2)
     case 2: self = .read(value >> 2)
     // open set: two bits have one more value
     default: self = .reconfiguration
     }
   }
 
-  /// The ticket as the log knows it.
+  /// The encoded ticket.
   var value: UInt64 {
     switch self {
     case .command(let number): number << 2
-    case .foreign(let number): number << 2 | 1
+    case .forwarded(let number): number << 2 | 1
     case .read(let number): number << 2 | 2
     case .reconfiguration: 3
     }
@@ -64,12 +64,13 @@ enum Ticket: Sendable {
 extension ControlPlane {
   mutating func submit(
     _ request: ControlRequestID?, _ operation: ControlOperation,
-    name: Identifier<ControlIdempotency>?, deadline: Instant, at now: Moment,
+    idempotencyKey: Identifier<ControlIdempotency>?, deadline: Instant, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
     let sequence = nextSequence
     let oldest = pending.entries.first?.key ?? sequence
-    // The state keeps every result from the oldest pending command on, so the span counts.
+    // The state keeps every result from the oldest pending command on, so limit the range and not
+    // the count.
     guard sequence - oldest < UInt64(configuration.commandsMax) else {
       counters.overloaded += 1
       if let request { effects.replies.append((request, .overloaded)) }
@@ -79,72 +80,71 @@ extension ControlPlane {
     nextSequence += 1
     let command = ControlCommand(
       session: session, sequence: sequence,
-      acknowledgedBelow: oldest, idempotency: name,
+      acknowledgedBelow: oldest, idempotency: idempotencyKey,
       operation: operation)
     pending[sequence] = PendingCommand(
       request: request, command: command, bytes: command.encoded, deadline: deadline)
-    noteCommand(due: deadline)
-    place(sequence, at: now, into: &effects)
+    armCommandTimer(due: deadline)
+    dispatch(sequence, at: now, into: &effects)
   }
 
-  private mutating func noteCommand(due: Instant) {
+  private mutating func armCommandTimer(due: Instant) {
     commandsDue = min(commandsDue ?? due, due)
   }
 
-  /// Hands a command to the log, here or at the leader.
-  private mutating func place(
+  /// Proposes a command locally or forwards it to the leader.
+  private mutating func dispatch(
     _ sequence: UInt64, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     guard let command = pending[sequence] else { return }
     if raft.role == .leader {
-      noteSent(sequence, to: nil, at: now)
+      recordSend(sequence, to: nil, at: now)
       raft.handle(
-        .propose(command.bytes, ticket: Ticket.command(sequence).value), at: now,
+        .propose(command.bytes, ticket: RaftTicket.command(sequence).value), at: now,
         into: &raftEffects)
-    } else if let leader = raft.leader, let peer = peers.place(of: leader) {
+    } else if let leader = raft.leader, let peer = peers.peerIndex(of: leader) {
       let remaining = command.deadline.since(now.instant).nanoseconds / 1_000_000
       guard remaining > 0 else { return }
-      noteSent(sequence, to: peer, at: now)
+      recordSend(sequence, to: peer, at: now)
       let forward = ForwardedCommand(
         command: command.bytes, remainingMilliseconds: UInt32(min(remaining, 1 << 31)))
       effects.sends.append(.init(peer: peer, message: .forward(forward), isDatagram: false))
     }
   }
 
-  private mutating func noteSent(_ sequence: UInt64, to peer: PeerIndex?, at now: Moment) {
-    let resendAt = now.instant + max(configuration.resendSpan, raft.commitTime * 3)
-    guard let sends = pending[sequence]?.noteSent(to: peer, resendAt: resendAt) else { return }
+  private mutating func recordSend(_ sequence: UInt64, to peer: PeerIndex?, at now: Moment) {
+    let resendAt = now.instant + max(configuration.resendTimeout, raft.commitTime * 3)
+    guard let sends = pending[sequence]?.recordSend(to: peer, resendAt: resendAt) else { return }
     if sends > 1 { counters.resent += 1 }
-    noteCommand(due: resendAt)
+    armCommandTimer(due: resendAt)
   }
 
-  /// Sends what is pending to a leader that has not seen it: a new one, or one that is in reach
-  /// again.
-  mutating func placeAll(at now: Moment, into effects: inout ControlPlaneEffects) {
-    for entry in pending.entries { place(entry.key, at: now, into: &effects) }
+  /// Sends all pending commands to a leader that is new or reachable again.
+  mutating func dispatchAll(at now: Moment, into effects: inout ControlPlaneEffects) {
+    for entry in pending.entries { dispatch(entry.key, at: now, into: &effects) }
   }
 
-  /// Follows the office: what is pending goes to whoever holds it.
-  mutating func followLeader(at now: Moment, into effects: inout ControlPlaneEffects) {
+  /// Resends pending commands and reads if the leader, its term or its reachability has changed.
+  mutating func handleLeaderChange(at now: Moment, into effects: inout ControlPlaneEffects) {
     guard let leader = raft.leader else {
       sentTo = nil
       return
     }
-    let isReached = leader == member.id ? raft.role == .leader : peers.place(of: leader) != nil
-    guard isReached else {
+    let isReachable = leader == member.id ? raft.role == .leader : peers.peerIndex(of: leader) != nil
+    guard isReachable else {
       sentTo = nil
       return
     }
     if let sentTo, sentTo.leader == leader, sentTo.term == raft.term { return }
     sentTo = (leader, raft.term)
-    placeAll(at: now, into: &effects)
+    dispatchAll(at: now, into: &effects)
     retryReads(at: now)
   }
 
-  // MARK: What becomes of commands
+  // MARK: Command outcomes
 
-  /// A command of a session of this node was applied.
-  mutating func settle(
+  /// Completes an applied command if it is pending in this node's session.
+  mutating func complete(
     _ command: ControlCommand, _ result: ControlResult, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
@@ -153,10 +153,11 @@ extension ControlPlane {
       reopenSession(at: now, into: &effects)
       return
     }
-    // An answer to an earlier copy is the answer; `stale` never comes while it is pending.
+    // The result of an earlier copy is equally valid; a pending command never gets `stale`.
     pending[command.sequence] = nil
     guard let request = waiting.request else { return }
-    // Every member knows this session: one that lies can take its next number for another command.
+    // Every member knows this session, so a Byzantine one can use its next sequence number for
+    // another command.
     guard command.operation == waiting.command.operation, result.fits(command.operation) else {
       counters.unknown += 1
       effects.replies.append((request, .unknown))
@@ -165,8 +166,8 @@ extension ControlPlane {
     effects.replies.append((request, .result(result)))
   }
 
-  /// The state may have forgotten this session: another one takes what no log can hold yet, and
-  /// nobody can tell what became of the rest.
+  /// Opens a new session because the current one may have expired. Commands that cannot be in any
+  /// log are resubmitted; the outcome of the others is unknown.
   private mutating func reopenSession(
     at now: Moment, into effects: inout ControlPlaneEffects
   ) {
@@ -174,34 +175,34 @@ extension ControlPlane {
     let waiting = pending.entries.map(\.value)
     pending.removeAll()
     session = ControlSession(number: max(1, sessionRandom.next()), openedAt: raft.applied)
-    // Numbers go on: a refusal that was meant for the old session must not meet a new command.
+    // Sequence numbers continue, so that a refusal for the old session cannot match a new command.
     for command in waiting {
       if command.sends > 1 {
         counters.unknown += 1
         if let request = command.request { effects.replies.append((request, .unknown)) }
       } else {
         submit(
-          command.request, command.command.operation, name: command.command.idempotency,
+          command.request, command.command.operation, idempotencyKey: command.command.idempotency,
           deadline: command.deadline, at: now, into: &effects)
       }
     }
   }
 
-  /// The log's answer to a ticket of a command.
-  mutating func take(
+  /// Handles Raft's response to a proposal.
+  mutating func process(
     _ outcome: RaftOutcome, ofCommand sequence: UInt64, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
     switch outcome {
     case .placed: break
-    case .dropped: turnDown(sequence, isOverload: true, at: now, into: &effects)
-    case .refused, .busy: turnDown(sequence, isOverload: false, at: now, into: &effects)
+    case .dropped: handleRejection(sequence, isOverload: true, at: now, into: &effects)
+    case .refused, .busy: handleRejection(sequence, isOverload: false, at: now, into: &effects)
     case .readable, .readFailed: preconditionFailure("a command was answered as a read")
     }
   }
 
-  /// A log did not take a command: it is in none by this sending.
-  private mutating func turnDown(
+  /// Handles a rejected send, which did not put the command in any log.
+  private mutating func handleRejection(
     _ sequence: UInt64, isOverload: Bool, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
@@ -213,13 +214,13 @@ extension ControlPlane {
       if let request = command.request { effects.replies.append((request, .overloaded)) }
       return
     }
-    let again = now.instant + .milliseconds(20)
+    let retryAt = now.instant + .milliseconds(20)
     pending[sequence]?.sends = sends
-    pending[sequence]?.resendAt = again
-    noteCommand(due: again)
+    pending[sequence]?.resendAt = retryAt
+    armCommandTimer(due: retryAt)
   }
 
-  /// Ends commands whose time is over, and sends again what waited too long.
+  /// Fails commands that have timed out, and resends those that are due for a retry.
   mutating func expireCommands(at now: Moment, into effects: inout ControlPlaneEffects) {
     guard let due = commandsDue, due <= now.instant else { return }
     commandsDue = nil
@@ -237,19 +238,19 @@ extension ControlPlane {
       if let resendAt = command.resendAt {
         if resendAt <= now.instant {
           pending[entry.key]?.resendAt = nil
-          place(entry.key, at: now, into: &effects)
+          dispatch(entry.key, at: now, into: &effects)
         } else {
-          noteCommand(due: resendAt)
+          armCommandTimer(due: resendAt)
         }
       }
-      noteCommand(due: command.deadline)
+      armCommandTimer(due: command.deadline)
     }
   }
 
-  // MARK: Commands of others
+  // MARK: Forwarded commands
 
-  /// Takes a command that another node forwarded.
-  mutating func take(
+  /// Proposes or refuses a command that another node forwarded.
+  mutating func process(
     _ forward: ForwardedCommand, from peer: PeerIndex, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
@@ -271,20 +272,20 @@ extension ControlPlane {
     }
     let number = nextTicket
     nextTicket += 1
-    foreign[number] = (peer, command.sequence)
+    forwarded[number] = (peer, command.sequence)
     raft.handle(
-      .propose(forward.command, ticket: Ticket.foreign(number).value), at: now,
+      .propose(forward.command, ticket: RaftTicket.forwarded(number).value), at: now,
       into: &raftEffects)
     if let sender = peers[Int(peer.value)].member {
       raft.handle(.awaited(by: sender.id), at: now, into: &raftEffects)
     }
   }
 
-  mutating func answerForeign(
+  mutating func handleForwardedOutcome(
     _ ticket: UInt64, _ outcome: RaftOutcome, into effects: inout ControlPlaneEffects
   ) {
-    guard let (peer, sequence) = foreign[ticket] else { return }
-    foreign[ticket] = nil
+    guard let (peer, sequence) = forwarded[ticket] else { return }
+    forwarded[ticket] = nil
     switch outcome {
     case .placed, .readable, .readFailed: break
     case .dropped: refuse(sequence, .overloaded, to: peer, into: &effects)
@@ -301,14 +302,14 @@ extension ControlPlane {
     effects.sends.append(.init(peer: peer, message: .forwardRefused(refusal), isDatagram: false))
   }
 
-  /// A peer did not propose a command of this node.
-  mutating func take(
+  /// Handles a peer's refusal to propose a command of this node.
+  mutating func process(
     _ refusal: ForwardRefusal, from peer: PeerIndex, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
-    // Only who was sent a command can say that it is in no log.
+    // Only the peer that received a command can report that it is in no log.
     guard pending[refusal.sequence]?.forwardedTo == peer else { return }
-    turnDown(
+    handleRejection(
       refusal.sequence, isOverload: refusal.reason == .overloaded, at: now, into: &effects)
   }
 }

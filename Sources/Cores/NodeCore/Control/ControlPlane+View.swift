@@ -8,7 +8,7 @@ package import Records
 
 /// Membership and coordination.
 extension ControlPlane {
-  /// Sets who may be a member: founders and announced nodes, this one included.
+  /// Sets the eligible members: initial members and announced nodes, including this one.
   package mutating func setKnown(
     _ members: [KnownMember], at now: Moment, into effects: inout ControlPlaneEffects
   ) {
@@ -17,42 +17,42 @@ extension ControlPlane {
     known = sorted
     admitKnown(at: now)
     isViewStale = true
-    planReconciliation(at: now, after: .zero)
+    scheduleReconciliation(at: now, after: .zero)
   }
 
-  /// Tells membership who may be a member.
+  /// Passes the eligible members to the membership protocol.
   mutating func admitKnown(at now: Moment) {
     let admitted = known.filter { desiredRole(of: $0.node) != nil }
     membership.handle(.setMembers(admitted), at: now, into: &membershipEffects)
   }
 
-  /// Brings membership and connections in line with who is removed and who is not any more.
-  mutating func followRemovals(at now: Moment, into effects: inout ControlPlaneEffects) {
-    for member in state.members { follow(member, at: now) }
+  /// Updates membership and connections for removed and restored members.
+  mutating func applyRemovals(at now: Moment, into effects: inout ControlPlaneEffects) {
+    for member in state.members { applyRemovalStatus(member, at: now) }
     admitKnown(at: now)
     dropRemoved(into: &effects)
   }
 
-  /// Tells membership whether a node is removed.
-  mutating func follow(_ member: ControlMember, at now: Moment) {
+  /// Notifies the membership protocol that a node is removed or restored.
+  mutating func applyRemovalStatus(_ member: ControlMember, at now: Moment) {
     membership.handle(
       member.role == nil ? .removed(member.node) : .restored(member.node), at: now,
       into: &membershipEffects)
   }
 
-  /// Ends the connections of nodes that are shut out.
+  /// Disconnects banned nodes.
   mutating func dropRemoved(into effects: inout ControlPlaneEffects) {
     for (index, peer) in peers.enumerated()
-    where peer.isConnected && isShutOut(peer.node) {
+    where peer.isConnected && isBanned(peer.node) {
       effects.disconnects.append((PeerIndex(UInt16(index)), "was removed from the cluster"))
     }
   }
 
-  /// Whether a node may not connect: it was removed, and the log has let go of it.
+  /// Whether a node may not connect: it was removed and has left the Raft configuration.
   ///
-  /// Until then the log may need its vote, also to learn that it is a member again: what restores
-  /// it can stand in the logs of others without their knowing that it is committed.
-  package func isShutOut(_ node: NodeID) -> Bool {
+  /// Until then Raft may need its vote, even to learn that it is a member again: the entry that
+  /// restores it can be in other nodes' logs before they know that it is committed.
+  package func isBanned(_ node: NodeID) -> Bool {
     isRemoved(node) && raft.configuration.members(of: node).isEmpty
   }
 
@@ -64,25 +64,24 @@ extension ControlPlane {
     state.member(node).map { $0.role == nil } ?? false
   }
 
-  /// Takes note of how many bytes of own bundles this node makes in a second.
-  mutating func noteDemand(bytesPerSecond: UInt64, at now: Moment) {
+  /// Records the rate at which this node produces bundles.
+  mutating func recordDemand(bytesPerSecond: UInt64, at now: Moment) {
     guard bytesPerSecond != demand else { return }
     demand = bytesPerSecond
     coordinator.handle(
       .demand(bytesPerSecond: bytesPerSecond), at: now, into: &coordinatorEffects)
   }
 
-  /// Takes note of how many writes this node takes in a second: the load that members hear of.
-  mutating func noteLoad(_ writesPerSecond: UInt64, at now: Moment) {
+  /// Records this node's write rate, which is advertised to members as its load.
+  mutating func recordLoad(_ writesPerSecond: UInt64, at now: Moment) {
     let load = UInt16(clamping: writesPerSecond)
     guard load != membership.localMember.load else { return }
     membership.handle(.setLoad(load), at: now, into: &membershipEffects)
   }
 
-  /// Carries out what membership asked for.
-  mutating func takeMembership(at now: Moment, into effects: inout ControlPlaneEffects) {
+  mutating func processMembershipEffects(at now: Moment, into effects: inout ControlPlaneEffects) {
     for send in membershipEffects.sends {
-      guard let peer = peers.place(of: send.node) else { continue }
+      guard let peer = peers.peerIndex(of: send.node) else { continue }
       effects.sends.append(
         .init(
           peer: peer, message: .membership(send.message), isDatagram: send.channel == .datagram))
@@ -91,10 +90,10 @@ extension ControlPlane {
       isViewStale = true
       effects.notices.append(.member(change))
     }
-    if let incarnation = membershipEffects.persistIncarnation { incarnationWanted = incarnation }
-    // Activating a version may need the very link that is broken, so knowing it is enough.
+    if let incarnation = membershipEffects.persistIncarnation { pendingIncarnation = incarnation }
+    // Activating a version may need the very link that is broken, so support for it is enough.
     for link in membershipEffects.brokenLinks
-    where max(usableRules, commonRules) >= MembershipEffects.BrokenLink.protocolVersion {
+    where max(usableVersion, commonVersion) >= MembershipEffects.BrokenLink.protocolVersion {
       effects.notices.append(.linkBroken(link))
     }
     let hasMeasured = membershipEffects.hasRoundTripSample
@@ -102,7 +101,7 @@ extension ControlPlane {
     if hasMeasured { updateRoundTrip(at: now) }
   }
 
-  /// Follows the measured round-trip time, but not its noise: every change wakes every swarm.
+  /// Tracks the measured round-trip time, but not its noise: every change wakes every swarm.
   private mutating func updateRoundTrip(at now: Moment) {
     let current = raft.configuration
     let measured = membership.quorumRoundTrip(
@@ -113,18 +112,18 @@ extension ControlPlane {
     raft.handle(.measured(roundTrip: measured), at: now, into: &raftEffects)
   }
 
-  /// Tells the coordinator what it decides by, when that moved.
+  /// Updates the coordinator's inputs if they have changed.
   mutating func updateCoordinator(at now: Moment) {
     guard isViewStale else { return }
     isViewStale = false
-    updateCommonRules()
+    updateCommonVersion()
     var settings = configuration.coordinator
     settings.egressBytesPerSecond = state.settings.egressBytesPerSecond
     settings.protocolPeriod = configuration.membership.period
     if settings != coordinator.settings {
       coordinator.handle(.settings(settings), at: now, into: &coordinatorEffects)
     }
-    // The node itself lives, also before it may say so under a durable incarnation.
+    // The local node is alive, even before it can announce that under a durable incarnation.
     let alive = membership.members.filter { $0.state.isPresent || $0.node == member.node }
     coordinator.handle(
       .members(alive.map(coordinatorMember), stableSince: membership.stableSince), at: now,
@@ -152,11 +151,11 @@ extension ControlPlane {
       role: role, priority: member.node == self.member.node ? configuration.priority : 0)
   }
 
-  /// Carries out what the coordinator asked for, but for gossip's part, which stays for the owner.
-  mutating func takeCoordinator(into effects: inout ControlPlaneEffects) {
+  /// Performs the coordinator's effects, leaving those for gossip to the owner.
+  mutating func processCoordinatorEffects(into effects: inout ControlPlaneEffects) {
     for send in coordinatorEffects.sends {
-      guard let peer = peers.place(of: send.to) else { continue }
-      // An assignment is repeated each round; how a member's bundles spread must arrive in order.
+      guard let peer = peers.peerIndex(of: send.to) else { continue }
+      // An assignment is repeated each round; a member's relay updates must arrive in order.
       let isDatagram = if case .assignment = send.message { true } else { false }
       effects.sends.append(
         .init(peer: peer, message: .coordinator(send.message), isDatagram: isDatagram))

@@ -5,18 +5,18 @@ internal import Primitives
 internal import RaftCore
 internal import Records
 
-/// Who takes part in the control log, and who votes: as the operators wish, as far as a majority
-/// that lives goes on living (`VoterChoice`).
+/// Selection of Raft members and voters: the roles that operators request, as long as a live
+/// majority remains (`VoterChoice`).
 extension ControlPlane {
-  /// Entries that a member may lack to be counted on.
-  private static let readyLag: UInt64 = 64
-  /// For how long a member may have been silent to be counted on.
-  private static let readySilence = TimeSpan.seconds(1)
-  /// Places in a configuration that newcomers leave free: for lives that replace others, and for
+  /// The number of entries by which a ready member may lag.
+  private static let readyLagMax: UInt64 = 64
+  /// The time for which a ready member may have been silent.
+  private static let readySilenceMax = TimeSpan.seconds(1)
+  /// Configuration slots that new nodes cannot use: reserved for replacement incarnations, and for
   /// voters that stay listed while they leave.
   private static let spareMembers = 16
 
-  /// The members that the log should have next; `nil` when it has them.
+  /// Returns the next Raft configuration change; `nil` if none is needed.
   func targetMembers(at now: Moment) -> RaftChange? {
     let current = raft.configuration
     var members = admissibleMembers()
@@ -33,29 +33,29 @@ extension ControlPlane {
       members: members.entries.map(\.value), voters: voters, learners: learners)
   }
 
-  /// Who may be listed: present members that are not removed, and whoever else is connected and is
-  /// to hold the log.
+  /// Returns the current members that are not removed, and the other connected nodes that should
+  /// replicate the log.
   private func admissibleMembers() -> SortedMap<RaftID, RaftMember> {
     let current = raft.configuration
     var members = SortedMap<RaftID, RaftMember>()
     for old in current.members where desiredRole(of: old.node) != nil { members[old.id] = old }
     for node in known.map(\.node) {
-      guard desiredRole(of: node) != nil, !isExcludedEdge(node), let present = presentLife(of: node)
+      guard desiredRole(of: node) != nil, !isExcludedEdge(node), let latest = currentIncarnation(of: node)
       else { continue }
-      // A life more of a node that takes part may replace one; others come while there is room.
+      // A new incarnation of an existing member may use reserved slots; other nodes may not.
       let isKnown = current.members.contains { $0.node == node }
-      let room = isKnown ? ControlPlane.spareMembers / 2 : ControlPlane.spareMembers
-      guard members[present.id] != nil || members.count < RaftConfiguration.membersMax - room
+      let reserved = isKnown ? ControlPlane.spareMembers / 2 : ControlPlane.spareMembers
+      guard members[latest.id] != nil || members.count < RaftConfiguration.membersMax - reserved
       else { continue }
-      members[present.id] = present
+      members[latest.id] = latest
     }
     return members
   }
 
-  /// Forgets learners that are earlier lives of a node that is here in another one.
+  /// Drops learners that a newer incarnation of the same node has replaced.
   private func dropReplaced(_ members: inout SortedMap<RaftID, RaftMember>, _ voters: [RaftID]) {
     for old in members.entries.map(\.value) where !voters.contains(old.id) {
-      let isReplaced = presentLife(of: old.node).map { $0 != old } ?? false
+      let isReplaced = currentIncarnation(of: old.node).map { $0 != old } ?? false
       if isExcludedEdge(old.node) || isReplaced { members[old.id] = nil }
     }
   }
@@ -67,37 +67,37 @@ extension ControlPlane {
     var all = members
     for voter in current.voters where all[voter] == nil { all[voter] = current.member(voter) }
     let candidates = all.entries.map(\.value).map { member in
-      // An earlier life of a node that is here in another one waits to be replaced.
+      // A superseded incarnation remains a candidate until it is replaced.
       VoterChoice.Candidate(
-        id: member.id, node: member.node, votes: current.voters.contains(member.id),
-        isWanted: desiredRole(of: member.node) == .voter, isReady: isReady(member, at: now))
+        id: member.id, node: member.node, isVoter: current.voters.contains(member.id),
+        shouldVote: desiredRole(of: member.node) == .voter, isReady: isReady(member, at: now))
     }
     return VoterChoice(
       candidates: candidates, votersMax: Int(state.settings.votersMax),
       leader: raft.leader ?? member.id)
   }
 
-  /// Whether a member can be counted on: it is in reach in this life, and lacks little of the log.
-  /// Who does not lead knows of the others only who was found dead.
+  /// Whether a member is reachable in this incarnation and nearly caught up. A node that is not the
+  /// leader knows only which members were declared dead.
   private func isReady(_ other: RaftMember, at now: Moment) -> Bool {
     if other == member { return true }
-    if let present = presentLife(of: other.node), present != other { return false }
+    if let latest = currentIncarnation(of: other.node), latest != other { return false }
     guard raft.isLeader else {
       guard let seen = membership.member(other.node) else { return true }
       return seen.state.isPresent || seen.incarnation == 0
     }
-    guard peers.place(of: other.id) != nil,
+    guard peers.peerIndex(of: other.id) != nil,
       let progress = raft.peers.first(where: { $0.id == other.id })
     else { return false }
-    return now.instant < progress.lastHeard + ControlPlane.readySilence && progress.match > 0
-      && progress.match + ControlPlane.readyLag >= raft.commit
+    return now.instant < progress.lastHeard + ControlPlane.readySilenceMax && progress.match > 0
+      && progress.match + ControlPlane.readyLagMax >= raft.commit
   }
 
-  // MARK: Wishes that must wait
+  // MARK: Blocked changes
 
-  /// The voters without whom a command cannot take its node's vote, since they are away: whoever
-  /// voted afterwards would be no majority that lives. Empty when the command can be carried out,
-  /// takes no vote, or nobody leads.
+  /// Returns the unavailable voters that block an operation from demoting a voter, because no live
+  /// majority would remain. Empty if the operation can proceed, demotes no voter, or there is no
+  /// leader.
   func votersMissing(for operation: ControlOperation, at now: Moment) -> [NodeID] {
     let leaving: NodeID
     switch operation {
@@ -113,8 +113,8 @@ extension ControlPlane {
     }
     guard raft.leader != nil, desiredRole(of: leaving) == .voter else { return [] }
     var choice = voterChoice(among: admissibleMembers(), at: now)
-    for place in choice.candidates.indices where choice.candidates[place].node == leaving {
-      choice.candidates[place].isWanted = false
+    for index in choice.candidates.indices where choice.candidates[index].node == leaving {
+      choice.candidates[index].shouldVote = false
     }
     let voters = choice.voters
     guard voters.contains(where: { $0.node == leaving }) else { return [] }

@@ -6,51 +6,51 @@ package import Primitives
 package import RaftCore
 package import Records
 
-/// The control plane of a node: who lives, who leads, and what the cluster has agreed on.
+/// The control plane of a node: failure detection, leader election and the replicated control
+/// state.
 ///
-/// It composes membership (SWIM), the control log (Raft), the control state that the log leads to,
-/// and the coordinator, and adds what none of them can do alone:
+/// It composes membership (SWIM), Raft, the state machine that Raft replicates, and the
+/// coordinator, and adds what none of them can do alone:
 ///
-/// - Any node takes commands. Each gets a number in the node's session, goes to the leader, and
-///   comes back with the log, which every member applies; a command whose leader is lost is sent to
-///   the next one, and the state's sessions see to it that it counts once (Lee, Park, Kejriwal,
-///   Matsushita and Ousterhout, "Implementing linearizability at large scale and low latency",
-///   2015).
-/// - The leader keeps the time of leases, and brings the voters in line with what members are to
-///   be: newcomers learn, learners that have caught up vote, a life that lost its disk is replaced.
-/// - Crash hints reach both detectors.
+/// - Any node accepts commands. Each gets a sequence number in the node's session, goes to the
+///   leader, and comes back with the log, which every member applies; a command whose leader is
+///   lost is sent to the next one, and the state's sessions ensure that it is applied once (Lee,
+///   Park, Kejriwal, Matsushita and Ousterhout, "Implementing linearizability at large scale and
+///   low latency", 2015).
+/// - The leader expires leases and reconciles the voters with the desired roles: new nodes join as
+///   learners, learners that have caught up are promoted, and an incarnation that lost its disk is
+///   replaced.
+/// - Crash hints reach both failure detectors.
 ///
 /// ```
 /// submit ─► pending ─► proposed here, or forwarded to the leader ─► committed ─► applied ─► result
-///              │  ▲                 │ leader lost, refused, too long
+///              │  ▲                 │ leader lost, refused, timed out
 ///              │  └─────────────────┘
 ///              └─ deadline ─► unknown (it may be in a log) or unavailable (it is in none)
 /// ```
 ///
 /// Invariants:
-/// - C1: every request is answered once.
-/// - C2: `unavailable` and `overloaded` are said only of commands that no log can hold.
+/// - C1: every request gets exactly one reply.
+/// - C2: `unavailable` and `overloaded` are returned only for commands that no log can hold.
 /// - C3: the state is that of the applied prefix of the log, and nothing else.
-/// - C4: steps are numbered without gaps; nothing that depends on one leaves before it is durable.
+/// - C4: steps are numbered without gaps; nothing that depends on one is sent before it is durable.
 ///
 /// The simulator checks C1 (`requests-are-answered-once`) and C4 (`said-is-durable`).
 /// `ControlPlaneTests` checks C2.
 package struct ControlPlane: Sendable {
   let configuration: ControlPlaneConfiguration
-  /// The member of the control log that this node is in this life.
+  /// This node's Raft identity in its current incarnation.
   package let member: RaftMember
-  /// The control log.
   package internal(set) var raft: Raft
-  /// What the log has led to.
+  /// The state machine that Raft replicates.
   package internal(set) var state: ControlState
-  /// Who lives.
+  /// The SWIM failure detector.
   package internal(set) var membership: Membership
-  /// Who coordinates.
   package internal(set) var coordinator: Coordinator
-  /// Who may be a member: founders and those that were announced, ascending.
+  /// The eligible members, initial and announced, ascending.
   var known: [KnownMember] = []
   var peers: [ControlPeer] = []
-  /// The round-trip time to a majority of the voters, which timeouts follow.
+  /// The round-trip time to a majority of the voters, to which timeouts adapt.
   package internal(set) var roundTrip = TimeSpan.zero
 
   // Commands.
@@ -58,75 +58,73 @@ package struct ControlPlane: Sendable {
   var sessionRandom: Xoshiro256
   var nextSequence: UInt64 = 1
   var pending = SortedMap<UInt64, PendingCommand>()
-  /// No pending command's deadline or next sending is earlier.
+  /// A lower bound on the deadlines and retry times of pending commands.
   var commandsDue: Instant?
   /// The leader and term to which pending commands were sent last.
   var sentTo: (leader: RaftID, term: UInt64)?
-  /// Forwarded commands that were handed to the log in this turn, by ticket.
-  var foreign = SortedMap<UInt64, (peer: PeerIndex, sequence: UInt64)>()
+  /// Forwarded commands proposed in this iteration, by ticket.
+  var forwarded = SortedMap<UInt64, (peer: PeerIndex, sequence: UInt64)>()
 
   // Reads.
   var reads = SortedMap<UInt64, PendingRead>()
   var nextTicket: UInt64 = 1
-  /// No pending read's deadline or next try is earlier.
+  /// A lower bound on the deadlines and retry times of pending reads.
   var readsDue: Instant?
-  /// When this node last knew that it had applied everything committed.
+  /// The last time that this node knew it had applied every committed entry.
   var freshAt: Instant?
-  /// When the leader was last heard.
-  var leaderHeardAt: Instant?
-  /// The leader that the last notice of the log named.
+  var leaderContactAt: Instant?
+  /// The leader in Raft's last notice.
   var lastLeader: NodeID?
 
-  // The leader's duties.
+  // Leader state.
   var leases = LeaseTimers()
-  /// When waits for locks end.
+  /// The timeouts of lock waits.
   var waits = Deadlines<ControlWait>()
-  var names = NameAges()
+  var keyAges = IdempotencyKeyAges()
   var reconcileDue: Instant?
-  /// Whether the log has been asked for a change of its members and has not answered.
+  /// Whether a configuration change awaits Raft's response.
   var isReconfiguring = false
-  /// Who is to vote by the change that is to begin next, and since when.
-  var votersWanted: (voters: [RaftID], since: Instant)?
+  /// The voters of the next configuration change, and the time they were chosen.
+  var proposedVoters: (voters: [RaftID], since: Instant)?
 
-  /// The highest rules that every member knows.
-  package internal(set) var commonRules: UInt16 = 0
-  /// The rules in the final state.
-  var finalRules = ProtocolVersion.initial
-  /// The same when this process started.
-  var rulesAtStart = ProtocolVersion.initial
+  /// The highest protocol version that every member supports.
+  package internal(set) var commonVersion: UInt16 = 0
+  /// The protocol version of the final state.
+  var finalVersion = ProtocolVersion.initial
+  /// The value of `finalVersion` at startup.
+  var versionAtStart = ProtocolVersion.initial
 
   // Steps.
   var nextStep: UInt64 = 1
-  /// Steps handed out and not yet durable: what each means to the cores.
+  /// Steps that were emitted and are not yet durable.
   var stepsInFlight: [StepInFlight] = []
-  /// Since when the disk has finished none of them; `nil` when none waits.
-  var diskWaitsSince: Instant?
-  var incarnationWanted: UInt64?
+  /// The time since which the disk has completed no step; `nil` if none is in flight.
+  var diskPendingSince: Instant?
+  var pendingIncarnation: UInt64?
 
-  // Kept between steps for their memory.
+  // Reused between steps to avoid allocation.
   var raftEffects = RaftEffects()
   var spareRaftEffects = RaftEffects()
   var membershipEffects = MembershipEffects()
   var coordinatorEffects = CoordinatorEffects()
   var stateNotices: [ControlNotice] = []
-  /// Bytes of own bundles per second, as the coordinator last heard.
+  /// Bytes of own bundles per second, as last reported to the coordinator.
   var demand: UInt64 = 0
-  /// Whether something moved that the coordinator must hear of.
+  /// Whether the coordinator's inputs have changed.
   var isViewStale = true
-  /// Whether who votes or who is a member changed since the owner last looked.
+  /// Whether voters or members have changed since the owner last checked.
   var hasMembersChanged = false
-  /// What was counted.
   package internal(set) var counters = ControlPlaneCounters()
 
-  /// Makes the control plane of a node from what its storage held; fails when that cannot be read.
+  /// Creates the control plane from recovered state; throws if that cannot be read.
   ///
-  /// A life other than 0 knows nobody until a leader takes it in.
+  /// An incarnation other than 0 has no configuration until a leader adds it.
   package init(
     _ configuration: ControlPlaneConfiguration, recovery: ControlRecovery, at now: Moment
   ) throws {
     self.configuration = configuration
     member = RaftMember(node: configuration.node, incarnation: recovery.raftIncarnation)
-    state = ControlState(founders: configuration.founders, protocolVersion: configuration.firstRules)
+    state = ControlState(founders: configuration.founders, protocolVersion: configuration.initialVersion)
     raft = try Raft(
       node: configuration.node, settings: configuration.raft, recovery: recovery,
       bootstrap: recovery.raftIncarnation == 0 ? configuration.bootstrap : nil)
@@ -147,10 +145,10 @@ extension ControlPlane {
     _ event: consuming ControlPlaneEvent, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     switch event {
-    case .submit(let request, let operation, let name, let deadline):
+    case .submit(let request, let operation, let key, let deadline):
       let missing = votersMissing(for: operation, at: now)
       if missing.isEmpty {
-        submit(request, operation, name: name, deadline: deadline, at: now, into: &effects)
+        submit(request, operation, idempotencyKey: key, deadline: deadline, at: now, into: &effects)
       } else {
         effects.replies.append((request, .votersMissing(missing)))
       }
@@ -165,23 +163,23 @@ extension ControlPlane {
     case .snapshotEncoded(let snapshot):
       raft.handle(.snapshotTaken(snapshot), at: now, into: &raftEffects)
     case .transferLeadership(let node):
-      // No closure: one that refers to the log copies all of this value when called in a step.
-      var heir: RaftID?
-      if let node { heir = raft.configuration.members(of: node).first?.id }
-      raft.handle(.transferLeadership(heir), at: now, into: &raftEffects)
+      // No closure: capturing `raft` during a step would copy the whole control plane.
+      var successor: RaftID?
+      if let node { successor = raft.configuration.members(of: node).first?.id }
+      raft.handle(.transferLeadership(successor), at: now, into: &raftEffects)
     case .leaving:
       raft.handle(.transferLeadership(nil), at: now, into: &raftEffects)
       membership.handle(.leave, at: now, into: &membershipEffects)
     }
-    settle(at: now, into: &effects)
+    processEffects(at: now, into: &effects)
   }
 
-  /// Takes what the cores asked for since the last step.
-  mutating func settle(at now: Moment, into effects: inout ControlPlaneEffects) {
-    takeRaft(at: now, into: &effects)
-    takeMembership(at: now, into: &effects)
+  /// Performs the effects that the cores have emitted since the last step.
+  mutating func processEffects(at now: Moment, into effects: inout ControlPlaneEffects) {
+    processRaftEffects(at: now, into: &effects)
+    processMembershipEffects(at: now, into: &effects)
     updateCoordinator(at: now)
-    takeCoordinator(into: &effects)
+    processCoordinatorEffects(into: &effects)
   }
 
   mutating func handleDeadline(at now: Moment, into effects: inout ControlPlaneEffects) {
@@ -194,31 +192,31 @@ extension ControlPlane {
     if let due = coordinator.nextDeadline, due <= now.instant {
       coordinator.handle(.deadline, at: now, into: &coordinatorEffects)
     }
-    takeRaft(at: now, into: &effects)
+    processRaftEffects(at: now, into: &effects)
     expireCommands(at: now, into: &effects)
     expireReads(at: now, into: &effects)
     expireLeases(at: now, into: &effects)
     expireWaits(at: now, into: &effects)
-    forgetNames(at: now, into: &effects)
+    expireIdempotencyKeys(at: now, into: &effects)
     reconcile(at: now, into: &effects)
-    settle(at: now, into: &effects)
+    processEffects(at: now, into: &effects)
   }
 
   mutating func endTurn(at now: Moment, into effects: inout ControlPlaneEffects) {
     raft.handle(.turnEnded, at: now, into: &raftEffects)
-    settle(at: now, into: &effects)
+    processEffects(at: now, into: &effects)
     flushIncarnation(into: &effects)
-    if diskWaitsSince == nil, !stepsInFlight.isEmpty { diskWaitsSince = now.instant }
+    if diskPendingSince == nil, !stepsInFlight.isEmpty { diskPendingSince = now.instant }
   }
 
-  /// The next instant at which time must be told.
+  /// The next instant at which to call `handleDeadline`.
   package var nextDeadline: Instant? {
     var next = earliest(raft.nextDeadline, membership.nextDeadline)
     next = earliest(next, coordinator.nextDeadline)
     next = earliest(next, earliest(commandsDue, readsDue))
     if raft.role == .leader {
       next = earliest(next, earliest(leases.nextDue, reconcileDue))
-      next = earliest(next, earliest(waits.nextDue, names.nextDue))
+      next = earliest(next, earliest(waits.nextDue, keyAges.nextDue))
     }
     return next
   }
@@ -231,7 +229,7 @@ extension ControlPlane {
 
   /// The first numbered invariant that does not hold; for the simulator, after every step.
   package var brokenInvariant: String? {
-    // One by one: what `??` leaves for later would hold a copy of everything.
+    // Not chained with `??`, whose autoclosure would copy the whole value.
     if let broken = raft.brokenInvariant { return broken }
     if let broken = membership.brokenInvariant { return broken }
     if let broken = coordinator.brokenInvariant { return broken }
@@ -247,11 +245,11 @@ extension ControlPlane {
   }
 }
 
-/// A peer as the control plane knows it.
+/// The control plane's state of a peer.
 struct ControlPeer: Sendable {
   let node: NodeID
   var isConnected = false
-  /// The member of the control log that the peer said it is, on this connection.
+  /// The Raft identity from the peer's handshake on this connection.
   var member: RaftMember?
 
   init(node: NodeID) {
@@ -259,10 +257,10 @@ struct ControlPeer: Sendable {
   }
 }
 
-/// What a step that is on its way to the disk means to the cores.
+/// A step that is being persisted, with the data to acknowledge it to the cores.
 struct StepInFlight: Sendable {
   let sequence: UInt64
-  /// The last write of the control log that it holds.
+  /// The last Raft write that it contains.
   let raft: UInt64?
   /// The incarnation that it reserves.
   let incarnation: UInt64?

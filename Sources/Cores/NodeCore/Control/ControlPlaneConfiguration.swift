@@ -5,40 +5,36 @@ package import Primitives
 package import RaftCore
 package import Records
 
-/// What a node's control plane is made of, and its bounds.
+/// The identity, settings and limits of a node's control plane.
 package struct ControlPlaneConfiguration: Sendable {
-  /// The node.
   package var node: NodeID
-  /// The cluster.
   package var cluster: ClusterID
-  /// The nodes of the genesis document.
+  /// The initial members, from the genesis file.
   package var founders: [NodeID]
-  /// What the node says of itself.
+  /// The attributes that the node advertises.
   package var attributes: MemberAttributes
-  /// The control log's periods and bounds.
   package var raft: RaftSettings
-  /// Membership's periods and bounds.
   package var membership = MembershipLimits()
-  /// The coordinator's periods and bounds, but for what operators set.
+  /// The coordinator's intervals and limits, except those that operators set.
   package var coordinator = CoordinatorSettings()
-  /// How much this node is wanted as a partition coordinator.
+  /// This node's priority as a partition coordinator.
   package var priority: UInt32 = 0
-  /// Commands of this node that are not yet applied.
+  /// The limit on local commands that are not yet applied.
   package var commandsMax = 4_000
-  /// Reads of this node that are not yet answered.
+  /// The limit on pending local reads.
   package var readsMax = 16_384
-  /// How long a command may be on its way to a leader before it is sent again.
-  package var resendSpan = TimeSpan.seconds(1)
-  /// For how long the cluster remembers the names that clients gave to their commands, at least.
-  package var nameSpan = TimeSpan.seconds(600)
-  /// For every choice by chance, and for the names of sessions: two lives of a node never share it.
+  /// The minimum time before an unapplied command is resent to the leader.
+  package var resendTimeout = TimeSpan.seconds(1)
+  /// The minimum time for which the cluster retains clients' idempotency keys.
+  package var idempotencyRetention = TimeSpan.seconds(600)
+  /// The seed for all random choices and session ids; never shared by two incarnations of a node.
   package var seed: UInt64
-  /// The rules with which the control state begins: the first ones, unless a test says otherwise.
-  package var firstRules = ProtocolVersion.initial
-  /// Whether applied entries are handed out: for checkers.
-  package var showsApplied = false
+  /// The control state's initial protocol version; only tests change it.
+  package var initialVersion = ProtocolVersion.initial
+  /// Whether applied entries are emitted, for checkers.
+  package var emitsApplied = false
 
-  /// Describes a control plane with default bounds.
+  /// Creates a configuration with default limits.
   package init(
     node: NodeID, cluster: ClusterID, founders: [NodeID], attributes: MemberAttributes,
     seed: UInt64
@@ -52,10 +48,10 @@ package struct ControlPlaneConfiguration: Sendable {
     raft = RaftSettings(seed: seed)
   }
 
-  /// Who takes part in the control log at first: the first founders vote, the others learn.
+  /// The initial Raft configuration: the first initial members are voters, the others learners.
   package var bootstrap: RaftConfiguration { ControlPlaneConfiguration.bootstrap(of: founders) }
 
-  /// The same for founders in ascending order.
+  /// Returns the initial Raft configuration for `founders`, which must be in ascending order.
   static func bootstrap(of founders: [NodeID]) -> RaftConfiguration {
     let members = founders.map { RaftMember(node: $0, incarnation: 0) }
     let votersMax = Int(ControlSetting.votersMax.defaultValue)

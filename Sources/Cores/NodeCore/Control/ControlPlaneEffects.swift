@@ -6,61 +6,57 @@ internal import Primitives
 package import RaftCore
 package import Records
 
-/// What a node's control plane asks its driver to do. As in `NodeEffects`, nothing here has to wait
-/// for something else here.
+/// The actions that the control plane requests from its driver. As in `NodeEffects`, none has to
+/// wait for another.
 package struct ControlPlaneEffects: Sendable {
   /// A message for one peer.
   package struct Send: Sendable {
-    /// The peer.
     package let peer: PeerIndex
-    /// The message.
     package let message: ControlMessage
-    /// Whether it may be lost and overtaken: it is small, and the next one makes it worthless.
+    /// Whether it may be lost or reordered: it is small, and the next one supersedes it.
     package let isDatagram: Bool
   }
 
-  /// A state to be encoded, on whatever thread; it shares its memory with the live one.
+  /// A state to encode on any thread; a copy-on-write copy of the live one.
   package struct SnapshotWanted: Sendable {
-    /// What the control log asks for.
+    /// Raft's request.
     let wanted: RaftEffects.SnapshotWanted
-    /// The state.
     let state: ControlState
 
-    /// The snapshot, cut and hashed. Takes time in proportion to its size: ask on another thread.
+    /// The snapshot, chunked and hashed. O(size), so compute it on a worker thread.
     package var snapshot: RaftSnapshot { wanted.snapshot(of: state.snapshotBytes) }
   }
 
-  /// Messages, in order per peer and way.
+  /// Messages, in order per peer and channel.
   package var sends: [Send] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
-  /// Peers to be disconnected because of the rules that they know: higher ones are in force.
+  /// Peers to disconnect because their protocol version is below the active one.
   package var outdated: [(peer: PeerIndex, rules: UInt16)] = []
   /// A step to make durable, after all earlier ones.
   package var write: ControlWrite?
-  /// Requests that ended.
+  /// Replies to completed requests.
   package var replies: [(request: ControlRequestID, reply: ControlReply)] = []
   /// A state to encode.
   package var snapshotWanted: SnapshotWanted?
-  /// What others are to hear of.
   package var notices: [ControlPlaneNotice] = []
-  /// With whom gossip compares frontiers from now on, when that changed.
+  /// The peer with which gossip compares frontiers, if it changed.
   package var comparePeer: ComparePeer?
-  /// Which way bundles go from now on, when that changed.
+  /// The relay routes of bundles, if they changed.
   package var routes: RelayRoutes?
-  /// Entries that were applied, for the simulator's checkers; filled only when asked for.
+  /// Entries that were applied, for the simulator's checkers; filled only with `emitsApplied`.
   package var applied: [RaftEntry] = []
 
   package init() {}
 
-  /// Drops what was to be said to a peer whose connection is gone: another one may have taken its
-  /// place within the turn.
+  /// Drops the effects for a disconnected peer: a new connection may have replaced the old one
+  /// within the iteration.
   mutating func forget(_ peer: PeerIndex) {
     sends.removeAll { $0.peer == peer }
     disconnects.removeAll { $0.peer == peer }
   }
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping capacity.
   package mutating func removeAll() {
     sends.clear()
     disconnects.clear()
@@ -75,9 +71,9 @@ package struct ControlPlaneEffects: Sendable {
   }
 }
 
-/// Something the driver, operators or watches are to hear of.
+/// A notification for the driver, operators or watches.
 package enum ControlPlaneNotice: Sendable {
-  /// The control log's own news.
+  /// A notice from Raft.
   case raft(RaftNotice)
   /// The history of the control state has events of this revision.
   case eventsAdded(revision: UInt64)
@@ -85,14 +81,14 @@ package enum ControlPlaneNotice: Sendable {
   case restored(revision: UInt64)
   /// A lease that waited for a lock holds it, or has stopped waiting.
   case lockWaitEnded(name: ControlName, lease: LeaseID, token: UInt64?)
-  /// Members are to be something else from this revision on; after a snapshot that is said of all.
+  /// Members' roles changed at this revision; after a snapshot it lists all members.
   case membersSet([ControlMember], revision: UInt64)
-  /// What membership says of a node changed.
+  /// A node's membership status changed.
   case member(MembershipEffects.Change)
-  /// Packets to a member are to go through a third node.
+  /// Packets to a member must be relayed through a third node.
   case linkBroken(MembershipEffects.BrokenLink)
-  /// Who coordinates changed, or how bundles spread.
+  /// The coordinator or the dissemination of bundles changed.
   case coordination(CoordinatorNotice)
-  /// The stored state cannot be read, or commands cannot: the node must stop.
+  /// The stored state or the commands cannot be read: the node must stop.
   case unusable(String)
 }

@@ -3,12 +3,11 @@ package import CoreKit
 package import Primitives
 package import Records
 
-/// A request to the control plane as its submitter knows it.
+/// The submitter's id for a control plane request.
 package struct ControlRequestID: Hashable, Comparable, Sendable {
-  /// The number.
   package let value: UInt64
 
-  /// Takes a number, which the submitter never uses twice.
+  /// Wraps a number, which the submitter must never reuse.
   package init(_ value: UInt64) {
     self.value = value
   }
@@ -16,42 +15,41 @@ package struct ControlRequestID: Hashable, Comparable, Sendable {
   package static func < (left: Self, right: Self) -> Bool { left.value < right.value }
 }
 
-/// How fresh an answer must be.
+/// The consistency level of a read.
 package enum ControlReadLevel: Hashable, Sendable {
-  /// What this node has applied; the reply says how stale it may be.
+  /// The locally applied state; the reply reports how stale it may be.
   case local
-  /// At least as new as everything that had been answered to anybody when the read came in
-  /// (Ongaro 2014, section 6.4).
+  /// At least as new as every response sent to any client before the read arrived (Ongaro 2014,
+  /// section 6.4).
   case linearizable
-  /// What this node has applied once it has applied the revision, so that a client reads its own
-  /// writes on any node.
+  /// The locally applied state once it reaches the revision: read-your-writes on any node.
   case after(revision: UInt64)
 }
 
-/// How a request ended.
+/// The outcome of a request.
 package enum ControlReply: Hashable, Sendable {
   /// The command was applied.
   case result(ControlResult)
-  /// The query was answered.
+  /// The query's result.
   case answer(ControlQueryResult, ControlFreshness)
   /// The deadline passed first, and the command may still be applied: unknown, not failed.
   case unknown
-  /// The deadline passed, and the command never left this node, or nobody confirmed the read:
-  /// nothing was or will be changed by it. The leader, as far as this node knows.
+  /// The deadline passed, and the command never left this node or no leader confirmed the read: it
+  /// has no effect, now or later. Carries the leader, if known.
   case unavailable(leader: NodeID?)
-  /// Too much is pending; nothing was changed.
+  /// Too many requests are pending; nothing was changed.
   case overloaded
-  /// The change of members would leave no majority that lives, because these voters are away;
+  /// The membership change would leave no live majority, because these voters are unavailable;
   /// nothing was changed.
   case votersMissing([NodeID])
 }
 
-/// How fresh an answer is.
+/// The staleness of a read's result.
 package struct ControlFreshness: Hashable, Sendable {
-  /// For how long the node has not known whether it is up to date, in milliseconds; `nil` when it
-  /// never was, 0 for a linearizable answer.
+  /// The time since the node last knew that it was up to date; `nil` if it never was, 0 for a
+  /// linearizable read.
   package let staleMilliseconds: UInt64?
-  /// The last entry of the control log that is reflected.
+  /// The last Raft log entry that the result reflects.
   package let index: UInt64
   /// The leader, as far as this node knows.
   package let leader: NodeID?
@@ -63,23 +61,23 @@ package struct ControlFreshness: Hashable, Sendable {
   }
 }
 
-/// Something that happened to a node's control plane.
+/// An input to a node's control plane.
 package enum ControlPlaneEvent: Sendable {
-  /// A command is to be ordered; the name, if any, makes its repetition by a client harmless.
+  /// A client submitted a command; an idempotency key makes retries safe.
   case submit(
-    ControlRequestID, ControlOperation, name: Identifier<ControlIdempotency>?, deadline: Instant)
-  /// A query is to be answered.
+    ControlRequestID, ControlOperation, idempotencyKey: Identifier<ControlIdempotency>?, deadline: Instant)
+  /// A client submitted a query.
   case read(ControlRequestID, ControlQuery, ControlReadLevel, deadline: Instant)
   /// A decoded message came from a connected member.
   case received(ControlMessage, from: PeerIndex, isDatagram: Bool)
-  /// The peer's host says that nobody listens there: its process is gone.
+  /// The peer's host reported that the port is closed: its process is down.
   case refused(PeerIndex)
   /// Every step up to this one is durable.
   case persisted(through: UInt64)
-  /// The snapshot that `ControlPlaneEffects.snapshotWanted` asked for.
+  /// The snapshot that `ControlPlaneEffects.snapshotWanted` requested.
   case snapshotEncoded(RaftSnapshot)
-  /// Leadership is to be handed over, if it is here: to the node named, or to whoever is best.
+  /// A request to transfer leadership, if this node leads, to the given node or the best candidate.
   case transferLeadership(NodeID?)
-  /// The node is about to stop in good order.
+  /// The node is about to shut down gracefully.
   case leaving
 }

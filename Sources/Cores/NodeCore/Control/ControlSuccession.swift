@@ -3,23 +3,23 @@ internal import RaftCore
 package import Records
 package import Wire
 
-/// Lets the control log of a cluster begin with the state of another one, whose nodes are gone.
+/// The bootstrap of a cluster's Raft log from the state of another cluster whose nodes are lost.
 ///
-/// Every founder begins with the same snapshot: at one index, of one term, with one configuration.
-/// So their logs match, and one that has lost its own takes the leader's, as in any cluster.
+/// Every initial member starts from the same snapshot, with the same index, term and configuration.
+/// So their logs match, and a node that has lost its log gets the leader's, as in any cluster.
 package enum ControlSuccession {
-  /// Indexes and revisions that are left out, so that none is given twice: more than `SoleVoter`
-  /// may have left out since the old state was written down.
-  package static let leap: UInt64 = 1 << 40
+  /// The indexes and revisions skipped so that none is reused: more than `SoleVoter` may have
+  /// skipped since the old state was saved.
+  package static let indexGap: UInt64 = 1 << 40
 
-  /// The step that puts the beginning into the place of an empty log.
+  /// Returns the step that installs the initial snapshot in an empty log.
   ///
   /// - Parameters:
-  ///   - founders: the founders of the new cluster.
-  ///   - bytes: the old state, as `ControlState` writes it; `nil` when nothing is known of it.
-  ///   - cursor: where webhooks go on.
-  /// - Returns: the step, the same for every founder.
-  /// - Throws: `WireError` when the bytes are no state.
+  ///   - founders: the initial members of the new cluster.
+  ///   - bytes: the old state, as `ControlState` encodes it; `nil` if it is unknown.
+  ///   - cursor: the cursor from which webhooks resume.
+  /// - Returns: the step, identical for every initial member.
+  /// - Throws: `WireError` if the bytes are not a valid state.
   package static func step(
     for founders: [NodeID], after bytes: [UInt8]?, webhookCursor cursor: String
   ) throws(WireError) -> ControlWrite {
@@ -27,10 +27,10 @@ package enum ControlSuccession {
     var state = ControlState()
     if let bytes {
       state = try ControlState(
-        snapshot: bytes, through: RaftLimits.numberMax - leap)
+        snapshot: bytes, through: RaftLimits.numberMax - indexGap)
     }
     let next = state.successor(
-      founders: founders, indexGap: leap, webhookCursor: cursor)
+      founders: founders, indexGap: indexGap, webhookCursor: cursor)
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: 1, vote: nil, commit: next.appliedIndex)
     step.installedSnapshot = RaftSnapshot(

@@ -1,7 +1,6 @@
 internal import Primitives
 
-/// Things that are due at some instant each: a heap, the earliest first. Adding and taking cost
-/// O(log n).
+/// A min-heap of items by deadline. Insertion and removal are O(log n).
 struct Deadlines<Item: Sendable>: Sendable {
   private struct Entry: Sendable {
     let due: Instant
@@ -10,10 +9,8 @@ struct Deadlines<Item: Sendable>: Sendable {
 
   private var heap: [Entry] = []
 
-  /// How many there are.
   var count: Int { heap.count }
 
-  /// When the first is due.
   var nextDue: Instant? { heap.first?.due }
 
   mutating func add(_ item: Item, at due: Instant) {
@@ -27,7 +24,7 @@ struct Deadlines<Item: Sendable>: Sendable {
     }
   }
 
-  /// Takes the first one that is due.
+  /// Removes and returns the earliest item, if it is due.
   mutating func takeDue(at now: Instant) -> Item? {
     guard let first = heap.first, first.due <= now else { return nil }
     heap.swapAt(0, heap.count - 1)
@@ -46,9 +43,8 @@ struct Deadlines<Item: Sendable>: Sendable {
     return first.item
   }
 
-  /// Keeps only what `isWanted`.
-  mutating func filter(_ isWanted: (Item) -> Bool) {
-    heap = heap.filter { isWanted($0.item) }.sorted { $0.due < $1.due }
+  mutating func filter(_ isIncluded: (Item) -> Bool) {
+    heap = heap.filter { isIncluded($0.item) }.sorted { $0.due < $1.due }
   }
 
   mutating func removeAll() { heap.removeAll() }

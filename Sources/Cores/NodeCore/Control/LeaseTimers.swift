@@ -1,40 +1,38 @@
 internal import ControlCore
 internal import Primitives
 
-/// When leases end, as the leader keeps time.
+/// Lease expiry timers, on the leader's clock.
 ///
-/// What was disarmed or armed anew stays among the deadlines until its time comes, and is known as
-/// void by its number of renewals.
+/// Deletion is lazy: a disarmed or re-armed entry stays in the heap until it is due, and its
+/// renewal count identifies it as stale.
 struct LeaseTimers: Sendable {
   private var deadlines = Deadlines<(lease: LeaseID, renewals: UInt64)>()
   /// The renewals of each armed lease. Never iterated.
   private var armed: [LeaseID: UInt64] = [:]
 
-  /// When the first lease ends, or a void entry stands; `nil` when nothing is armed.
+  /// The earliest deadline, possibly of a stale entry; `nil` if there is none.
   var nextDue: Instant? { deadlines.nextDue }
 
-  /// Lets a lease end at an instant unless it is armed anew.
+  /// Sets or replaces a lease's expiry time.
   mutating func arm(_ lease: LeaseID, renewals: UInt64, at due: Instant) {
     armed[lease] = renewals
     deadlines.add((lease, renewals), at: due)
-    // Renewals by the thousand must not fill the memory until their time comes.
+    // Compact, so that frequent renewals cannot fill memory with stale entries.
     if deadlines.count > 2 * armed.count + 1_024 {
       deadlines.filter { [armed] in armed[$0.lease] == $0.renewals }
     }
   }
 
-  /// Forgets a lease.
   mutating func disarm(_ lease: LeaseID) {
     armed[lease] = nil
   }
 
-  /// Forgets all leases.
   mutating func removeAll() {
     deadlines.removeAll()
     armed.removeAll()
   }
 
-  /// Takes the next lease whose time has come; it stays armed until it is gone or armed anew.
+  /// Returns the next expired lease, which stays armed until it is disarmed or re-armed.
   mutating func takeDue(at now: Instant) -> (lease: LeaseID, renewals: UInt64)? {
     while let due = deadlines.takeDue(at: now) {
       if armed[due.lease] == due.renewals { return due }

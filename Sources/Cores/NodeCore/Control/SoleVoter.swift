@@ -2,33 +2,33 @@ internal import ControlCore
 package import Records
 package import Wire
 
-/// Lets one node vote alone in the control log, when a majority of the voters is gone for good.
+/// Disaster recovery that makes one node the only Raft voter after a majority is permanently lost.
 ///
-/// The log begins anew with a snapshot of everything that the node's log held, also of what it did
-/// not know to be committed: some of it may have been confirmed to somebody. Index and term leap so
-/// far ahead that no other log can have come there. So whoever is left, or comes back, finds that
-/// its log ends long before this one begins, and takes the snapshot in its place.
+/// The log restarts from a snapshot of all entries in the node's log, including those not known to
+/// be committed, since a client may have seen them acknowledged. Index and term jump further ahead
+/// than any other log can have reached. So a surviving or returning node finds that its log ends
+/// long before this one begins, and installs the snapshot.
 package enum SoleVoter {
   /// More entries than any log can have been ahead of another.
-  package static let indexLeap: UInt64 = 1 << 32
+  package static let indexGap: UInt64 = 1 << 32
   /// More elections than can have been held without the node.
-  package static let termLeap: UInt64 = 1 << 20
+  package static let termGap: UInt64 = 1 << 20
 
-  /// The step that puts the new beginning in the place of what storage held, which is `recovery`.
+  /// Returns the step that replaces the stored state, `recovery`, with the new snapshot.
   package static func step(
     for node: NodeID, founders: [NodeID], replacing recovery: ControlRecovery
   ) throws(WireError) -> ControlWrite {
-    let held = recovery.snapshot?.metadata.index ?? 0
+    let snapshotIndex = recovery.snapshot?.metadata.index ?? 0
     var state = ControlState(founders: founders.sorted())
     if let snapshot = recovery.snapshot {
       state = try ControlState(
-        snapshot: snapshot.bytes, through: held, founders: founders.sorted())
+        snapshot: snapshot.bytes, through: snapshotIndex, founders: founders.sorted())
     }
     var notices: [ControlNotice] = []
-    var last = held
-    for entry in recovery.entries where entry.index > held {
+    var last = snapshotIndex
+    for entry in recovery.entries where entry.index > snapshotIndex {
       last = entry.index
-      // What is no command, every member skips.
+      // Every member skips entries that are not valid commands.
       guard entry.kind == .command, let command = try? ControlCommand(decoding: entry.payload),
         state.allows(command.operation)
       else { continue }
@@ -39,8 +39,8 @@ package enum SoleVoter {
     _ = state.apply(vote, index: last + 1, into: &notices)
 
     let member = RaftMember(node: node, incarnation: recovery.raftIncarnation)
-    let term = recovery.hardState.term + termLeap
-    let index = last + indexLeap
+    let term = recovery.hardState.term + termGap
+    let index = last + indexGap
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: term, vote: nil, commit: index)
     step.installedSnapshot = RaftSnapshot(

@@ -1,80 +1,79 @@
 internal import Records
 
-/// Chooses who votes next in the control log.
+/// The selection of the next Raft voter set.
 ///
-/// Whoever votes afterwards must be able to go on without those that are away: a change is never
-/// begun that ends without a living majority, whatever the operators wish. A wish that cannot be
-/// granted now is granted when enough voters are back, because the leader asks again and again.
+/// The new voters must be able to make progress without the unavailable ones: a change that would
+/// leave no live majority never starts, whatever operators request. The leader retries
+/// periodically, so a blocked change proceeds once enough voters are back.
 struct VoterChoice: Sendable {
-  /// One life of a node.
+  /// One incarnation of a node.
   struct Candidate: Hashable, Sendable {
     let id: RaftID
     let node: NodeID
-    /// Whether it votes now.
-    var votes = false
-    /// Whether the node is to vote.
-    var isWanted = false
-    /// Whether it is in reach in this life, and its log is near the leader's.
+    var isVoter = false
+    var shouldVote = false
+    /// Whether it is reachable in this incarnation, and its log is close to the leader's.
     var isReady = false
   }
 
-  /// Everybody who votes or may, in ascending order of name.
+  /// All current and potential voters, in ascending order of id.
   var candidates: [Candidate]
-  /// How many may vote, but for those that are not to and cannot be spared yet.
+  /// The voter limit, not counting demoted voters that are still needed.
   let votersMax: Int
-  /// Who carries the change out; it stays until another voter can lead.
+  /// The leader that performs the change; it stays until another voter can lead.
   let leader: RaftID
 
-  /// Who is to vote next, in ascending order of name.
+  /// The next voters, in ascending order of id.
   var voters: [Candidate] {
-    var chosen = candidates.filter(\.votes)
+    var chosen = candidates.filter(\.isVoter)
     guard VoterChoice.hasMajority(chosen) else { return chosen }
-    replaceEarlierLives(in: &chosen)
-    chosen.removeAll { !$0.isWanted && !$0.isReady }
-    admitNewcomers(to: &chosen)
-    dismissSurplus(from: &chosen)
-    dismissUnwanted(from: &chosen)
+    replaceOldIncarnations(in: &chosen)
+    chosen.removeAll { !$0.shouldVote && !$0.isReady }
+    addNewVoters(to: &chosen)
+    removeSurplus(from: &chosen)
+    removeDemoted(from: &chosen)
     return chosen.sorted { $0.id < $1.id }
   }
 
-  /// Whether those that are ready can decide without the others.
+  /// Whether the ready voters form a majority.
   static func hasMajority(_ voters: [Candidate]) -> Bool {
     voters.count(where: \.isReady) > voters.count / 2
   }
 
-  /// Gives the vote of a life that lost its disk to the one that came after it.
-  private func replaceEarlierLives(in chosen: inout [Candidate]) {
-    for newcomer in candidates where !newcomer.votes && newcomer.isWanted && newcomer.isReady {
-      if let place = chosen.firstIndex(where: { $0.node == newcomer.node }) {
-        chosen[place] = newcomer
+  /// Moves the vote of an incarnation that lost its disk to its successor.
+  private func replaceOldIncarnations(in chosen: inout [Candidate]) {
+    for candidate in candidates where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
+      if let index = chosen.firstIndex(where: { $0.node == candidate.node }) {
+        chosen[index] = candidate
       }
     }
   }
 
-  private func admitNewcomers(to chosen: inout [Candidate]) {
-    for newcomer in candidates where !newcomer.votes && newcomer.isWanted && newcomer.isReady {
-      guard chosen.count(where: \.isWanted) < votersMax else { return }
-      if !chosen.contains(where: { $0.node == newcomer.node }) { chosen.append(newcomer) }
+  private func addNewVoters(to chosen: inout [Candidate]) {
+    for candidate in candidates where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
+      guard chosen.count(where: \.shouldVote) < votersMax else { return }
+      if !chosen.contains(where: { $0.node == candidate.node }) { chosen.append(candidate) }
     }
   }
 
-  /// Keeps the limit: first those leave that are away, then the last in order, never the leader.
-  private func dismissSurplus(from chosen: inout [Candidate]) {
-    while chosen.count(where: \.isWanted) > max(1, votersMax) {
-      let surplus = chosen.indices.filter { chosen[$0].isWanted && chosen[$0].id != leader }
-      guard let place = surplus.last(where: { !chosen[$0].isReady }) ?? surplus.last else { return }
-      chosen.remove(at: place)
+  /// Enforces the limit: removes unavailable voters first, then the last in order, never the
+  /// leader.
+  private func removeSurplus(from chosen: inout [Candidate]) {
+    while chosen.count(where: \.shouldVote) > max(1, votersMax) {
+      let surplus = chosen.indices.filter { chosen[$0].shouldVote && chosen[$0].id != leader }
+      guard let index = surplus.last(where: { !chosen[$0].isReady }) ?? surplus.last else { return }
+      chosen.remove(at: index)
     }
   }
 
-  /// Lets those go that are not to vote, the leader last, as long as the others can do without.
-  private func dismissUnwanted(from chosen: inout [Candidate]) {
-    let unwanted = chosen.filter { !$0.isWanted }
-    for leaving in unwanted.filter({ $0.id != leader }) + unwanted.filter({ $0.id == leader }) {
-      let rest = chosen.filter { $0.id != leaving.id }
-      // An office is handed over to somebody who votes already.
-      let hasHeir = leaving.id != leader || rest.contains { $0.votes && $0.isReady }
-      if hasHeir, VoterChoice.hasMajority(rest) { chosen = rest }
+  /// Removes demoted voters, the leader last, as long as a live majority remains.
+  private func removeDemoted(from chosen: inout [Candidate]) {
+    let demoted = chosen.filter { !$0.shouldVote }
+    for leaving in demoted.filter({ $0.id != leader }) + demoted.filter({ $0.id == leader }) {
+      let remaining = chosen.filter { $0.id != leaving.id }
+      // Leadership can be transferred only to a current voter.
+      let hasSuccessor = leaving.id != leader || remaining.contains { $0.isVoter && $0.isReady }
+      if hasSuccessor, VoterChoice.hasMajority(remaining) { chosen = remaining }
     }
   }
 }

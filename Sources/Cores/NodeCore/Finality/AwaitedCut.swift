@@ -1,33 +1,33 @@
 internal import GossipCore
 internal import Records
 
-/// A block whose cut this node does not hold yet, with what is needed to judge it again.
+/// A block whose cut this node does not have yet, with the state to revalidate it.
 struct AwaitedCut: Sendable {
   let block: Block
-  /// The cut that it moves.
+  /// The cut that the block advances.
   let base: CutBase
-  /// A bundle that is not on this node's disk: until it is, there is nothing to judge.
-  private var lacking: LanePosition?
+  /// A bundle that must reach this node's disk before the cut can be validated.
+  private var missing: LanePosition?
 
   init(_ block: Block, over base: CutBase) {
     self.block = block
     self.base = base
   }
 
-  /// The same, with the first bundle that is missing now.
-  func noting(_ gossip: borrowing Gossip) -> AwaitedCut {
+  /// Returns a copy that records the first bundle that is missing now.
+  func updatingMissing(_ gossip: borrowing Gossip) -> AwaitedCut {
     var cut = self
-    cut.lacking = nil
+    cut.missing = nil
     for end in block.body.advances where gossip.synced(end.lane) < end.number {
-      cut.lacking = LanePosition(lane: end.lane, number: end.number)
+      cut.missing = LanePosition(lane: end.lane, number: end.number)
       break
     }
     return cut
   }
 
   /// Whether that bundle is still missing.
-  func isLacking(_ gossip: borrowing Gossip) -> Bool {
-    guard let lacking else { return false }
-    return gossip.synced(lacking.lane) < lacking.number
+  func isBlocked(_ gossip: borrowing Gossip) -> Bool {
+    guard let missing else { return false }
+    return gossip.synced(missing.lane) < missing.number
   }
 }

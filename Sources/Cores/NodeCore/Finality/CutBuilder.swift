@@ -2,40 +2,39 @@ package import GossipCore
 package import Primitives
 package import Records
 
-/// Where the cut of a block not yet final stands: the final cut and what its ancestors add.
+/// The base of an unfinalized block's cut: the final cut plus the advances of its ancestors.
 package struct CutBase: Sendable {
-  /// What unfinalized ancestors move.
-  private var moved = SortedMap<LaneID, UInt64>()
+  /// The lanes that unfinalized ancestors advance.
+  private var advanced = SortedMap<LaneID, UInt64>()
 
   /// The cut after `chain`, blocks on top of the final one.
   package init(after chain: [Block]) {
     for block in chain {
-      for advance in block.body.advances { moved[advance.lane] = advance.number }
+      for advance in block.body.advances { advanced[advance.lane] = advance.number }
     }
   }
 
-  /// How far a lane is below the cut.
+  /// Returns the number of a lane's last bundle in the cut.
   func number(of lane: LaneID, over windows: SortedMap<LaneID, LaneWindow>) -> UInt64 {
-    moved[lane] ?? windows[lane]?.final ?? 0
+    advanced[lane] ?? windows[lane]?.final ?? 0
   }
 }
 
-/// Chooses and judges cuts.
+/// Builds and validates cuts.
 ///
 /// A cut names for each lane a bundle; everything before it in the lane is below the cut, too. It
-/// is *closed* when the context of every bundle below it is below it: then execution never meets
-/// an effect before its cause.
+/// is *closed* when the context of every bundle below it is below it: then execution never sees an
+/// effect before its cause.
 package enum CutBuilder {
-  /// Operations that a block executes at most, but for the first bundle of each lane.
+  /// The limit on operations per block, not counting the first bundle of each lane.
   package static let operationsMax = 16_384
-  /// Bytes of the bodies that a block executes at most, but for the first bundle of each lane: who
-  /// executes it has all of them in memory.
+  /// The limit on body bytes per block, not counting the first bundle of each lane. Execution keeps
+  /// all of them in memory.
   package static let bytesMax = 16 << 20
 
-  /// The highest closed cut above `base` of which this node holds everything on disk, as what
-  /// moves; at most `BlockLimits.laneAdvanceMax` bundles of each lane, and `operationsMax`
-  /// operations and `bytesMax` bytes shared out evenly. With `validators`, only what a quorum of
-  /// them has said to hold.
+  /// Returns the advances to the highest closed cut above `base` that is fully on this node's disk:
+  /// at most `BlockLimits.laneAdvanceMax` bundles per lane, with `operationsMax` and `bytesMax`
+  /// split evenly. With `validators`, includes only bundles that a quorum of them has acknowledged.
   package static func advances(
     over base: CutBase, _ windows: SortedMap<LaneID, LaneWindow>, _ gossip: borrowing Gossip,
     validators: ValidatorSet?
@@ -43,19 +42,19 @@ package enum CutBuilder {
     var ends: [(lane: LaneID, from: UInt64, to: UInt64)] = []
     for (lane, window) in windows.entries {
       let from = base.number(of: lane, over: windows)
-      // What comes after a fork can count only once it is final which version does.
+      // Bundles after a fork can be included only once the winning branch is final.
       if isForked(lane, gossip) { continue }
       var to = min(gossip.synced(lane), window.last, from + BlockLimits.laneAdvanceMax)
-      if let validators { to = min(to, quorumHolds(lane, validators, gossip)) }
+      if let validators { to = min(to, quorumSynced(lane, validators, gossip)) }
       if to > from { ends.append((lane, from, to)) }
       if ends.count == BlockLimits.entriesMax { break }
     }
     let count = max(ends.count, 1)
-    let share = CutRoom(operations: operationsMax / count, bytes: bytesMax / count)
+    let share = CutBudget(operations: operationsMax / count, bytes: bytesMax / count)
     for index in ends.indices {
       ends[index].to =
         windows[ends[index].lane]?.end(
-          after: ends[index].from, through: ends[index].to, room: share) ?? ends[index].from
+          after: ends[index].from, through: ends[index].to, budget: share) ?? ends[index].from
     }
     close(&ends, over: base, windows, gossip)
     return ends.compactMap { end in
@@ -64,7 +63,7 @@ package enum CutBuilder {
     }
   }
 
-  /// What lies between a cut and what moves it.
+  /// Counts the bundles and operations that `advances` add to `base`.
   static func load(
     of advances: [CutAdvance], over base: CutBase, _ windows: SortedMap<LaneID, LaneWindow>
   ) -> (bundles: Int, operations: Int) {
@@ -79,7 +78,7 @@ package enum CutBuilder {
     return load
   }
 
-  /// Whether some lane stands on this node's disk beyond the final cut.
+  /// Whether any lane has durable bundles beyond the final cut.
   package static func hasAdvance(
     _ windows: SortedMap<LaneID, LaneWindow>, _ gossip: borrowing Gossip
   ) -> Bool {
@@ -90,8 +89,8 @@ package enum CutBuilder {
     return false
   }
 
-  /// How far a quorum has said to hold a lane on disk.
-  private static func quorumHolds(
+  /// Returns the last bundle of a lane that a quorum has acknowledged as durable.
+  private static func quorumSynced(
     _ lane: LaneID, _ validators: ValidatorSet, _ gossip: borrowing Gossip
   ) -> UInt64 {
     var numbers: [UInt64] = []
@@ -108,28 +107,28 @@ package enum CutBuilder {
     return false
   }
 
-  /// Draws ends back until every context is covered; each pass only draws back, so it ends.
+  /// Lowers the ends until every context is covered. It terminates because ends only decrease.
   private static func close(
     _ ends: inout [(lane: LaneID, from: UInt64, to: UInt64)], over base: CutBase,
     _ windows: SortedMap<LaneID, LaneWindow>, _ gossip: borrowing Gossip
   ) {
-    var places = SortedMap<LaneID, Int>()
-    for index in ends.indices { places[ends[index].lane] = index }
-    var isSettled = false
-    while !isSettled {
-      isSettled = true
+    var indexByLane = SortedMap<LaneID, Int>()
+    for index in ends.indices { indexByLane[ends[index].lane] = index }
+    var isStable = false
+    while !isStable {
+      isStable = true
       for index in ends.indices where ends[index].to > ends[index].from {
         for number in (ends[index].from + 1)...ends[index].to {
           var isCovered = windows[ends[index].lane]?[number] != nil
           for position in windows[ends[index].lane]?[number]?.context ?? [] {
             let to =
-              places[position.lane].map { ends[$0].to }
+              indexByLane[position.lane].map { ends[$0].to }
               ?? base.number(of: position.lane, over: windows)
             if to < position.number && !isForked(position.lane, gossip) { isCovered = false }
           }
           guard isCovered else {
             ends[index].to = number - 1
-            isSettled = false
+            isStable = false
             break
           }
         }
@@ -137,28 +136,28 @@ package enum CutBuilder {
     }
   }
 
-  /// What a node thinks of a block's cut.
-  package enum Judgement: Hashable, Sendable {
+  /// The result of validating a block's cut.
+  package enum Verdict: Hashable, Sendable {
     /// Everything below it is on this node's disk, and it is closed.
-    case held
-    /// Not yet: something is missing here, or stands otherwise here.
+    case valid
+    /// Undecided: a bundle is missing or differs locally.
     case missing
-    /// No node can ever hold it to be right.
-    case wrong(String)
+    /// No node can ever accept it.
+    case invalid(String)
   }
 
-  /// Judges the cut of `block` over its ancestors.
-  package static func judge(
+  /// Validates the cut of `block` on top of its ancestors.
+  package static func validate(
     _ block: Block, over base: CutBase, _ windows: SortedMap<LaneID, LaneWindow>,
     _ gossip: borrowing Gossip
-  ) -> Judgement {
+  ) -> Verdict {
     var ends = SortedMap<LaneID, UInt64>()
     var isMissing = false
     for advance in block.body.advances {
       let from = base.number(of: advance.lane, over: windows)
-      guard advance.number > from else { return .wrong("a lane that does not advance") }
+      guard advance.number > from else { return .invalid("a lane that does not advance") }
       guard advance.number - from <= BlockLimits.laneAdvanceMax else {
-        return .wrong("a lane that advances too far")
+        return .invalid("a lane that advances too far")
       }
       ends[advance.lane] = advance.number
       guard gossip.synced(advance.lane) >= advance.number,
@@ -169,20 +168,19 @@ package enum CutBuilder {
       }
     }
     if isMissing { return .missing }
-    var room = CutRoom(operations: operationsMax, bytes: bytesMax)
+    var budget = CutBudget(operations: operationsMax, bytes: bytesMax)
     for advance in block.body.advances {
       let from = base.number(of: advance.lane, over: windows)
       for number in (from + 1)...advance.number {
         guard let outline = windows[advance.lane]?[number] else { return .missing }
-        if number > from + 1, !room.take(outline) { return .wrong("more than a block may hold") }
+        if number > from + 1, !budget.deduct(outline) { return .invalid("more than a block may hold") }
         for position in outline.context {
           let end = ends[position.lane] ?? base.number(of: position.lane, over: windows)
-          // Which lanes are known to fork differs between nodes for a while, so this is no reason
-          // to call a block wrong.
+          // Nodes learn of forks at different times, so this does not make a block invalid.
           if end < position.number && !isForked(position.lane, gossip) { return .missing }
         }
       }
     }
-    return .held
+    return .valid
   }
 }

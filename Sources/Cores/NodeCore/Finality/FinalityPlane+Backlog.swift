@@ -3,37 +3,37 @@ internal import CoreKit
 internal import Primitives
 internal import Records
 
-/// The final blocks that wait for execution.
+/// The queue of final blocks that await execution.
 ///
-/// A node that lacks bundles learns what is final long before it can execute that. It keeps as many
-/// blocks as there is room for, lets go of later ones, and has them again, from the engine's memory
-/// or from peers, when it is their turn. Whoever votes for a block keeps it: votes end while half
-/// of the room is taken, so no block becomes final that everybody has let go.
+/// A node that lacks bundles learns of final blocks long before it can execute them. It queues
+/// blocks up to a limit, evicts later ones, and refetches those from the engine's cache or from
+/// peers when needed. A validator keeps every block that it votes for: it stops voting when the
+/// queue is half full, so no final block is evicted by every node.
 extension FinalityPlane {
-  /// How long a peer has to answer before another one is asked.
+  /// The time that a peer has to respond before the next one is tried.
   private static let refetchInterval = TimeSpan.milliseconds(200)
-  /// What a block takes in memory beside its body, in bytes, roughly.
-  private static let blockBytes = 1_024
+  /// The approximate memory size of a block without its body.
+  private static let blockOverheadBytes = 1_024
 
-  /// Whether so much waits for execution that this node votes for no further block.
+  /// Whether the queue is so full that this node stops voting.
   var isBacklogged: Bool {
     unexecuted.count >= configuration.backlogMax / 2
       || backlogBytes >= configuration.backlogBytesMax / 2
   }
 
-  /// Whether blocks that were let go are taken again: there is room, or what is kept waits for the
+  /// Whether evicted blocks are refetched: the queue has capacity, or its blocks need the
   /// certificate of a later one.
   private var isRefilling: Bool {
     !isBacklogged || !unexecuted.contains { $0.certificate != nil }
   }
 
-  /// Keeps a final block until it is executed, when it follows what is kept and has room.
-  mutating func keep(_ final: FinalizedBlock) {
+  /// Queues a final block for execution, if it is the next in order and fits.
+  mutating func enqueue(_ final: FinalizedBlock) {
     let header = final.block.header
-    guard header.height == lastKept.height + 1, unexecuted.count < configuration.backlogMax,
+    guard header.height == lastQueued.height + 1, unexecuted.count < configuration.backlogMax,
       backlogBytes < configuration.backlogBytesMax
     else {
-      counters.blocksLetGo += 1
+      counters.blocksEvicted += 1
       return
     }
     append(final)
@@ -41,80 +41,80 @@ extension FinalityPlane {
 
   private mutating func append(_ final: FinalizedBlock) {
     precondition(
-      final.block.header.parentHash == lastKept.hash,
-      "F2: height \(final.block.header.height) does not follow \(lastKept.height)")
+      final.block.header.parentHash == lastQueued.hash,
+      "F2: height \(final.block.header.height) does not follow \(lastQueued.height)")
     unexecuted.append(final)
     backlogBytes += FinalityPlane.byteCount(of: final)
-    lastKept = (final.block.header.height, final.block.hash)
+    lastQueued = (final.block.header.height, final.block.hash)
   }
 
-  /// Takes the first block out: it was executed.
+  /// Removes the first block after its execution.
   mutating func removeExecuted() {
     let wasBacklogged = isBacklogged
     backlogBytes -= FinalityPlane.byteCount(of: unexecuted[0])
     unexecuted.removeFirst()
-    // What could not be voted for may be now.
-    if wasBacklogged && !isBacklogged { lanesMoved = true }
+    // Voting can resume, so revalidate the awaited blocks.
+    if wasBacklogged && !isBacklogged { lanesChanged = true }
   }
 
   private static func byteCount(of final: FinalizedBlock) -> Int {
-    blockBytes + Int(final.block.header.bodyByteCount)
+    blockOverheadBytes + Int(final.block.header.bodyByteCount)
   }
 
-  /// Takes from a peer's final blocks those that were let go; `height` is the last final one.
+  /// Queues the evicted blocks among a peer's final blocks; `height` is the last final height.
   mutating func refill(
     with blocks: [Block], _ certificate: Certificate, through height: UInt64
   ) {
-    guard lastKept.height < height, isRefilling, engine.breach == nil,
+    guard lastQueued.height < height, isRefilling, engine.breach == nil,
       certificate.statement.epoch == engine.epoch
     else { return }
-    if let first = blocks.first?.header.height, first > lastKept.height + 1, first <= height,
+    if let first = blocks.first?.header.height, first > lastQueued.height + 1, first <= height,
       refetchAt != nil
     {
-      upperPart = (blocks, certificate)
+      fetchedSuffix = (blocks, certificate)
       refetchAt = nil
       return
     }
-    guard let place = blocks.firstIndex(where: { $0.header.height == lastKept.height + 1 }),
-      blocks[place].header.parentHash == lastKept.hash
+    guard let index = blocks.firstIndex(where: { $0.header.height == lastQueued.height + 1 }),
+      blocks[index].header.parentHash == lastQueued.hash
     else { return }
     refetchAt = nil
-    for final in engine.finalized(blocks[place...], by: certificate)
+    for final in engine.finalized(blocks[index...], by: certificate)
     where final.block.header.height <= height { append(final) }
   }
 
-  /// Takes the block below the upper ones of those that were let go, until all are here.
-  mutating func extendUpperPart(with block: Block) {
-    guard let part = upperPart, part.blocks[0].header.parentHash == block.hash else { return }
+  /// Prepends its parent to the fetched suffix of the evicted blocks, until the gap is closed.
+  mutating func extendSuffix(with block: Block) {
+    guard let suffix = fetchedSuffix, suffix.blocks[0].header.parentHash == block.hash else { return }
     refetchAt = nil
-    let blocks = [block] + part.blocks
-    guard block.header.height <= lastKept.height + 1 else {
-      upperPart =
-        blocks.count < FinalityMessage.segmentBlocksMax ? (blocks, part.certificate) : nil
+    let blocks = [block] + suffix.blocks
+    guard block.header.height <= lastQueued.height + 1 else {
+      fetchedSuffix =
+        blocks.count < FinalityMessage.segmentBlocksMax ? (blocks, suffix.certificate) : nil
       return
     }
-    upperPart = nil
-    refill(with: blocks, part.certificate, through: engine.finalized.height)
+    fetchedSuffix = nil
+    refill(with: blocks, suffix.certificate, through: engine.finalized.height)
   }
 
-  /// Has blocks again that were let go, once there is room.
+  /// Refetches evicted blocks once the queue has capacity.
   mutating func refetch(at now: Moment, into out: inout FinalityPlaneEffects) {
-    guard effects.finalized.isEmpty, lastKept.height < engine.finalized.height, isRefilling else {
+    guard effects.finalized.isEmpty, lastQueued.height < engine.finalized.height, isRefilling else {
       refetchAt = nil
       return
     }
-    for final in engine.recentBlocks(from: lastKept.height + 1) { append(final) }
-    guard lastKept.height < engine.finalized.height, isRefilling, !peers.isEmpty else {
+    for final in engine.recentBlocks(from: lastQueued.height + 1) { append(final) }
+    guard lastQueued.height < engine.finalized.height, isRefilling, !peers.isEmpty else {
       refetchAt = nil
       return
     }
     if let refetchAt, now.instant < refetchAt { return }
     refetchAt = now.instant + FinalityPlane.refetchInterval
-    // Another one each time: not everybody has them all.
+    // Rotate peers: not every peer has all the blocks.
     peers.append(peers.removeFirst())
-    let wish =
-      upperPart.map { FinalityMessage.blockRequest(hash: $0.blocks[0].header.parentHash) }
-      ?? .heightRequest(first: lastKept.height + 1, count: FinalityMessage.segmentMax)
-    out.sends.append((peers[0], wish))
+    let request =
+      fetchedSuffix.map { FinalityMessage.blockRequest(hash: $0.blocks[0].header.parentHash) }
+      ?? .heightRequest(first: lastQueued.height + 1, count: FinalityMessage.segmentMax)
+    out.sends.append((peers[0], request))
   }
 }

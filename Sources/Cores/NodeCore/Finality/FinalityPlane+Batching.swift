@@ -27,8 +27,8 @@ extension FinalityPlane {
       until: now.instant + configuration.engine.batchDelay)
   }
 
-  /// Defers a block that has something to carry if more is likely to follow. Not when a view was
-  /// lost, which this block may have to make good.
+  /// Defers a non-empty block if more bundles are likely to follow, except after a failed view,
+  /// which this block may have to make up for.
   mutating func beginBatch(
     _ wanted: BodyRequest, _ advances: [CutAdvance], _ gossip: borrowing Gossip, at now: Moment
   ) -> Bool {
@@ -50,11 +50,11 @@ extension FinalityPlane {
   /// The operations of the wanted bundles that a block after `chain` can carry.
   mutating func wantedOperations(after chain: [Block], _ gossip: borrowing Gossip) -> Int {
     let base = CutBase(after: chain)
-    var held: [LanePosition] = []
+    var durable: [LanePosition] = []
     for bundle in demand.recent where bundle.number > base.number(of: bundle.lane, over: windows) {
-      if bundle.number <= gossip.synced(bundle.lane) { held.append(bundle) }
+      if bundle.number <= gossip.synced(bundle.lane) { durable.append(bundle) }
     }
-    return operationCount(of: held)
+    return operationCount(of: durable)
   }
 
   private mutating func operationCount(of bundles: [LanePosition]) -> Int {

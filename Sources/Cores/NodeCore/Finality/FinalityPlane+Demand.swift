@@ -5,19 +5,19 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// The blocks that somebody waits for. Demand is a hint: if it is lost, timers make the block.
+/// The blocks that clients wait for. Demand is a hint: if it is lost, timers make the block.
 struct Demand: Sendable {
   /// The last wanted bundle of each lane, while it is not final.
   var bundles = SortedMap<LaneID, UInt64>()
   /// The latest wanted bundles that are not final, oldest first.
   var recent: [LanePosition] = []
-  /// The wait for the clients that the last final block has answered.
+  /// The wait for the next writes of the clients whose writes the last block finalized.
   var returning: BatchWait?
   /// The height whose root is to be certified.
   var height: UInt64 = 0
-  /// Demand that the validators have yet to hear of.
+  /// Demand not yet sent to the validators.
   var unsent: [BlockDemand] = []
-  /// The end of the wait of bundles that nobody has asked for; `nil` while there are none.
+  /// The deadline for bundles without demand; `nil` while there are none.
   var lazyUntil: Instant?
   var isOverdue = false
 }
@@ -32,11 +32,11 @@ extension FinalityPlane {
   package var changedHeight: UInt64 { min(lastChange, executedHeight) }
 
   /// Whether a vote, an execution or a wanted block may be waiting for this node's disk.
-  var awaitsSync: Bool { !awaited.isEmpty || !lacking.isEmpty || !demand.bundles.isEmpty }
+  var awaitsSync: Bool { !awaited.isEmpty || !missing.isEmpty || !demand.bundles.isEmpty }
 
-  /// Takes note of demand, which the validators are told if it is new and `isAnnounced`.
-  mutating func want(_ wanted: BlockDemand, isAnnounced: Bool) {
-    guard rules.number >= BlockDemand.requiredVersion else { return }
+  /// Records demand, and queues it for the validators if it is new and `isAnnounced`.
+  mutating func recordDemand(_ wanted: BlockDemand, isAnnounced: Bool) {
+    guard protocolVersion.number >= BlockDemand.requiredVersion else { return }
     switch wanted {
     case .bundle(let end):
       guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
@@ -52,7 +52,8 @@ extension FinalityPlane {
     if isAnnounced, demand.unsent.count < BlockLimits.entriesMax { demand.unsent.append(wanted) }
   }
 
-  /// Sends new demand. That for an own bundle waits for the disk, and so travels with the bundle.
+  /// Sends new demand. Demand for a local bundle waits for the disk, and so travels with the
+  /// bundle.
   mutating func announceDemand(_ gossip: borrowing Gossip) {
     guard !demand.unsent.isEmpty else { return }
     for wanted in exchange(&demand.unsent, with: []) {
@@ -66,13 +67,14 @@ extension FinalityPlane {
     }
   }
 
-  /// Starts or ends the wait of the bundles above the final cut.
+  /// Starts or stops the timer for the bundles above the final cut.
   mutating func updateLazyTimer(at now: Moment) {
     demand.lazyUntil = hasAdvance ? demand.lazyUntil ?? now.instant + configuration.lazyDelay : nil
     demand.isOverdue = demand.lazyUntil.map { $0 <= now.instant } ?? false
   }
 
-  /// Takes note of a final block, after which the remaining bundles wait anew.
+  /// Clears the demand that a final block satisfies, and restarts the timer for the remaining
+  /// bundles.
   mutating func satisfyDemand(by block: Block) {
     for end in block.body.advances where demand.bundles[end.lane] ?? .max <= end.number {
       demand.bundles[end.lane] = nil
@@ -84,9 +86,9 @@ extension FinalityPlane {
   /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
   mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
     guard hasAdvance else { return false }
-    if rules.number < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty { return true }
+    if protocolVersion.number < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty { return true }
     let base = CutBase(after: chain)
-    var room = CutRoom(operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)
+    var budget = CutBudget(operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)
     for (lane, window) in windows.entries where window.count > 0 {
       let from = base.number(of: lane, over: windows)
       guard from < window.last else { continue }
@@ -94,7 +96,7 @@ extension FinalityPlane {
         return true
       }
       for number in from + 1...window.last {
-        if let outline = window[number], !room.takeWithLoad(outline) { return true }
+        if let outline = window[number], !budget.deductWithLoad(outline) { return true }
       }
     }
     return false

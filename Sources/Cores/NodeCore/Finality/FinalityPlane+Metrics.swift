@@ -12,7 +12,7 @@ extension FinalityPlane: MetricSource {
       "Height of the last executed block.", \.executedHeight),
     "swarmoracle_finality_executed_bundles": Metric(
       "Bundles in all lanes up to the cut of the last executed block.", \.executedBundles),
-    // As much of it as a double holds exactly: what collects metrics keeps no larger numbers.
+    // Truncated to fit a double exactly, which is how metrics collectors store values.
     "swarmoracle_finality_executed_root": Metric(
       "First six bytes of the state root at the executed height, as a number."
     ) { $0.executedRoot.words.0 >> 16 },
@@ -33,6 +33,6 @@ extension FinalityPlane: MetricSource {
       "Final blocks waiting for execution.", \.unexecutedCount),
     "swarmoracle_finality_blocks_let_go_total": Metric(
       "Final blocks evicted from a full execution queue until they can be executed.",
-      \.counters.blocksLetGo),
+      \.counters.blocksEvicted),
   ]
 }

@@ -10,7 +10,7 @@ package import SwarmState
 /// execute.
 ///
 /// The engine (`BFTCore`) agrees on blocks and knows nothing of lanes; gossip holds lanes and knows
-/// nothing of blocks. This is where they meet.
+/// nothing of blocks. This type connects them.
 ///
 /// ```
 /// lanes on this disk ─► cut ─► proposal ─► notarized ─► finalized ─► executed ─► `final`
@@ -19,95 +19,92 @@ package import SwarmState
 /// ```
 ///
 /// Invariants:
-/// - F1: a vote for a block is given only when everything below its cut is on this node's disk.
-/// - F2: blocks are handed to execution in the order of heights, each once, and only when this
-///   node holds what they need.
+/// - F1: a vote for a block is cast only when everything below its cut is on this node's disk.
+/// - F2: blocks are handed to execution in the order of heights, each once, and only when this node
+///   has their bundles.
 /// - F3: `final` is reported only for operations below the cut of an executed block.
 ///
 /// `CutBuilderTests` checks F1, and the simulator's `final-is-kept` checks F3.
 package struct FinalityPlane: Sendable {
-  /// Blocks that are handed out for execution and not yet reported, at most; more only when none of
-  /// the first so many has a certificate.
+  /// The limit on blocks in flight to execution; exceeded only if none of them has a certificate.
   static let executingMax = 256
 
   let configuration: FinalityPlaneConfiguration
-  /// The engine.
   package internal(set) var engine: BFT
   var effects = BFTEffects()
 
-  /// Per lane what is above the final cut.
+  /// The bundles above the final cut, per lane.
   var windows = SortedMap<LaneID, LaneWindow>()
   /// The cut of the last executed block.
   var executedCut = SortedMap<LaneID, UInt64>()
-  /// Finalized blocks that were not executed yet, oldest first, as many as are kept, and how many
-  /// of them were handed out.
+  /// The bounded queue of final blocks that await execution, oldest first, and the number of them
+  /// already dispatched.
   var unexecuted: [FinalizedBlock] = []
-  var handedOut = 0
-  /// What they take in memory.
+  var dispatchedCount = 0
+  /// The queue's memory size.
   var backlogBytes = 0
-  /// The last block that is kept or executed.
-  var lastKept: (height: UInt64, hash: Digest)
-  /// When another peer is asked for blocks that were let go.
+  /// The last block that was queued or executed.
+  var lastQueued: (height: UInt64, hash: Digest)
+  /// The time at which to request evicted blocks from the next peer.
   var refetchAt: Instant?
-  /// The upper ones of such blocks, when one certificate made more final than a message holds.
-  var upperPart: (blocks: [Block], certificate: Certificate)?
-  /// Connected peers; the first one was asked last.
+  /// The highest of the evicted blocks, when one certificate finalized more than fit in a message.
+  var fetchedSuffix: (blocks: [Block], certificate: Certificate)?
+  /// Connected peers; the first one received the last request.
   var peers: [PeerIndex] = []
 
-  /// A place at which execution met another bundle than the final one, and how far its lane is
-  /// executed; nothing more is executed in this life.
+  /// The position at which execution found a bundle that differs from the final one, and the last
+  /// executed bundle of its lane. Execution stops until a restart.
   private(set) var contradiction: (position: LanePosition, after: UInt64)?
 
-  /// What this node lacks of the first final block that it could not hand out, for lack of that.
-  var lacking: [CutAdvance] = []
+  /// The missing bundles that keep the next final block from being dispatched.
+  var missing: [CutAdvance] = []
 
   /// The height of the last executed block.
   package internal(set) var executedHeight: UInt64
-  /// The root over everything after that block; zero before the first.
+  /// The state root after that block; zero before the first.
   package private(set) var executedRoot: Digest
-  /// The rules in force after that block, see `ProtocolVersion`.
-  package private(set) var rules: RulesInForce
-  /// The highest rules that every member knows.
-  var commonRules: UInt16 = 0
+  /// The active protocol version after that block, see `ProtocolVersion`.
+  package private(set) var protocolVersion: RulesInForce
+  /// The highest protocol version that every member supports.
+  var commonVersion: UInt16 = 0
   /// The last height whose block moved the cut, or had transactions, or was due.
   var lastChange: UInt64
-  /// When the ledger next changes by time alone.
+  /// The time of the ledger's next time-triggered change.
   var nextDue: UInt64?
   /// The earliest time that the watermark has yet to exceed for a window to end.
   private(set) var awaitedWatermark: UInt64?
-  /// Blocks whose cut this node lacks: judged again when lanes move.
+  /// Blocks whose cut this node lacks; revalidated when lanes change.
   var awaited: [AwaitedCut] = []
-  var lanesMoved = false
-  /// Whether a window may have room for outlines that are on the disk and not in memory.
+  var lanesChanged = false
+  /// Whether a window may have capacity for outlines that are on the disk and not in memory.
   var isRefillDue = true
-  /// Whether some lane stands on this node's disk beyond the final cut, as last looked up.
+  /// Whether any lane has durable bundles beyond the final cut, as of the last check.
   var hasAdvance = false
-  /// Proof that a validator forked its lane, when that still costs it something; only the first,
-  /// since each can fill a good part of a block.
+  /// A fork proof against a validator that can still be slashed; only the first, since each can
+  /// fill much of a block.
   var fork: ValidatorTransaction?
-  /// Lanes whose fork has cost a bond, and validators without one: a final block has the proof.
-  var forksSaid: (lanes: [LaneID], nodes: [NodeID])
-  /// A body that the engine wants and that has nothing to carry, and until when it is put off;
-  /// `nil` when it waits for work.
+  /// The lanes and slashed validators whose fork proof is in a final block.
+  var reportedForks: (lanes: [LaneID], nodes: [NodeID])
+  /// The engine's request for a body, deferred for lack of content, and its deadline, which is
+  /// `nil` while it waits for work.
   var deferred: BodyRequest?
   var deferredUntil: Instant?
   /// The wanted operations that it waits for, if it has something to carry; see `BatchWait`.
   var batchTarget: Int?
-  /// Until when nobody makes a block only to vouch for what was executed.
-  var vouchAt: Instant?
+  /// The earliest time for a block whose only purpose is to certify the execution root.
+  var certifyAt: Instant?
   var demand = Demand()
   /// The highest height whose root an executed block certifies.
   package private(set) var certifiedHeight: UInt64
-  /// When the engine asked for something that is answered in the next turn.
-  var unansweredAt: Instant?
-  /// Since when there is something to finalize and no block became final; `nil` while there is not.
+  /// The time of an engine request that is left for the next iteration.
+  var unservedAt: Instant?
+  /// The time since which work is pending and no block became final; `nil` without work.
   package internal(set) var waitingSince: Instant?
-  /// When `nextDue` comes by the monotonic clock.
+  /// `nextDue` on the monotonic clock.
   var dueAt: Instant?
-  /// Bundles of which `final` was reached by this run, and blocks.
   package internal(set) var counters = FinalityCounters()
 
-  /// Makes the finality of a chain from what was stored.
+  /// Creates the finality plane from recovered state.
   package init(
     _ configuration: FinalityPlaneConfiguration, recovery: consuming FinalityRecovery,
     at now: Moment
@@ -121,12 +118,12 @@ package struct FinalityPlane: Sendable {
     }
     nextDue = recovery.nextDue
     awaitedWatermark = recovery.awaitedWatermark
-    forksSaid = (recovery.forkedLanes, recovery.jailed)
+    reportedForks = (recovery.forkedLanes, recovery.jailed)
     lastChange = recovery.lastChange
-    rules = recovery.rules
+    protocolVersion = recovery.protocolVersion
     executedHeight = recovery.engine.executed.height
     executedRoot = recovery.engine.executed.root
-    lastKept = (
+    lastQueued = (
       executedHeight, recovery.engine.recent.last?.block.hash ?? configuration.engine.chain.digest
     )
     certifiedHeight = recovery.engine.recent.last?.block.header.executedHeight ?? 0
@@ -135,7 +132,7 @@ package struct FinalityPlane: Sendable {
 
   // MARK: Reading
 
-  /// How far a lane is below the cut of the last executed block.
+  /// Returns the number of a lane's last executed bundle.
   package func executed(_ lane: LaneID) -> UInt64 { executedCut[lane] ?? 0 }
 
   /// The bundles of all lanes below the cut of the last executed block.
@@ -146,11 +143,11 @@ package struct FinalityPlane: Sendable {
   /// Finalized blocks that wait for execution.
   package var unexecutedCount: Int { unexecuted.count }
 
-  /// When time must be told.
+  /// The next instant at which to call `handleDeadline`.
   package var nextDeadline: Instant? {
     var next = engine.nextDeadline
     let lazyUntil = demand.isOverdue ? nil : demand.lazyUntil
-    for case let due? in [dueAt, lazyUntil, deferredUntil, vouchAt, unansweredAt, refetchAt] {
+    for case let due? in [dueAt, lazyUntil, deferredUntil, certifyAt, unservedAt, refetchAt] {
       next = min(next ?? due, due)
     }
     return next
@@ -159,8 +156,8 @@ package struct FinalityPlane: Sendable {
   /// The first numbered invariant that does not hold.
   package var brokenInvariant: String? {
     if let broken = engine.brokenInvariant { return broken }
-    if handedOut > unexecuted.count { return "F2: \(handedOut) of \(unexecuted.count) handed out" }
-    // What was let go comes back in whole segments.
+    if dispatchedCount > unexecuted.count { return "F2: \(dispatchedCount) of \(unexecuted.count) handed out" }
+    // Evicted blocks are refetched in whole segments.
     let bound = configuration.backlogMax + FinalityMessage.segmentBlocksMax
     if unexecuted.count > bound { return "F2: \(unexecuted.count) final blocks are kept" }
     return nil
@@ -168,23 +165,23 @@ package struct FinalityPlane: Sendable {
 
   // MARK: Lanes
 
-  /// Takes note of a bundle that is now part of this node's history. `load` is that of its outline.
-  package mutating func take(_ bundle: SignedBundle, load: Int = 0) {
+  /// Records a bundle that is now part of this node's history. `load` is that of its outline.
+  package mutating func recordBundle(_ bundle: SignedBundle, load: Int = 0) {
     let header = bundle.header
     // In place: a window taken out and put back would be copied.
     if windows[header.lane] == nil { windows[header.lane] = LaneWindow() }
     windows[header.lane]?.append(BundleOutline(bundle.signedHeader, load: load), at: header.number)
     if bundle.operations.contains(where: SwarmOperation.awaitsBlock) {
-      want(.bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
+      recordDemand(.bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
     }
   }
 
-  /// Lanes reached the disk, froze or were heard of.
-  package mutating func noteLanesMoved() { lanesMoved = true }
+  /// Records that lanes were synced, frozen or reported by a peer.
+  package mutating func markLanesChanged() { lanesChanged = true }
 
   // MARK: Events
 
-  /// Takes note of a connection to a member.
+  /// Registers a connection to a member.
   package mutating func connect(_ peer: PeerIndex, _ node: NodeID, at now: Moment) {
     peers.removeAll { $0 == peer }
     peers.append(peer)
@@ -196,7 +193,7 @@ package struct FinalityPlane: Sendable {
     engine.handle(.disconnected(peer), at: now, into: &effects)
   }
 
-  /// Takes an event; its effects come with `endTurn`.
+  /// Handles an event; `endTurn` emits its effects.
   package mutating func handle(_ event: consuming FinalityPlaneEvent, at now: Moment) {
     switch event {
     case .received(let message, let peer):
@@ -205,12 +202,12 @@ package struct FinalityPlane: Sendable {
       if case .segment(let blocks, let certificate) = message.value {
         refill(with: blocks, certificate, through: height)
       }
-      if case .block(let block) = message.value { extendUpperPart(with: block) }
-      // A node that is no validator may be connected to only some.
+      if case .block(let block) = message.value { extendSuffix(with: block) }
+      // A non-validator may be connected to only some of the validators.
       if case .wanted(let wanted) = message.value {
-        want(wanted, isAnnounced: !engine.isValidator(peer))
+        recordDemand(wanted, isAnnounced: !engine.isValidator(peer))
       }
-    case .wanted(let wanted): want(wanted, isAnnounced: true)
+    case .wanted(let wanted): recordDemand(wanted, isAnnounced: true)
     case .pathFull(let peer): disconnect(peer, at: now)
     case .pathFree(let peer, let node): connect(peer, node, at: now)
     case .journalled(let sequence):
@@ -220,7 +217,7 @@ package struct FinalityPlane: Sendable {
       for (offset, outline) in outlines.enumerated() {
         windows[lane]?.append(outline, at: first + UInt64(offset))
       }
-      lanesMoved = true
+      lanesChanged = true
       isRefillDue = true
     case .executed(let reports):
       for report in reports { markExecuted(report, at: now) }
@@ -241,10 +238,10 @@ package struct FinalityPlane: Sendable {
     }
   }
 
-  /// Takes note that a deadline may have come.
+  /// Fires the timers that are due.
   package mutating func handleDeadline(at now: Moment) {
     if let due = dueAt, due <= now.instant { dueAt = nil }
-    if let due = vouchAt, due <= now.instant { vouchAt = nil }
+    if let due = certifyAt, due <= now.instant { certifyAt = nil }
     if let due = engine.nextDeadline, due <= now.instant {
       engine.handle(.deadline, at: now, into: &effects)
     }
@@ -252,16 +249,16 @@ package struct FinalityPlane: Sendable {
 
   private mutating func markExecuted(_ report: ExecutionReport, at now: Moment) {
     guard let first = unexecuted.first, first.block.header.height == report.height,
-      handedOut > 0
+      dispatchedCount > 0
     else { preconditionFailure("F2: height \(report.height) was executed unasked") }
     removeExecuted()
-    handedOut -= 1
+    dispatchedCount -= 1
     executedHeight = report.height
     executedRoot = report.root
     certifiedHeight = first.block.header.executedHeight
     nextDue = report.nextDue
     awaitedWatermark = report.awaitedWatermark
-    rules = report.rules
+    protocolVersion = report.protocolVersion
     for advance in first.block.body.advances { executedCut[advance.lane] = advance.number }
     counters.blocksExecuted += 1
     engine.handle(
@@ -270,17 +267,14 @@ package struct FinalityPlane: Sendable {
   }
 }
 
-/// What finality counted since the node started.
+/// The finality plane's counters since startup.
 package struct FinalityCounters: Hashable, Sendable {
-  /// Blocks that became final.
   package var blocksFinalized: UInt64 = 0
-  /// Bundles that came below the cut.
   package var bundlesFinalized: UInt64 = 0
-  /// Blocks that were executed.
   package var blocksExecuted: UInt64 = 0
-  /// Final blocks for which there was no room until they can be executed.
-  package var blocksLetGo: UInt64 = 0
-  /// Blocks whose cut this node did not hold when they came.
+  /// Final blocks evicted from a full execution queue.
+  package var blocksEvicted: UInt64 = 0
+  /// Blocks that arrived before the bundles of their cut.
   package var cutsAwaited: UInt64 = 0
 
   package init() {}

@@ -5,24 +5,23 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// What the finality of a node's swarm is made with.
+/// The settings of a swarm's finality plane.
 package struct FinalityPlaneConfiguration: Sendable {
-  /// The engine that agrees on blocks.
+  /// The settings of the BFT engine.
   package var engine: BFTConfiguration
-  /// How long a leader waits for execution, or for something to carry, before it proposes a block
-  /// without content.
+  /// The time that a leader waits for execution or content before it proposes an empty block.
   package var emptyDelay = TimeSpan.milliseconds(20)
-  /// How long what was executed waits for a next block that vouches for it anyway, before one is
-  /// made for that alone.
-  package var vouchDelay = TimeSpan.milliseconds(250)
-  /// The same from `BlockDemand.rules` on, unless there is demand.
-  package var lazyVouchDelay = TimeSpan.seconds(5)
-  /// The time for which bundles wait for a block under these rules, unless there is demand.
+  /// The time that an execution root waits for a regular block to certify it, before a block is
+  /// made only for that.
+  package var certifyDelay = TimeSpan.milliseconds(250)
+  /// The same from `BlockDemand.protocolVersion` on, unless there is demand.
+  package var lazyCertifyDelay = TimeSpan.seconds(5)
+  /// The time for which bundles wait for a block from that version on, unless there is demand.
   package var lazyDelay = TimeSpan.milliseconds(200)
-  /// Final blocks that are kept until they can be executed. Half of it must be more than the blocks
-  /// that are voted for and not yet final.
+  /// The capacity of the execution queue, in blocks. Half of it must exceed the blocks that are
+  /// voted for and not yet final.
   package var backlogMax = 4 * BFT.blocksMax
-  /// What these blocks may take in memory, in bytes, give or take one.
+  /// The memory limit of the execution queue; one block may overshoot it.
   package var backlogBytesMax = 64 << 20
 
   package init(engine: BFTConfiguration) {
@@ -30,52 +29,52 @@ package struct FinalityPlaneConfiguration: Sendable {
   }
 }
 
-/// What a node's finality starts from.
+/// The recovered state from which the finality plane starts.
 package struct FinalityRecovery: Sendable {
   /// The engine's part: journal and last executed block.
   package var engine: BFTRecovery
   /// The cut at the last executed block.
   package var cut: [LanePosition] = []
-  /// When the ledger next changes by time alone, in milliseconds since 1970.
+  /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package var nextDue: UInt64?
   /// The earliest time that the watermark has yet to exceed for a window to end.
   package var awaitedWatermark: UInt64?
-  /// Lanes of which a block has the proof that they forked.
+  /// Lanes whose fork proof is in a block.
   package var forkedLanes: [LaneID] = []
-  /// Validators that were convicted of a lie and are still there.
+  /// Validators that were proven Byzantine and are still in the set.
   package var jailed: [NodeID] = []
   /// The last height whose block changed something.
   package var lastChange: UInt64 = 0
-  /// The rules of the next block.
-  package var rules = RulesInForce.released
+  /// The protocol version of the next block.
+  package var protocolVersion = RulesInForce.released
 
   package init(engine: BFTRecovery) {
     self.engine = engine
   }
 }
 
-/// Something that happened to the finality of a swarm.
+/// An input to a swarm's finality plane.
 package enum FinalityPlaneEvent: Sendable {
   /// A message of a peer, checked by the verifier.
   case received(Verified<FinalityMessage>, from: PeerIndex)
-  /// So much waits for a peer that it takes nothing more.
+  /// The peer's send queue is full.
   case pathFull(PeerIndex)
-  /// The peer has room again.
+  /// The peer's send queue has capacity again.
   case pathFree(PeerIndex, NodeID)
   /// Every record of the vote journal up to this step is durable.
   case journalled(through: UInt64)
-  /// Outlines that were asked for; fewer when the log holds fewer.
+  /// The requested outlines; fewer if the log has fewer.
   case outlines(LaneID, first: UInt64, [BundleOutline])
   /// Blocks were executed, and their effects are durable.
   case executed([ExecutionReport])
-  /// The first block that was not executed names another bundle at a place than this node holds;
-  /// its lane is executed up to `after`.
+  /// The first unexecuted block refers to a different bundle at this position than the local one;
+  /// the lane is executed up to `after`.
   case contradicted(LanePosition, after: UInt64)
-  /// Blocks that a peer asked for, from the disk.
+  /// Blocks that a peer requested, from the disk.
   indirect case blocksLoaded(BlockRange, to: PeerIndex)
   /// The stored final block of the view of an old finalization, or the next one after it.
   indirect case compared(Certificate, with: Block)
-  /// The earliest epoch whose end no quorum has confirmed, by what is on the disk, if there is one.
+  /// The earliest epoch whose end no quorum has confirmed, according to the disk, if there is one.
   case unconfirmed(EpochEnd?)
   /// The operator of this node consents to a change of validators.
   case proposeChange(added: [NodeID], removed: [NodeID])
@@ -90,11 +89,11 @@ package enum FinalityPlaneEvent: Sendable {
 package struct BlockRange: Sendable {
   /// The first height.
   package let first: UInt64
-  /// The blocks, ascending; none when they are not held.
+  /// The blocks, ascending; empty if they are not stored.
   package let blocks: [Block]
-  /// What finalizes the last one.
+  /// The certificate that finalizes the last block.
   package let certificate: Certificate?
-  /// A quorum's word on the end of the epoch before, when the first one begins its own.
+  /// The certificate for the end of the previous epoch, if the first block starts an epoch.
   package let ending: Certificate?
 
   package init(
@@ -107,44 +106,42 @@ package struct BlockRange: Sendable {
   }
 }
 
-/// What executing one block led to, as far as agreement needs it.
+/// The result of executing one block, as far as consensus needs it.
 package struct ExecutionReport: Hashable, Sendable {
-  /// The block.
   package let height: UInt64
-  /// The root over everything after it.
+  /// The state root after the block.
   package let root: Digest
-  /// When the ledger next changes by time alone, in milliseconds since 1970.
+  /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package let nextDue: UInt64?
   /// The earliest time that the watermark has yet to exceed for a window to end.
   package let awaitedWatermark: UInt64?
   /// The next validators, when the block ends its epoch.
   package let nextValidators: ValidatorSet?
-  /// The rules of the next block.
-  package let rules: RulesInForce
+  /// The protocol version of the next block.
+  package let protocolVersion: RulesInForce
 
   package init(
     height: UInt64, root: Digest, nextDue: UInt64?, awaitedWatermark: UInt64?,
     nextValidators: ValidatorSet?,
-    rules: RulesInForce
+    protocolVersion: RulesInForce
   ) {
     self.height = height
     self.root = root
     self.nextDue = nextDue
     self.awaitedWatermark = awaitedWatermark
     self.nextValidators = nextValidators
-    self.rules = rules
+    self.protocolVersion = protocolVersion
   }
 }
 
-/// What finality asks its driver to do.
+/// The actions that the finality plane requests from its driver.
 package struct FinalityPlaneEffects: Sendable {
   /// Outlines to be read from the log.
   package struct OutlinesWanted: Hashable, Sendable {
-    /// The lane.
     package let lane: LaneID
     /// The first bundle.
     package let first: UInt64
-    /// How many at most.
+    /// The maximum number of outlines.
     package let count: Int
   }
 
@@ -160,17 +157,16 @@ package struct FinalityPlaneEffects: Sendable {
   /// Blocks to be read for peers.
   package var blocksWanted: [BlockLoadRequest] = []
   /// Finalizations to be compared with the first stored block of their epoch that is of their view
-  /// or a later one; nothing is to be said when there is none.
+  /// or a later one; no event follows if there is none.
   package var comparisonsWanted: [Certificate] = []
-  /// What others are to hear of.
   package var notices: [BFTNotice] = []
-  /// A lane of which this node holds a version that did not become final: all after this place is
-  /// to be taken out of the log, and the node to begin anew from what remains.
+  /// A lane whose local branch did not become final. The driver must truncate it after this
+  /// position and restart the node from the remaining log.
   package var withdrawal: LanePosition?
 
   package init() {}
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping capacity.
   package mutating func removeAll() {
     sends.clear()
     journal = nil

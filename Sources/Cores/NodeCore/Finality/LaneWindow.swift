@@ -1,21 +1,19 @@
 package import Primitives
 package import Records
 
-/// What the cut needs to know of one bundle: its name and what came before it.
+/// The summary of a bundle that cuts need: its digest and causal dependencies.
 package struct BundleOutline: Hashable, Sendable {
   /// The header's digest.
   package let digest: Digest
-  /// The lanes that moved since the lane's previous bundle, and how far.
+  /// The lanes that advanced since the lane's previous bundle, with their positions.
   package let context: [LanePosition]
-  /// How many operations it holds.
   package let operationCount: Int
-  /// The bytes of their bodies.
+  /// The total size of its operations' bodies.
   package let byteCount: Int
-  /// The answers that its ground truths judge, by this node's live tables; 0 when it was read from
-  /// the log.
+  /// The number of answers that its ground truths score, by this node's live tables; 0 when it was
+  /// read from the log.
   package let load: Int
 
-  /// Outlines a header.
   package init(_ header: SignedHeader, load: Int = 0) {
     self.load = load
     digest = header.digest
@@ -25,8 +23,8 @@ package struct BundleOutline: Hashable, Sendable {
   }
 }
 
-/// What bundles below a cut may hold together.
-package struct CutRoom: Sendable {
+/// The remaining budget for the bundles of a cut.
+package struct CutBudget: Sendable {
   /// Operations that are left.
   package private(set) var operations: Int
   /// Bytes of bodies that are left.
@@ -37,25 +35,24 @@ package struct CutRoom: Sendable {
     self.bytes = bytes
   }
 
-  /// Like `take`, with each judged answer as an operation. Nodes differ in that count, so it limits
-  /// only what they propose.
-  mutating func takeWithLoad(_ outline: BundleOutline) -> Bool {
+  /// Like `deduct`, with each scored answer as an operation. Nodes differ in that count, so it
+  /// limits only what they propose.
+  mutating func deductWithLoad(_ outline: BundleOutline) -> Bool {
     operations -= outline.load
-    return take(outline)
+    return deduct(outline)
   }
 
-  /// Takes a bundle's share; false when it goes beyond.
-  package mutating func take(_ outline: BundleOutline) -> Bool {
+  /// Deducts a bundle; returns false if that exceeds the budget.
+  package mutating func deduct(_ outline: BundleOutline) -> Bool {
     operations -= outline.operationCount
     bytes -= outline.byteCount
     return operations >= 0 && bytes >= 0
   }
 }
 
-/// The bundles of one lane that are held and not yet final, oldest first, as far as they are in
-/// memory.
+/// The in-memory outlines of one lane's unfinalized bundles, oldest first.
 package struct LaneWindow: Sendable {
-  /// Outlines kept at most; what is beyond is read from the log when the cut comes near.
+  /// The limit on outlines; later ones are read from the log as the cut approaches.
   package static let countMax = 4_096
 
   /// The last bundle that is final.
@@ -63,7 +60,7 @@ package struct LaneWindow: Sendable {
   private var outlines: [BundleOutline] = []
   /// Outlines at the front that are final by now: dropped in bulk.
   private var dropped = 0
-  /// Whether outlines were asked for and have not come.
+  /// Whether a read of outlines is in flight.
   var isLoading = false
 
   package init() {}
@@ -71,7 +68,7 @@ package struct LaneWindow: Sendable {
   /// The last bundle that is in memory.
   package var last: UInt64 { final + UInt64(outlines.count - dropped) }
 
-  /// How many are in memory.
+  /// The number of outlines in memory.
   package var count: Int { outlines.count - dropped }
 
   /// The outline of a bundle; `nil` when it is final or not in memory.
@@ -80,25 +77,25 @@ package struct LaneWindow: Sendable {
     return outlines[dropped + Int(number - final - 1)]
   }
 
-  /// The last of the bundles after `from`, through `through`, that hold no more than `room`
-  /// together; the first one in any case.
-  package func end(after from: UInt64, through: UInt64, room: CutRoom) -> UInt64 {
+  /// Returns the end of the longest run of bundles after `from`, up to `through`, that fits
+  /// `budget`. The first bundle is always included.
+  package func end(after from: UInt64, through: UInt64, budget: CutBudget) -> UInt64 {
     var end = from
-    var left = room
+    var remaining = budget
     while end < through, let outline = self[end + 1] {
-      guard left.takeWithLoad(outline) || end == from else { break }
+      guard remaining.deductWithLoad(outline) || end == from else { break }
       end += 1
     }
     return end
   }
 
-  /// Takes the bundle after the last one in memory; any other is left for later.
+  /// Appends the next bundle in order; any other is ignored and loaded later.
   package mutating func append(_ outline: BundleOutline, at number: UInt64) {
     guard number == last + 1, count < LaneWindow.countMax else { return }
     outlines.append(outline)
   }
 
-  /// Everything up to `number` is final.
+  /// Marks the bundles through `number` as final.
   package mutating func finalize(through number: UInt64) {
     guard number > final else { return }
     if number >= last {

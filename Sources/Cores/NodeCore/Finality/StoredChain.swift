@@ -3,15 +3,15 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// What a node's ledger holds of its chain: from it follows where agreement goes on.
+/// The chain state stored in a node's ledger, from which consensus resumes.
 package struct StoredChain: Sendable {
-  /// Final blocks that agreement remembers from the start, for peers and for what its journal
-  /// refers to.
+  /// The number of final blocks loaded at startup, for peers and for references from the vote
+  /// journal.
   package static let recentMax: UInt64 = 64
-  /// Heights whose roots are remembered.
+  /// The number of recent roots that are loaded.
   package static let rootsMax: UInt64 = 17
 
-  /// All epochs, ascending; the first has the founders, and the chain's name for its parent.
+  /// All epochs, ascending; the first has the initial members, and the chain id as its parent.
   package var epochs: [LedgerEpoch] = []
   /// The latest executed blocks, ascending, at most `recentMax`.
   package var recent: [FinalizedBlock] = []
@@ -23,39 +23,40 @@ package struct StoredChain: Sendable {
   package var startTimestamp: UInt64 = 0
   /// The cut at the last block.
   package var cut: [LanePosition] = []
-  /// Lanes of which a block has the proof that they forked.
+  /// Lanes whose fork proof is in a block.
   package var forkedLanes: [LaneID] = []
-  /// Validators that were convicted of a lie and are still there.
+  /// Validators that were proven Byzantine and are still in the set.
   package var jailed: [NodeID] = []
-  /// When the ledger next changes by time alone, in milliseconds since 1970.
+  /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package var nextDue: UInt64?
   /// The earliest time that the watermark has yet to exceed for a window to end.
   package var awaitedWatermark: UInt64?
-  /// Where the latest epoch whose validators were to change says so first.
+  /// The latest epoch with a validator change, and the first height that announces it.
   package var change: (epoch: UInt64, height: UInt64)?
-  /// The rules of the next block.
-  package var rules = RulesInForce.released
+  /// The protocol version of the next block.
+  package var protocolVersion = RulesInForce.released
 
   package init() {}
 
   /// The earliest epoch whose end no quorum has confirmed, if there is one.
   package var unconfirmed: EpochEnd? {
-    let place = epochs.indices.dropFirst().first {
+    let index = epochs.indices.dropFirst().first {
       epochs[$0].handover == nil && epochs[$0 - 1].epoch + 1 == epochs[$0].epoch
     }
-    guard let place else { return nil }
-    let (ended, begun) = (epochs[place - 1], epochs[place])
+    guard let index else { return nil }
+    let (ended, begun) = (epochs[index - 1], epochs[index])
     let boundary = BlockReference(
       epoch: ended.epoch, view: 0, height: begun.parent.height, hash: begun.parent.hash)
-    // The first epoch follows nothing but the chain's name.
+    // The first epoch's parent hash is the chain id.
     return EpochEnd(
       chain: ChainID(digest: epochs[0].parent.hash), boundary: boundary,
       validators: ended.validators, next: begun.validators)
   }
 
-  /// Where agreement goes on: after the last executed block, in its epoch or the one that it began.
+  /// Returns the state from which consensus resumes: after the last executed block, in its epoch or
+  /// the one that it began.
   ///
-  /// - Precondition: the first epoch is there.
+  /// - Precondition: `epochs` contains the first epoch.
   package func recovery(votes: [[UInt8]], isAmnesiac: Bool) -> FinalityRecovery {
     var engine = BFTRecovery()
     engine.journal = votes
@@ -91,7 +92,7 @@ package struct StoredChain: Sendable {
     recovery.awaitedWatermark = awaitedWatermark
     recovery.forkedLanes = forkedLanes
     recovery.jailed = jailed
-    recovery.rules = rules
+    recovery.protocolVersion = protocolVersion
     recovery.lastChange = recent.last { !$0.block.body.isEmpty }?.block.header.height ?? 0
     return recovery
   }

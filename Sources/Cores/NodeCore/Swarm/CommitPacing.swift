@@ -3,19 +3,19 @@ internal import Primitives
 /// The commit delay of own writes.
 ///
 /// A bundle costs every node a signature check and a sync, whatever it holds. Clients that were
-/// answered together return one by one, so the first waits for the others, for a time that follows
-/// the last commit's, as in Linux's jbd2. Futile waits back off.
+/// acknowledged together return one by one, so the first waits for the others, for a time that
+/// follows the last commit's, as in Linux's jbd2. Futile waits back off.
 struct CommitDelay: Sendable {
   private static let delayMax = TimeSpan.milliseconds(10)
   private static let backoffMax = 31
 
-  /// The end of the present wait.
+  /// The end of the current wait.
   private(set) var deadline: Instant?
-  /// The number of concurrent writers, estimated by the writes that were unanswered at once.
+  /// The number of concurrent writers, estimated by the writes that were pending at once.
   private(set) var concurrency = 0
   private var commitStart = Instant.origin
   private var delay = TimeSpan.zero
-  /// Whether a write has arrived during the present wait.
+  /// Whether a write has arrived during the current wait.
   private var isJoined = false
   /// The bundles that skip the wait after the next futile one, and those that still do.
   private var backoff = (next: 0, left: 0)
@@ -27,14 +27,14 @@ struct CommitDelay: Sendable {
     return true
   }
 
-  /// Takes note of a new write.
-  mutating func observe(unanswered count: Int) {
+  /// Records a new write.
+  mutating func observe(pending count: Int) {
     concurrency = max(concurrency, count)
     isJoined = true
   }
 
   /// Whether the queued writes wait for more.
-  mutating func waits(unanswered count: Int, at now: Instant) -> Bool {
+  mutating func waits(pending count: Int, at now: Instant) -> Bool {
     guard let end = deadline else {
       if count < concurrency, backoff.left == 0, delay > .zero {
         (deadline, isJoined) = (now + delay, false)
@@ -57,15 +57,15 @@ struct CommitDelay: Sendable {
   }
 }
 
-/// The state of lazy syncs: peers' bundles that nobody waits for share a sync with later ones.
+/// The state of lazy syncs: peers' bundles that no client waits for share a sync with later ones.
 struct LazySync: Sendable {
   /// The protocol version from which peers understand `GossipMessage.lazy`.
-  static let rules: UInt16 = 7
+  static let protocolVersion: UInt16 = 7
   /// The least time from one batch to a lazy one, so that an idle node delays nothing.
   static let interval = TimeSpan.milliseconds(20)
   /// The time after a read had to wait for the disk in which no batch is lazy.
   static let suspension = TimeSpan.milliseconds(250)
-  /// The `streak` at which peers are told to be lazy, until it is 0 again.
+  /// The `streak` at which peers are asked to sync lazily, until it is 0 again.
   static let streakMax = 64
   /// The rows that are worth a sync of their own.
   static let rowsMax = 1_024

@@ -6,25 +6,25 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// A hidden answer of another node, of whose key this node holds a share.
+/// Another node's committed answer, for which this node holds a key share.
 struct HeldEscrow: Sendable {
-  let sealed: AnswerCommitment
+  let commitment: AnswerCommitment
   let escrow: AnswerEscrow
-  /// The operation that sealed it, and its node.
+  /// The stamp and home node of the commitment operation.
   let stamp: OperationStamp
   let home: NodeID
-  /// All of that as it is kept on the disk.
+  /// The on-disk encoding of the fields above.
   let stored: WithheldOperation
 
-  /// The right pads that were released, each once.
+  /// The valid pads released so far, without duplicates.
   var pads: [SharePad] = []
   var isReleased = false
 
-  /// Takes a seal; `nil` when it has no escrow.
+  /// Decodes a commitment operation; `nil` if it has no escrow.
   init?(_ operation: [UInt8], at stamp: OperationStamp, by home: NodeID) {
-    guard case .seal(let sealed)? = SwarmOperation.hiding(operation), let escrow = sealed.escrow
+    guard case .seal(let commitment)? = SwarmOperation.hiding(operation), let escrow = commitment.escrow
     else { return nil }
-    (self.sealed, self.escrow, self.stamp, self.home) = (sealed, escrow, stamp, home)
+    (self.commitment, self.escrow, self.stamp, self.home) = (commitment, escrow, stamp, home)
     var writer = WireWriter()
     // No operation has this tag.
     writer.write(UInt8(0))
@@ -35,7 +35,7 @@ struct HeldEscrow: Sendable {
     stored = WithheldOperation(writer.bytes + operation)
   }
 
-  /// Reads what was kept on the disk; `nil` when it is something else.
+  /// Decodes the on-disk form; `nil` if the bytes are not an escrow.
   init?(stored bytes: [UInt8]) {
     var cursor = WireCursor()
     let span = bytes.span.bytes
@@ -53,48 +53,49 @@ struct HeldEscrow: Sendable {
   }
 }
 
-/// The escrows that this node holds a share of, from their seal until their question is opened.
+/// The escrows that this node holds a share of, from their commitment until their question is
+/// opened.
 ///
 /// ```
-/// held ── OPENING, and not shown within 2 s ──► own share released ── threshold ──► recovered
-///   └── shown by anybody, or the question goes on without it ──► dropped
+/// held ── OPENING, and unrevealed after 2 s ──► own share released ── threshold ──► recovered
+///   └── revealed by any node, or the question proceeds without it ──► dropped
 /// ```
 ///
 /// Invariants:
 /// - K3: a share is released only when the final state says that its question is `OPENING`.
-/// - K4: no node has more than `bytesOfOneMax` held here.
+/// - K4: no node has more than `bytesPerNodeMax` held here.
 struct HeldEscrows: Sendable {
   /// The grace period in which the home node reveals an answer by itself.
   private static let grace = TimeSpan.seconds(2)
   /// The interval between checks for enough shares. Holders take turns at this pace, so that
   /// usually one of them writes the answer.
-  private static let turn = TimeSpan.milliseconds(400)
-  private static let bytesOfOneMax = 64 << 20
+  private static let checkInterval = TimeSpan.milliseconds(400)
+  private static let bytesPerNodeMax = 64 << 20
 
   private struct Question: Sendable {
     let deadline: UInt64
     var answers = ChunkedMap<AgentID, [HeldEscrow]>()
-    /// When it is looked at next; `nil` until it is being opened.
+    /// The time of the next check; `nil` until the question is `OPENING`.
     var due: Instant?
-    var looks = 0
+    var checks = 0
   }
 
   private let key: SigningKey
   private var questions = ChunkedMap<QuestionID, Question>()
-  // For lookup alone.
+  // Never iterated.
   private var secrets: [NodeID: Digest?] = [:]
   private var byteCounts: [NodeID: Int] = [:]
-  /// When a question is looked at next.
-  private(set) var nextLook: Instant?
+  /// The earliest check of any question.
+  private(set) var nextCheck: Instant?
   private(set) var count = 0
-  /// Answers of other nodes that this one has opened in this run.
+  /// Other nodes' answers that this node has recovered since startup.
   private(set) var recoveredCount: UInt64 = 0
-  /// Escrows for which there was no room in this run.
+  /// Escrows rejected for lack of capacity since startup.
   private(set) var refusedCount: UInt64 = 0
 
   init(key: SigningKey) { self.key = key }
 
-  /// The secret that this node has with another one.
+  /// Returns the secret that this node shares with `node`.
   mutating func secret(with node: NodeID) -> Digest? {
     if let known = secrets[node] { return known }
     let secret = key.secret(sharedWith: node.key)
@@ -102,28 +103,28 @@ struct HeldEscrows: Sendable {
     return secret
   }
 
-  /// Holds an escrow if this node has a share of it, and room; says whether it is new.
+  /// Stores an escrow if this node has a share of it and capacity; returns whether it was added.
   mutating func hold(_ held: HeldEscrow, until deadline: UInt64) -> Bool {
-    let (name, agent) = (held.sealed.question, held.sealed.agent)
+    let (questionID, agent) = (held.commitment.question, held.commitment.agent)
     guard let secret = secret(with: held.home),
       held.escrow.index(of: held.escrow.pad(by: secret)) != nil,
-      questions[name]?.answers[agent]?.contains(where: { $0.home == held.home }) != true
+      questions[questionID]?.answers[agent]?.contains(where: { $0.home == held.home }) != true
     else { return false }
-    guard byteCounts[held.home, default: 0] + held.stored.bytes.count <= Self.bytesOfOneMax else {
+    guard byteCounts[held.home, default: 0] + held.stored.bytes.count <= Self.bytesPerNodeMax else {
       refusedCount += 1
       return false
     }
-    var question = questions.removeValue(forKey: name) ?? Question(deadline: deadline)
+    var question = questions.removeValue(forKey: questionID) ?? Question(deadline: deadline)
     question.answers[agent] = (question.answers[agent] ?? []) + [held]
-    questions[name] = question
+    questions[questionID] = question
     byteCounts[held.home, default: 0] += held.stored.bytes.count
     count += 1
     return true
   }
 
-  /// Takes a share that some node has released.
-  mutating func take(_ share: ReleasedShare) {
-    change(share.question, share.agent) { escrows in
+  /// Records a share that a node has released.
+  mutating func addShare(_ share: ReleasedShare) {
+    update(share.question, share.agent) { escrows in
       for index in escrows.indices
       where escrows[index].escrow.index(of: share.pad) != nil
         && !escrows[index].pads.contains(share.pad)
@@ -133,92 +134,91 @@ struct HeldEscrows: Sendable {
     }
   }
 
-  /// Lets go of the escrow of an answer that an operation of a lane shows; gives what it was stored
-  /// as.
-  mutating func drop(shown answer: AnswerReveal, in lane: LaneID) -> [Digest] {
-    var shown: [HeldEscrow] = []
-    change(answer.posting.question, answer.posting.agent) { escrows in
-      let seal = answer.sealed.seal
-      let isShown = { (held: HeldEscrow) in
-        held.sealed.seal == seal
+  /// Drops the escrows of an answer revealed in `lane`; returns their storage digests.
+  mutating func drop(revealed answer: AnswerReveal, in lane: LaneID) -> [Digest] {
+    var revealed: [HeldEscrow] = []
+    update(answer.posting.question, answer.posting.agent) { escrows in
+      let commitmentHash = answer.sealed.seal
+      let isRevealed = { (held: HeldEscrow) in
+        held.commitment.seal == commitmentHash
           && (answer.sealStamp.map { $0 == held.stamp } ?? (lane == held.stamp.lane))
       }
-      shown = escrows.filter(isShown)
-      escrows.removeAll(where: isShown)
+      revealed = escrows.filter(isRevealed)
+      escrows.removeAll(where: isRevealed)
     }
-    return release(shown)
+    return release(revealed)
   }
 
-  private mutating func change(
-    _ name: QuestionID, _ agent: AgentID, _ body: (inout [HeldEscrow]) -> Void
+  private mutating func update(
+    _ questionID: QuestionID, _ agent: AgentID, _ body: (inout [HeldEscrow]) -> Void
   ) {
-    let place = questions.search(name)
-    guard place.isFound, var escrows = questions[place].answers[agent] else { return }
+    let slot = questions.search(questionID)
+    guard slot.isFound, var escrows = questions[slot].answers[agent] else { return }
     body(&escrows)
-    questions[place].answers[agent] = escrows.isEmpty ? nil : escrows
-    if questions[place].answers.isEmpty { questions.remove(at: place) }
+    questions[slot].answers[agent] = escrows.isEmpty ? nil : escrows
+    if questions[slot].answers.isEmpty { questions.remove(at: slot) }
   }
 
   private mutating func release(_ escrows: [HeldEscrow]) -> [Digest] {
     count -= escrows.count
     for held in escrows {
-      let left = byteCounts[held.home, default: 0] - held.stored.bytes.count
-      precondition(left >= 0 && left <= Self.bytesOfOneMax, "K4: \(left) bytes held for one node")
-      byteCounts[held.home] = left
+      let remaining = byteCounts[held.home, default: 0] - held.stored.bytes.count
+      precondition(remaining >= 0 && remaining <= Self.bytesPerNodeMax, "K4: \(remaining) bytes held for one node")
+      byteCounts[held.home] = remaining
     }
     return escrows.map(\.stored.digest)
   }
 
-  /// Follows the final state; gives what the escrows were stored as that are needed no more.
-  mutating func follow(_ courses: FinalPhases, at now: Instant) -> [Digest] {
+  /// Applies the final phases; returns the storage digests of escrows that are no longer needed.
+  mutating func applyPhases(_ phases: FinalPhases, at now: Instant) -> [Digest] {
     var dropped: [Digest] = []
-    for (name, question) in questions {
-      let phase = courses[name]?.phase
-      if phase == .debating || courses.isOver(name, until: question.deadline) {
+    for (questionID, question) in questions {
+      let phase = phases[questionID]?.phase
+      if phase == .debating || phases.isOver(questionID, until: question.deadline) {
         dropped += release(question.answers.flatMap(\.value))
-        questions[name] = nil
+        questions[questionID] = nil
       } else if phase == .opening, question.due == nil {
-        questions[name]?.due = now + Self.grace
+        questions[questionID]?.due = now + Self.grace
       }
     }
-    nextLook = questions.compactMap(\.value.due).min()
+    nextCheck = questions.compactMap(\.value.due).min()
     return dropped
   }
 
-  /// The operations that are to be written now, each with the answer that it is about: this node's
-  /// shares, and answers that enough shares have opened.
+  /// Returns the operations to write now, each with its commitment: this node's shares, and answers
+  /// recovered from enough shares.
   mutating func due(at now: Instant) -> [(sealed: AnswerCommitment, operation: [UInt8])] {
-    guard let first = nextLook, first <= now else { return [] }
+    guard let first = nextCheck, first <= now else { return [] }
     var operations: [(sealed: AnswerCommitment, operation: [UInt8])] = []
-    for (name, var question) in questions where question.due.map({ $0 <= now }) == true {
+    for (questionID, var question) in questions where question.due.map({ $0 <= now }) == true {
       for (agent, var escrows) in question.answers {
         for index in escrows.indices {
-          if let next = next(for: &escrows[index], looks: question.looks) {
-            operations.append((escrows[index].sealed, next.encoded))
+          if let next = next(for: &escrows[index], checks: question.checks) {
+            operations.append((escrows[index].commitment, next.encoded))
           }
         }
         question.answers[agent] = escrows
       }
-      (question.due, question.looks) = (now + Self.turn, question.looks + 1)
-      questions[name] = question
+      (question.due, question.checks) = (now + Self.checkInterval, question.checks + 1)
+      questions[questionID] = question
     }
-    nextLook = questions.compactMap(\.value.due).min()
+    nextCheck = questions.compactMap(\.value.due).min()
     return operations
   }
 
-  private mutating func next(for held: inout HeldEscrow, looks: Int) -> SwarmOperation? {
+  private mutating func next(for held: inout HeldEscrow, checks: Int) -> SwarmOperation? {
     guard let pad = secret(with: held.home).map(held.escrow.pad) else { return nil }
     guard held.isReleased else {
       held.isReleased = true
-      return .share(ReleasedShare(of: held.sealed, pad: pad))
+      return .share(ReleasedShare(of: held.commitment, pad: pad))
     }
     guard held.pads.count >= held.escrow.threshold,
-      looks > min(held.escrow.index(of: pad) ?? 0, 3)
+      checks > min(held.escrow.index(of: pad) ?? 0, 3)
     else { return nil }
-    // Once: what a lying node has sealed opens no better later.
+    // Try once: retrying cannot decrypt a Byzantine node's invalid escrow.
     defer { held.pads = [] }
     guard var answer = held.escrow.open(with: held.pads).flatMap(SwarmOperation.openedAnswer),
-      answer.sealed.seal == held.sealed.seal
+      answer.sealed.seal == held.commitment.seal
     else { return nil }
     answer.sealStamp = held.stamp
     recoveredCount += 1

@@ -22,12 +22,12 @@ package struct HostChangeWatch: Sendable {
 
   package init() {}
 
-  /// Returns what keeps this host from confirming the swarm's version; `nil` for nothing.
+  /// Returns the condition that blocks this host from confirming the swarm's version, if any.
   ///
-  /// `areMemoriesPlaced` says that it has the memories that it should, or has handed them over.
+  /// `areMemoriesPlaced` is true if it stores the memories assigned to it, or has handed them over.
   package mutating func wait(
     for swarm: SwarmRecord, in machine: borrowing SwarmMachine, isCaughtUp: Bool,
-    areMemoriesPlaced: Bool, isInReach: (NodeID) -> Bool
+    areMemoriesPlaced: Bool, isReachable: (NodeID) -> Bool
   ) -> Wait? {
     guard let subject = swarm.changingHost else { return nil }
     let (gossip, own) = (machine.gossip, machine.node)
@@ -41,7 +41,7 @@ package struct HostChangeWatch: Sendable {
       goal.flatMap { $0.version == swarm.version ? $0.frontier : nil } ?? gossip.frontier
     goal = (swarm.version, frontier)
     if subject.node == own, subject.isLeaving {
-      guard machine.kept.isEmpty, machine.withheld.isEmpty else { return .hiddenAnswers }
+      guard machine.reveals.isEmpty, machine.withheld.isEmpty else { return .hiddenAnswers }
       guard machine.queue.isEmpty, machine.waiters.isEmpty else { return .replication }
       frontier[gossip.ownLane] = gossip.head(of: gossip.ownLane)?.number ?? 0
     }
@@ -56,7 +56,7 @@ package struct HostChangeWatch: Sendable {
       subject.isLeaving || swarm.genesis.followsHosts
     else { return nil }
     // A dead host can be evicted even if the validators cannot act without it.
-    let canFinalize = engine.validators.members.count(where: isInReach) >= engine.validators.quorum
+    let canFinalize = engine.validators.members.count(where: isReachable) >= engine.validators.quorum
     if subject.state == .evicting, !canFinalize { return nil }
     let validates = engine.validators.index(of: subject.node) != nil
     // Consent to a change that was then reversed stays valid until the epoch ends.

@@ -4,57 +4,57 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// An answer that nobody but its agent and this node knows.
-struct KeptAnswer: Sendable {
-  /// What everybody sees of it.
-  let sealed: AnswerCommitment
-  /// The operation that shows it.
+/// A committed answer that only its agent and this node know.
+struct PendingReveal: Sendable {
+  /// The public commitment.
+  let commitment: AnswerCommitment
+  /// The operation that reveals it.
   let operation: WithheldOperation
-  /// When it is shown, unless its question takes no more answers earlier; in milliseconds since
-  /// 1970.
-  let opens: UInt64
+  /// The reveal time in Unix milliseconds, unless the question closes earlier.
+  let revealAt: UInt64
 
-  /// Until when the question takes answers, in milliseconds since 1970.
+  /// The question's deadline, in Unix milliseconds.
   let deadline: UInt64
-  /// Whether this node sealed it. Else the operation follows from an escrow, and is due at once.
+  /// Whether this node committed it. Otherwise the operation derives from an escrow and is due at
+  /// once.
   var isOwn = true
 
-  /// Keeps an answer to a question with a deadline.
+  /// Creates the pending reveal of an answer to a question with a deadline.
   ///
-  /// Only the final state knows when no block takes another answer: who sees what others say before
-  /// could still follow them. Where there is none the clock tells.
+  /// Only the final state determines when blocks stop accepting answers; an agent that saw the
+  /// answers earlier could still copy them. A swarm without finality uses the clock.
   init(
     _ answer: AnswerReveal, _ operation: WithheldOperation, deadline milliseconds: UInt64,
-    isByClock: Bool
+    usesClock: Bool
   ) {
-    sealed = answer.sealed
+    commitment = answer.sealed
     self.operation = operation
     deadline = milliseconds
-    opens =
-      isByClock
+    revealAt =
+      usesClock
       ? milliseconds + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1 : .max
   }
 
-  /// Takes an operation about an answer that another node sealed.
-  init(_ operation: [UInt8], about sealed: AnswerCommitment) {
-    (self.sealed, self.operation) = (sealed, WithheldOperation(operation))
-    (opens, deadline, isOwn) = (0, 0, false)
+  /// Wraps an operation about an answer that another node committed.
+  init(_ operation: [UInt8], about commitment: AnswerCommitment) {
+    (self.commitment, self.operation) = (commitment, WithheldOperation(operation))
+    (revealAt, deadline, isOwn) = (0, 0, false)
   }
 }
 
-/// Answers that this node has sealed, until it is time to show what they say.
+/// The answers that this node has committed and not yet revealed.
 ///
 /// ```
-///           time over, all have answered, or the truth is known
-/// kept ───────────────────────────────────────────────────────────► due ──► in the own lane
+///          deadline, all have answered, or ground truth is known
+/// pending ────────────────────────────────────────────────────────► due ──► in the local lane
 ///                                    └── too late ──► dropped
 /// ```
 ///
 /// Invariants:
-/// - K1: an answer is due only when its question takes no more answers.
-/// - K2: no more is taken on than the limits say, what waits for a bundle included.
+/// - K1: an answer is due only when its question accepts no more answers.
+/// - K2: the limits are never exceeded, counting the answers that wait for a bundle.
 struct PendingReveals: Sendable {
-  /// Bytes that are kept.
+  /// The limit on the total size of pending answers.
   private static let bytesMax = 64 << 20
   /// The bytes of the longest answer: 4 for each scalar of its texts, and less than 512 for the
   /// rest.
@@ -65,39 +65,38 @@ struct PendingReveals: Sendable {
 
   /// Answers to one question.
   private struct Question: Sendable {
-    var opens: UInt64
-    /// Until when it counts to show them.
-    var closes: UInt64
-    var answers: [KeptAnswer]
+    var revealAt: UInt64
+    /// The last time at which a reveal counts.
+    var expiresAt: UInt64
+    var answers: [PendingReveal]
   }
 
-  private struct Opening: Comparable, Sendable {
+  private struct ScheduledReveal: Comparable, Sendable {
     let time: UInt64
     let question: QuestionID
 
-    static func < (left: Opening, right: Opening) -> Bool {
+    static func < (left: ScheduledReveal, right: ScheduledReveal) -> Bool {
       left.time != right.time ? left.time < right.time : left.question < right.question
     }
   }
 
   private let countMax: Int
-  /// Of one agent so many are kept at most: others want room, too.
-  private var countOfOneMax: Int { max(countMax / 64, 1) }
-  /// How many are of each agent; for lookup alone.
+  /// The limit per agent, so that one agent cannot starve the others.
+  private var countPerAgentMax: Int { max(countMax / 64, 1) }
+  /// The count per agent. Never iterated.
   private var counts: [AgentID: Int] = [:]
   private var questions = ChunkedMap<QuestionID, Question>()
-  /// The questions in the order in which their answers are shown.
-  private var openings = ChunkedMap<Opening, Void>()
-  /// Answers to be written into the own lane, in order.
-  private(set) var due: [KeptAnswer] = []
-  /// Bytes of those.
+  /// The questions in order of reveal time.
+  private var schedule = ChunkedMap<ScheduledReveal, Void>()
+  /// Answers to write to the local lane, in order.
+  private(set) var due: [PendingReveal] = []
   private(set) var dueByteCount = 0
-  /// Answers that were taken on and are not written yet, also those that are not sealed yet.
+  /// Answers accepted and not yet revealed, including those not yet committed.
   private(set) var count = 0
   private var byteCount = 0
-  /// Answers that were shown in this run.
-  private(set) var shownCount: UInt64 = 0
-  /// Answers that it was too late to show.
+  /// Answers revealed since startup.
+  private(set) var revealedCount: UInt64 = 0
+  /// Answers that missed their reveal window.
   private(set) var lateCount: UInt64 = 0
 
   init(countMax: Int) {
@@ -106,113 +105,113 @@ struct PendingReveals: Sendable {
 
   var isEmpty: Bool { count == 0 }
 
-  /// When the next answers are shown, in milliseconds since 1970.
-  var nextOpening: UInt64? { openings.first?.key.time }
+  /// The time of the next reveal, in Unix milliseconds.
+  var nextRevealTime: UInt64? { schedule.first?.key.time }
 
-  // MARK: Taking on
+  // MARK: Admission
 
-  /// Whether so many more of an agent can be kept.
-  func hasRoom(for more: Int, of agent: AgentID) -> Bool {
-    count + more <= countMax && counts[agent, default: 0] + more <= countOfOneMax
+  /// Whether `more` additional answers of an agent fit the limits.
+  func hasCapacity(for more: Int, of agent: AgentID) -> Bool {
+    count + more <= countMax && counts[agent, default: 0] + more <= countPerAgentMax
       && byteCount + more * Self.answerBytesMax <= Self.bytesMax
   }
 
-  /// Takes answers on that are yet to be sealed.
-  mutating func reserve(_ answers: [KeptAnswer]) {
+  /// Reserves capacity for answers that are about to be committed.
+  mutating func reserve(_ answers: [PendingReveal]) {
     count += answers.count
     for answer in answers {
       byteCount += answer.operation.bytes.count
-      counts[answer.sealed.agent, default: 0] += 1
+      counts[answer.commitment.agent, default: 0] += 1
     }
   }
 
-  /// Forgets answers that were taken on.
-  mutating func release(_ answers: [KeptAnswer]) {
+  /// Releases the capacity reserved for answers.
+  mutating func release(_ answers: [PendingReveal]) {
     count -= answers.count
     for answer in answers {
       byteCount -= answer.operation.bytes.count
-      let left = counts[answer.sealed.agent, default: 0] - 1
-      counts[answer.sealed.agent] = left > 0 ? left : nil
+      let left = counts[answer.commitment.agent, default: 0] - 1
+      counts[answer.commitment.agent] = left > 0 ? left : nil
     }
   }
 
-  /// Keeps an answer that was taken on and is sealed now.
-  mutating func keep(_ answer: KeptAnswer) {
-    let question = answer.sealed.question
-    let place = questions.search(question)
-    guard !place.isFound else {
-      questions[place].answers.append(answer)
+  /// Adds a reserved answer once it is committed.
+  mutating func add(_ answer: PendingReveal) {
+    let question = answer.commitment.question
+    let slot = questions.search(question)
+    guard !slot.isFound else {
+      questions[slot].answers.append(answer)
       return
     }
-    let closes = answer.opens == .max ? .max : answer.opens + QuestionLifecycle.revealTimeout
+    let expiresAt = answer.revealAt == .max ? .max : answer.revealAt + QuestionLifecycle.revealTimeout
     questions.insert(
-      question, Question(opens: answer.opens, closes: closes, answers: [answer]), at: place)
-    openings[Opening(time: answer.opens, question: question)] = ()
+      question, Question(revealAt: answer.revealAt, expiresAt: expiresAt, answers: [answer]), at: slot)
+    schedule[ScheduledReveal(time: answer.revealAt, question: question)] = ()
   }
 
-  // MARK: Showing
+  // MARK: Revealing
 
-  /// Has the answers to a question shown at once, because it takes no more; `closes` is until when
-  /// that counts, if that is known.
-  mutating func open(_ question: QuestionID, until closes: UInt64? = nil) {
-    let place = questions.search(question)
-    guard place.isFound else { return }
-    openings[Opening(time: questions[place].opens, question: question)] = nil
-    openings[Opening(time: 0, question: question)] = ()
-    questions[place].opens = 0
-    if let closes { questions[place].closes = closes }
+  /// Schedules the immediate reveal of the answers to a closed question; `expiresAt` is the end of
+  /// the reveal window, if known.
+  mutating func revealNow(_ question: QuestionID, until expiresAt: UInt64? = nil) {
+    let slot = questions.search(question)
+    guard slot.isFound else { return }
+    schedule[ScheduledReveal(time: questions[slot].revealAt, question: question)] = nil
+    schedule[ScheduledReveal(time: 0, question: question)] = ()
+    questions[slot].revealAt = 0
+    if let expiresAt { questions[slot].expiresAt = expiresAt }
   }
 
-  /// Takes the answers to questions that are over, as they were not shown in time.
-  mutating func popOver(_ courses: FinalPhases) -> [KeptAnswer] {
-    let over = questions.filter { question, kept in
-      kept.answers.first.map { courses.isOver(question, until: $0.deadline) } ?? false
+  /// Removes and returns the answers whose questions ended before they were revealed.
+  mutating func popEnded(_ phases: FinalPhases) -> [PendingReveal] {
+    let ended = questions.filter { question, entry in
+      entry.answers.first.map { phases.isOver(question, until: $0.deadline) } ?? false
     }
-    for (question, kept) in over {
-      openings[Opening(time: kept.opens, question: question)] = nil
+    for (question, entry) in ended {
+      schedule[ScheduledReveal(time: entry.revealAt, question: question)] = nil
       questions[question] = nil
     }
-    return over.flatMap(\.value.answers)
+    return ended.flatMap(\.value.answers)
   }
 
-  /// Takes the answers to the next question whose time has come.
-  mutating func popOpening(
+  /// Removes and returns the answers to the next question whose reveal time has come.
+  mutating func popScheduled(
     at milliseconds: UInt64
-  ) -> (question: QuestionID, answers: [KeptAnswer], isLate: Bool)? {
-    guard let next = openings.first?.key, next.time <= milliseconds,
+  ) -> (question: QuestionID, answers: [PendingReveal], isLate: Bool)? {
+    guard let next = schedule.first?.key, next.time <= milliseconds,
       let found = questions.removeValue(forKey: next.question)
     else { return nil }
-    openings.popFirst()
-    return (next.question, found.answers, milliseconds > found.closes)
+    schedule.popFirst()
+    return (next.question, found.answers, milliseconds > found.expiresAt)
   }
 
-  /// Has an answer written that was taken.
-  mutating func show(_ answer: KeptAnswer) {
+  /// Queues a popped answer for writing.
+  mutating func enqueueReveal(_ answer: PendingReveal) {
     due.append(answer)
     dueByteCount += answer.operation.bytes.count
   }
 
-  /// Takes note that it is too late for answers that were taken.
-  mutating func drop(_ answers: [KeptAnswer]) {
+  /// Drops popped answers that missed their reveal window.
+  mutating func drop(_ answers: [PendingReveal]) {
     release(answers)
     lateCount += UInt64(answers.count)
   }
 
-  /// Hands over the first answers that are due, to be written now.
-  mutating func takeDue(_ count: Int) -> [KeptAnswer] {
+  /// Removes and returns the first `count` due answers, for writing.
+  mutating func takeDue(_ count: Int) -> [PendingReveal] {
     let answers = Array(due.prefix(count))
     due.removeFirst(count)
     release(answers)
     for answer in answers { dueByteCount -= answer.operation.bytes.count }
-    shownCount += UInt64(answers.count(where: \.isOwn))
+    revealedCount += UInt64(answers.count(where: \.isOwn))
     return answers
   }
 
-  /// What is wrong with the count, when so many answers wait for a bundle; for the simulator.
+  /// Checks the counts, given the number of answers that wait for a bundle; for the simulator.
   func brokenInvariant(waiting: Int) -> String? {
-    let kept = questions.reduce(waiting + due.count) { $0 + $1.value.answers.count }
-    if kept != count { return "K2: \(kept) answers are kept and counted as \(count)" }
-    return openings.count == questions.count
-      ? nil : "K1: \(openings.count) times to show answers to \(questions.count) questions"
+    let actual = questions.reduce(waiting + due.count) { $0 + $1.value.answers.count }
+    if actual != count { return "K2: \(actual) answers are kept and counted as \(count)" }
+    return schedule.count == questions.count
+      ? nil : "K1: \(schedule.count) times to show answers to \(questions.count) questions"
   }
 }

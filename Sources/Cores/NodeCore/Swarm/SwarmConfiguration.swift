@@ -4,39 +4,36 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// What a node is in a swarm, and its bounds.
+/// A node's identity and limits in a swarm.
 package struct SwarmConfiguration: Sendable {
   /// The node's key.
   package var key: SigningKey
-  /// The life of its database.
+  /// The incarnation of its database.
   package var epoch: Identifier<LaneEpoch>
-  /// The cluster.
   package var cluster: ClusterID
-  /// The swarm.
   package var swarm: SwarmID
-  /// What finality is made with; `nil` for a swarm without.
+  /// The finality settings; `nil` for a swarm without finality.
   package var finality: FinalityPlaneConfiguration?
-  /// When final bundles are let go of; `nil` for never.
+  /// The pruning policy for final bundles; `nil` disables pruning.
   package var pruning: PruningConfiguration?
-  /// How often it is looked at whether peers still have what this node lacks.
-  package var reachPeriod = TimeSpan.seconds(10)
-  /// The bounds of gossip.
+  /// The interval between checks that peers still have the bundles that this node lacks.
+  package var gapCheckInterval = TimeSpan.seconds(10)
   package var gossipLimits = GossipLimits()
   /// Operations accepted and not yet in a bundle.
   package var pendingOperationsMax = 65_536
   /// Bytes of operations accepted and not yet in a bundle.
   package var pendingBytesMax = 32 << 20
-  /// Writes that wait for a level.
+  /// Writes that wait for their consistency level.
   package var waitersMax = 65_536
   /// Own bundles made and not yet durable, when full bundles are waiting.
   package var ownBundlesInFlightMax = 4
-  /// What the live tables take on in one turn, in about microseconds.
+  /// The live tables' work budget per iteration, roughly in microseconds.
   package var effortPerTurn = 5_000
-  /// How long after its deadline the answers to a question stay in memory, in milliseconds.
-  package var restMilliseconds: UInt64 = 60_000
-  /// Answers that are kept until it is time to show them.
-  package var keptAnswersMax = 65_536
-  /// For every choice by chance.
+  /// The time after a question's deadline for which its answers stay resident.
+  package var evictionDelayMilliseconds: UInt64 = 60_000
+  /// Committed answers that await their reveal.
+  package var pendingRevealsMax = 65_536
+  /// The seed for all random choices.
   package var seed: UInt64
 
   package init(
@@ -51,23 +48,22 @@ package struct SwarmConfiguration: Sendable {
   }
 }
 
-/// What a swarm starts from: what storage held, with everything replayed.
+/// The state from which a swarm starts, after recovery and replay.
 package struct SwarmRecovery: Sendable {
   /// Every stored lane with the time of the last operation and the first word of the digest of
   /// each bundle.
   package var lanes: [RestoredLane] = []
   /// Every stored proof.
   package var proofs: [EquivocationProof] = []
-  /// Operations that the node keeps to itself, in the order in which they came.
+  /// Operations that the node has not published, in arrival order.
   package var withheld: [WithheldOperation] = []
   /// The live tables, at the frontier of the lanes.
   package var tables = LiveTables()
-  /// The number of the first batch: 1, or what follows the batches of the replay.
+  /// The number of the first batch: 1, or the next after the replay's batches.
   package var nextBatch: UInt64 = 1
 
-  /// What was stored of finality.
   package var finality: FinalityRecovery?
 
-  /// What a swarm starts from of which nothing is stored.
+  /// Creates the state of a swarm with empty storage.
   package init() {}
 }

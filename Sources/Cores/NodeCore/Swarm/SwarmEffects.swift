@@ -4,9 +4,9 @@ internal import Primitives
 package import Records
 package import SwarmState
 
-/// How a write ended for its submitter.
+/// The outcome of a write, as reported to its submitter.
 package enum WriteOutcome: Hashable, Sendable {
-  /// The level was reached. The operations are named in the order they were given.
+  /// The level was reached. The operation ids are in submission order.
   case reached(WriteLevel, [OperationID])
   /// The deadline passed first. The operations may still reach the level: unknown, not failed.
   case undecided(reached: WriteLevel?, [OperationID])
@@ -14,34 +14,32 @@ package enum WriteOutcome: Hashable, Sendable {
   case overloaded
 }
 
-/// Something the driver, operators or agents are to hear of.
+/// A notification for the driver, operators or agents.
 package enum SwarmNotice: Sendable {
   /// A write ended.
   case write(WriteID, WriteOutcome)
-  /// Who is a member or votes has changed: the transport must follow.
+  /// The members or voters changed: the transport must be updated.
   case membersChanged
   /// A lane forked and is frozen.
   indirect case laneForked(EquivocationProof)
-  /// A peer holds more of the own lane than this node: the node must stop and come back with a
-  /// new epoch.
+  /// A peer has more of the local lane than this node: the node must restart with a new epoch.
   case ownLaneAhead(LanePosition)
-  /// All peers have let go of what comes next here of these lanes: only a snapshot leads on. Told
-  /// once.
-  case outOfReach([LaneID])
-  /// The own lane ends so many milliseconds ahead of the cluster's time: others would hold back for
-  /// as long what follows in it, so that the node must come back with a new epoch. Told once.
-  case ownLaneEarly(milliseconds: UInt64)
-  /// Answers at rest that were read are not those that the tables let go of: nothing more is
-  /// applied, and the rows have to be made anew.
-  case answersDamaged
+  /// All peers have pruned the next bundles that this node needs of these lanes: only a snapshot
+  /// lets it catch up. Reported once.
+  case snapshotNeeded([LaneID])
+  /// The local lane ends this far ahead of cluster time. Peers would delay its later bundles for as
+  /// long, so the node must restart with a new epoch. Reported once.
+  case ownLaneInFuture(milliseconds: UInt64)
+  /// Loaded answers differ from those that the tables evicted: nothing more is applied, and the
+  /// rows must be rebuilt.
+  case answersCorrupt
 }
 
-/// What a swarm asks its driver to do. As in `NodeEffects`, nothing here has to wait for something
-/// else here.
+/// The actions that a swarm requests from its driver. As in `NodeEffects`, none has to wait for
+/// another.
 package struct SwarmEffects: Sendable {
   /// A bundle for several peers, encoded once.
   package struct Push: Sendable {
-    /// The peers.
     package let peers: [PeerIndex]
     /// The bundle on the wire.
     package let bytes: [UInt8]
@@ -62,30 +60,29 @@ package struct SwarmEffects: Sendable {
   package var headersWanted: [GossipEffects.HeaderRequest] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
-  /// Answers at rest to be read together; applying waits for the first of them.
+  /// Evicted answers to load in one batch; applying waits for the first of them.
   package var answersWanted: [AnswersWanted] = []
   /// A step to make durable, after all earlier ones.
   package var batch: StorageBatch?
   /// Bundles that were applied, for the driver to cache until they are executed.
   package var prepared: [PreparedBundle] = []
-  /// How far lanes are to be let go of, step by step; each step is answered by `pruned`.
+  /// The positions up to which to prune lanes, in steps; the driver reports each step with
+  /// `pruned`.
   package var prune: [LanePosition] = []
-  /// What others are to hear of.
   package var notices: [SwarmNotice] = []
-  /// What finality asks for.
   package var finality = FinalityPlaneEffects()
 
   package init() {}
 
-  /// Drops what was to be said to a peer whose connection is gone: another one may have taken its
-  /// place within the turn.
+  /// Drops the effects for a disconnected peer: a new connection may have replaced the old one
+  /// within the iteration.
   mutating func forget(_ peer: PeerIndex) {
     sends.removeAll { $0.peer == peer }
     disconnects.removeAll { $0.peer == peer }
     finality.sends.removeAll { $0.peer == peer }
   }
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping capacity.
   package mutating func removeAll() {
     sends.clear()
     pushes.clear()

@@ -5,12 +5,11 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// A write as its submitter knows it.
+/// The submitter's id for a write.
 package struct WriteID: Hashable, Comparable, Sendable {
-  /// The number.
   package let value: UInt64
 
-  /// Takes a number, which the submitter never uses twice.
+  /// Wraps a number, which the submitter must never reuse.
   package init(_ value: UInt64) {
     self.value = value
   }
@@ -18,55 +17,54 @@ package struct WriteID: Hashable, Comparable, Sendable {
   package static func < (left: WriteID, right: WriteID) -> Bool { left.value < right.value }
 }
 
-/// What happened to a swarm at a node.
+/// An input to a swarm's core.
 package enum SwarmEvent: Sendable {
-  /// Something is new of the cluster.
+  /// The cluster view changed.
   indirect case cluster(ClusterView)
-  /// A member that hosts the swarm is connected. A node keeps its index for good.
+  /// A member that hosts the swarm is connected. A node keeps its index permanently.
   case connected(PeerIndex, NodeID)
-  /// The connection is gone.
+  /// The connection closed.
   case disconnected(PeerIndex)
   /// A decoded message came on the control channel.
   case received(GossipMessage, from: PeerIndex)
-  /// Verified bundles came.
+  /// Verified bundles arrived.
   case bundles([Verified<SignedBundle>], from: PeerIndex, BundleArrival)
-  /// A pull is over; its bundles came before.
+  /// A pull ended; its bundles were already delivered.
   case pullEnded(PullID, PullOutcome)
   /// A peer's push channel is full: it becomes pull-only.
   case pushBlocked(PeerIndex)
-  /// A peer's push channel has room again.
+  /// A peer's push channel has capacity again.
   case pushReady(PeerIndex)
-  /// Bundles go other ways from now on.
+  /// The relay routes changed.
   case routes(RelayRoutes)
-  /// The whole frontier is to be compared with that node next; `nil` leaves it to chance.
+  /// The node with which to compare the full frontier next; `nil` picks one at random.
   case comparePeer(NodeID?)
-  /// Operations, encoded, to be written as one group; with the agent whose writes they are, if they
-  /// are an agent's. Answers that are to be opened are written as their seals, and opened when
-  /// their questions take no more.
+  /// Encoded operations to write as one group, with their agent, if any. Reveal operations are
+  /// first written as commitments, and revealed when their questions close.
   case submit(
     WriteID, operations: [[UInt8]], level: WriteLevel, deadline: Instant, by: AgentID? = nil)
   /// A wait for operations that were written before, here or elsewhere.
-  case follow(WriteID, LanePosition, level: WriteLevel, deadline: Instant)
+  case awaitLevel(WriteID, LanePosition, level: WriteLevel, deadline: Instant)
   /// Every batch up to this one is durable.
   case durable(through: UInt64)
   /// A read waits for bundles to become durable here.
   case syncAwaited
-  /// A stored header that was wanted, and the one that contradicts it.
+  /// A requested stored header, and the one that contradicts it.
   indirect case headerLoaded(SignedHeader, conflicting: SignedHeader)
-  /// Answers at rest that were wanted.
-  case answersFound([AnswersFound])
-  /// The oldest snapshot that this node serves is that of a final cut; nothing when it has none.
-  case snapshotKept(Frontier)
-  /// Storage has let go of the bundles up to these heads: of what was asked for, or a part of it.
+  /// The requested evicted answers were loaded.
+  case answersLoaded([AnswersFound])
+  /// The final cut of the oldest snapshot that this node serves; empty if it has none.
+  case snapshotRetained(Frontier)
+  /// Storage pruned the bundles up to these heads: all or part of the request.
   case pruned([LaneHead])
-  /// The questions whose answers are opened or debated by the final state, with their lives.
-  case courses(FinalPhases)
+  /// The questions that are being revealed or debated in the final state, with their lifecycles.
+  case phases(FinalPhases)
   /// The ledger has removed questions. The driver sends the next page when this one is applied.
   indirect case expired(ExpiryPage)
-  /// Something happened to what is final.
+  /// An event for the finality plane.
   indirect case finality(FinalityPlaneEvent)
-  /// An instant that the core asked for has come.
+  /// The core's deadline has passed.
   case deadline
-  /// The driver has no more events at hand: what was gathered is to be written and sent.
+  /// The driver has no more events ready: flush the batched writes and messages.
   case turnEnded
 }

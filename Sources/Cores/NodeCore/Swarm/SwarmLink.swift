@@ -20,24 +20,24 @@ package struct SwarmLink: Sendable {
 
   /// Whether frames flow.
   package private(set) var isUp = false
-  private let own: UInt64
-  private var theirs: UInt64 = 0
+  private let localNonce: UInt64
+  private var peerNonce: UInt64 = 0
 
   /// Begins a handshake with a fresh nonce; with 0, `greeting` ends the session.
-  package init(nonce: UInt64) { own = nonce }
+  package init(nonce: UInt64) { localNonce = nonce }
 
   /// The greeting to send.
-  package var greeting: Greeting { Greeting(nonce: own, echo: theirs) }
+  package var greeting: Greeting { Greeting(nonce: localNonce, echo: peerNonce) }
 
-  /// Takes a greeting. If the peer has a new nonce, the former session has ended, and `greeting`
-  /// is to be sent before anything else.
+  /// Handles a greeting. If the peer has a new nonce, the previous session has ended, and the
+  /// caller must send `greeting` before anything else.
   package mutating func receive(_ greeting: Greeting) -> (
     hasEnded: Bool, mustReply: Bool, hasBegun: Bool
   ) {
-    let (wasUp, isNew) = (isUp, greeting.nonce != theirs)
-    theirs = greeting.nonce
-    isUp = theirs != 0 && greeting.echo == own
-    return (wasUp && (isNew || !isUp), isNew && theirs != 0, isUp && (isNew || !wasUp))
+    let (wasUp, isNew) = (isUp, greeting.nonce != peerNonce)
+    peerNonce = greeting.nonce
+    isUp = peerNonce != 0 && greeting.echo == localNonce
+    return (wasUp && (isNew || !isUp), isNew && peerNonce != 0, isUp && (isNew || !wasUp))
   }
 }
 

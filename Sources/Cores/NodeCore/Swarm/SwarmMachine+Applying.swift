@@ -6,43 +6,44 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// How the live tables follow the lanes: with a bounded effort in each turn, since one operation
-/// can concern every answer to a question.
+/// Applies bundles to the live tables, with a work budget per iteration, since one operation can
+/// affect every answer to a question.
 ///
 /// ```
-/// gossip delivers ─► joins the batch ─► applied, some in each turn ─► all of it: handed out
+/// gossip delivers ─► added to the batch ─► applied incrementally ─► fully applied: emitted
 /// ```
 ///
-/// Until then nothing of the batch is on the disk, so a crash takes back all of it; no own bundle
-/// is made, so that the batch ends; and readers see operations whole (I9 of `LiveTables`).
+/// Until then none of the batch is on disk, so a crash discards all of it; no local bundle is
+/// created, so that the batch completes; and readers see operations atomically (I9 of
+/// `LiveTables`).
 extension SwarmMachine {
-  /// Whether the tables lack operations that gossip has delivered, or are at others that have
-  /// waited for their rules.
+  /// Whether the tables have delivered operations left to apply, or are applying ones that were
+  /// deferred until their protocol version.
   package var isApplying: Bool {
     applied.bundles < batch.bundles.count || tables.isTakingUp || tables.isExpiring
       || tables.hasUnwrittenScores
   }
 
-  /// Whether the tables hold just the rows that what gossip has delivered leads to by the rules in
-  /// force: then they are those of every other node with the same lanes.
+  /// Whether the tables hold exactly the rows that the delivered bundles produce under the active
+  /// protocol version, and so equal those of every node with the same lanes.
   package var areTablesSettled: Bool {
-    !isApplying && tables.rules >= rules && !tables.hasExcessWrites && !tables.hasPostponed
+    !isApplying && tables.rules >= protocolVersion && !tables.hasExcessWrites && !tables.hasPostponed
   }
 
-  /// How long the rest of a turn has the loop for itself between two steps.
-  static var applyingPause: TimeSpan { .microseconds(10) }
+  /// The delay between two apply steps, which yields the event loop to other work.
+  static var applyDelay: TimeSpan { .microseconds(10) }
 
-  /// Takes bundles that are now part of this node's history.
-  mutating func take(_ bundles: [Verified<SignedBundle>]) {
+  /// Adds bundles that are now part of this node's history to the batch.
+  mutating func addToBatch(_ bundles: [Verified<SignedBundle>]) {
     for bundle in bundles {
       let load = tables.answersJudged(by: bundle.value.operations)
-      finality?.take(bundle.value, load: load)
+      finality?.recordBundle(bundle.value, load: load)
       clock.observe(bundle.value.header.lastTime)
       batch.bundles.append(bundle.value)
     }
   }
 
-  /// Brings the tables closer to the lanes, as far as this turn's effort goes.
+  /// Applies delivered bundles within this iteration's budget.
   mutating func applyDelivered(at now: Moment, into effects: inout SwarmEffects) {
     tables.recentWrites.advance(to: now.wallMilliseconds)
     guard isApplying, !isReadingAnswers else { return }
@@ -55,20 +56,20 @@ extension SwarmMachine {
         tables.writeDeferredScores(within: &effort, into: &batch.rows)
         break
       }
-      let isWhole = tables.apply(
+      let isComplete = tables.apply(
         batch.bundles[applied.bundles], from: &applied.operations, within: &effort,
         into: &batch.rows, prepared: &prepared)
-      guard isWhole else { continue }
+      guard isComplete else { continue }
       effects.prepared.append(
         PreparedBundle(batch.bundles[applied.bundles], exchange(&prepared, with: [])))
-      noteEscrows(in: batch.bundles[applied.bundles])
+      recordEscrows(in: batch.bundles[applied.bundles])
       applied = (applied.bundles + 1, 0)
     }
     batch.countRows()
     if tables.wanted != nil {
-      wantAnswers(into: &effects)
+      requestAnswers(into: &effects)
     } else if isApplying {
-      applyAt = applyAt ?? now.instant + SwarmMachine.applyingPause
+      applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay
     }
     guard batch.rows[before...].contains(where: { $0.table == LiveTables.memberSchema.number })
     else { return }
@@ -76,26 +77,26 @@ extension SwarmMachine {
     effects.notices.append(.membersChanged)
   }
 
-  /// Begins a turn's effort anew when it is time to go on.
+  /// Resets the work budget when the next step is due.
   mutating func resumeApplying(at now: Moment) {
     guard let due = applyAt, due <= now.instant else { return }
     applyAt = nil
     effort = configuration.effortPerTurn
   }
 
-  /// Takes out rows that the rules in force do not keep, as far as this turn's effort goes.
-  private mutating func thinOut(at now: Moment) {
-    if tables.rules < rules { tables.adopt(rules: rules) }
+  /// Removes rows that the active protocol version does not retain, within this iteration's budget.
+  private mutating func trimExcessWrites(at now: Moment) {
+    if tables.rules < protocolVersion { tables.adopt(rules: protocolVersion) }
     guard tables.hasExcessWrites else { return }
     tables.thinOut(within: &effort, into: &batch.rows)
     batch.countRows()
-    if tables.hasExcessWrites { applyAt = now.instant + SwarmMachine.applyingPause }
+    if tables.hasExcessWrites { applyAt = now.instant + SwarmMachine.applyDelay }
   }
 
-  /// Begins with the next operations that have waited for their rules, if these are in force.
-  mutating func takeUpPostponed(into effects: inout SwarmEffects) {
+  /// Starts applying the next deferred operations, if their protocol version is active.
+  mutating func resumeDeferred(into effects: inout SwarmEffects) {
     guard !isApplying, tables.beginTakingUp(stored: durableOperations) else { return }
-    wantAnswers(into: &effects)
+    requestAnswers(into: &effects)
   }
 
   /// Whether the last page of tombstones is not applied yet.
@@ -104,16 +105,17 @@ extension SwarmMachine {
   mutating func beginExpiry(into effects: inout SwarmEffects) {
     guard let page = nextExpired, !isApplying, tables.beginExpiry(page) else { return }
     nextExpired = nil
-    wantAnswers(into: &effects)
+    requestAnswers(into: &effects)
   }
 
-  /// Hands out the turn's batch when the tables hold all of it.
+  /// Emits the iteration's batch once it is fully applied.
   mutating func emitBatch(at now: Moment, into effects: inout SwarmEffects) {
     lazySync.isHolding = false
     guard !isApplying else { return }
-    // First: thinning out may take many turns, and a batch without its sums is handed to nobody.
-    guard layToRest(at: now) else { return }
-    thinOut(at: now)
+    // Evict first: trimming may take many iterations, and a batch is never emitted without its
+    // sums.
+    guard evictAnswers(at: now) else { return }
+    trimExcessWrites(at: now)
     effort = configuration.effortPerTurn
     lazySync.isHolding = holdsBatch(at: now)
     guard !batch.isEmpty, !lazySync.isHolding else { return }
@@ -130,7 +132,7 @@ extension SwarmMachine {
     }
     batch.heads = positions.compactMap { gossip.head(of: $0.lane) }
     tables.complete(&batch)
-    noteDeclared()
+    scheduleResolved()
     batchesInFlight.append((batch.sequence, positions, tables.counts.operations))
     let next = batch.sequence + 1
     effects.batch = batch

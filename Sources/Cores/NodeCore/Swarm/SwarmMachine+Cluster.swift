@@ -4,41 +4,42 @@ internal import GossipCore
 internal import Records
 internal import SwarmState
 
-/// What a swarm does with what its node tells it of the cluster.
+/// Handling of changes to the cluster view and the protocol version.
 extension SwarmMachine {
-  /// The latest time that anything stored was stamped with, in milliseconds since 1970.
+  /// The latest timestamp in storage, in Unix milliseconds.
   var latestStored: UInt64 {
     max(clock.latest.milliseconds, finality?.engine.finalizedTimestamp ?? 0)
   }
 
-  mutating func follow(_ view: ClusterView, into effects: inout SwarmEffects) {
+  mutating func adopt(_ view: ClusterView, into effects: inout SwarmEffects) {
     if view.members != cluster.members { gossip.setMembers(view.members) }
     let haveVotersChanged = view.changes != cluster.changes
     cluster = view
     finality?.engine.networkRoundTrip = view.roundTrip
-    rules = min(view.rules, finalRules ?? .max)
+    protocolVersion = min(view.protocolVersion, finalVersion ?? .max)
     tables.recentWrites.limit(to: view.writesPerMinute)
-    if haveVotersChanged { tellVoters(into: &effects) }
+    if haveVotersChanged { updateVoters(into: &effects) }
   }
 
-  /// Takes note that blocks were executed.
-  mutating func noteExecution() {
+  /// Updates waiters and the protocol version after blocks were executed.
+  mutating func handleExecution() {
     waitersDue = true
-    if let rules = finality?.rules { follow(rules) }
-    rules = min(cluster.rules, finalRules ?? .max)
+    if let version = finality?.protocolVersion { adopt(version) }
+    protocolVersion = min(cluster.protocolVersion, finalVersion ?? .max)
   }
 
-  /// Has operations count by the rules in the final state.
-  mutating func follow(_ rules: RulesInForce) {
-    finalRules = rules.number
-    // Own ones must be stamped later than their rules came into force.
-    if let rise = rules.rises.last { clock.observe(rise.time) }
-    tables.follow(rules)
+  /// Adopts the protocol version of the final state.
+  mutating func adopt(_ version: RulesInForce) {
+    finalVersion = version.number
+    // Local operations must be stamped later than the activation of their version.
+    if let upgrade = version.rises.last { clock.observe(upgrade.time) }
+    tables.follow(version)
   }
 
-  /// Counts quorums by the present voters; later rules have peers told who they are.
-  mutating func tellVoters(into effects: inout SwarmEffects) {
-    gossip.setVoters(rules >= 2 ? cluster.voters : nil)
+  /// Recounts quorums with the current voters and, from protocol version 2, announces them to
+  /// peers.
+  mutating func updateVoters(into effects: inout SwarmEffects) {
+    gossip.setVoters(protocolVersion >= 2 ? cluster.voters : nil)
     waitersDue = true
     effects.notices.append(.membersChanged)
   }

@@ -4,7 +4,7 @@ internal import Operations
 internal import Records
 internal import SwarmState
 
-/// Escrows: how a hidden answer outlives the node that took it. See `AnswerEscrow` and
+/// Escrows, which let a committed answer survive the loss of its home node. See `AnswerEscrow` and
 /// `HeldEscrows`.
 extension SwarmMachine {
   /// Encrypts an answer for the other validators; `nil` when they are too few.
@@ -19,24 +19,24 @@ extension SwarmMachine {
 
   /// Holds an escrow until its question is opened, if this node has a share of it.
   mutating func hold(_ held: HeldEscrow) -> Bool {
-    guard let question = tables.question(held.sealed.question), question.terms?.policy != nil else {
+    guard let question = tables.question(held.commitment.question), question.terms?.policy != nil else {
       return false
     }
     return escrows.hold(held, until: question.deadlineMilliseconds)
   }
 
-  /// Looks at a bundle that was applied. An escrow is stored in the same step as its bundle, so a
-  /// restart finds it without reading lanes.
-  mutating func noteEscrows(in bundle: SignedBundle) {
+  /// Records the escrows, shares and reveals in an applied bundle. An escrow is stored in the same
+  /// step as its bundle, so a restart finds it without reading lanes.
+  mutating func recordEscrows(in bundle: SignedBundle) {
     let header = bundle.header
     for (index, bytes) in bundle.operations.enumerated() {
       guard let operation = SwarmOperation.hiding(bytes, orOpening: escrows.count > 0) else {
         continue
       }
       if case .share(let share) = operation {
-        escrows.take(share)
+        escrows.addShare(share)
       } else if case .open(let answer) = operation {
-        batch.released += escrows.drop(shown: answer, in: header.lane)
+        batch.released += escrows.drop(revealed: answer, in: header.lane)
       } else if header.node != node,
         let held = HeldEscrow(bytes, at: bundle.stamp(ofOperation: index), by: header.node),
         hold(held)
@@ -46,12 +46,12 @@ extension SwarmMachine {
     }
   }
 
-  /// Has shares and recovered answers written whose time has come.
+  /// Queues the due shares and recovered answers for writing.
   mutating func openEscrows(at now: Moment) {
-    for (sealed, operation) in escrows.due(at: now.instant) {
-      let due = KeptAnswer(operation, about: sealed)
-      kept.reserve([due])
-      kept.show(due)
+    for (commitment, operation) in escrows.due(at: now.instant) {
+      let due = PendingReveal(operation, about: commitment)
+      reveals.reserve([due])
+      reveals.enqueueReveal(due)
     }
   }
 }

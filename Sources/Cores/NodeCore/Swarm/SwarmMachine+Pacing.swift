@@ -8,11 +8,11 @@ extension SwarmMachine {
   /// The number of the batch that waits for a lazy sync. The tables already reflect it.
   package var heldBatch: UInt64? { lazySync.isHolding ? batch.sequence : nil }
 
-  /// Tells peers whether writes wait for their acknowledgements.
+  /// Announces to peers whether writes wait for their acknowledgements.
   mutating func announcePace(isAwaited: Bool) {
     let streak = lazySync.streak + (commitDelay.concurrency > 1 ? 2 : -1)
     lazySync.streak = isAwaited ? 0 : min(max(streak, 0), LazySync.streakMax)
-    guard rules >= LazySync.rules, lazySync.streak.isMultiple(of: LazySync.streakMax) else {
+    guard protocolVersion >= LazySync.protocolVersion, lazySync.streak.isMultiple(of: LazySync.streakMax) else {
       return
     }
     gossip.setLazy(lazySync.streak > 0, into: &gossipEffects)
@@ -35,7 +35,7 @@ extension SwarmMachine {
     // A commit delay that has passed without a bundle waits for something else.
     let own = commitDelay.deadline.flatMap { $0 > now.instant ? $0 : nil }
     guard lazySync.isHolding else { return own }
-    // Finality has had its turn since, and may need the batch.
+    // Finality has run since, and may need the batch.
     let held = finality?.awaitsSync == true ? now.instant : lazySync.due
     return min(held, own ?? held)
   }

@@ -3,72 +3,72 @@ internal import GossipCore
 package import Primitives
 internal import Records
 
-/// When a node lets go of bundles that are final.
+/// The retention policy for final bundles.
 package struct PruningConfiguration: Hashable, Sendable {
-  /// Milliseconds for which every bundle is kept.
-  package var keepMilliseconds: UInt64
-  /// Milliseconds after that for which a bundle is kept that some member has not got.
+  /// The time for which every bundle is retained.
+  package var retentionMilliseconds: UInt64
+  /// The additional time for which a bundle is retained while some member lacks it.
   package var absenceMilliseconds: UInt64
-  /// How often it is looked at what can go.
-  package var period: TimeSpan
-  /// How long other writes have the disk for themselves between two steps.
-  package var pause = TimeSpan.milliseconds(100)
+  /// The interval between checks for prunable bundles.
+  package var interval: TimeSpan
+  /// The delay between two steps, which yields the disk to other writes.
+  package var stepDelay = TimeSpan.milliseconds(100)
 
-  package init(keepMilliseconds: UInt64, absenceMilliseconds: UInt64, period: TimeSpan) {
-    precondition(period > .zero, "a node that looks all the time what it can let go of")
-    self.keepMilliseconds = keepMilliseconds
+  package init(retentionMilliseconds: UInt64, absenceMilliseconds: UInt64, interval: TimeSpan) {
+    precondition(interval > .zero, "a node that looks all the time what it can let go of")
+    self.retentionMilliseconds = retentionMilliseconds
     self.absenceMilliseconds = absenceMilliseconds
-    self.period = period
+    self.interval = interval
   }
 }
 
-/// Decides what a node lets go of, so that its disk and its memory do not grow with all that ever
-/// was.
+/// The state machine that selects bundles to prune, so that disk and memory use do not grow with
+/// history.
 ///
 /// ```
-/// idle ── due, something can go ──► asked of storage ── a part of it is gone ──► pause ─┐
-///   ▲                                                └─ all of it is gone ──► idle      │
-///   └───────────────────────────────────────────────────────────────────────────────────┘
+/// idle ── due, bundles prunable ──► sent to storage ──┬─ partly pruned ──► delay ─┐
+///   ▲                                                 └─ fully pruned ──► idle    │
+///   └─────────────────────────────────────────────────────────────────────────────┘
 /// ```
 ///
 /// Invariants:
-/// - P1: nothing goes above the cut of the oldest snapshot that this node serves: who comes later
-///   takes that snapshot and finds here what follows it.
-/// - P2: nothing goes before its time, and what a member has not got for as much longer as members
-///   may be away. Times are their authors' words, so for as long this node must have known it to be
-///   final, too.
+/// - P1: nothing is pruned above the cut of the oldest snapshot that this node serves, so a new
+///   node can install that snapshot and fetch the later bundles here.
+/// - P2: nothing is pruned within the retention time, extended by the permitted absence for bundles
+///   that a member lacks. Timestamps are only their authors' claims, so this node must also have
+///   known such a bundle to be final for that long.
 ///
 /// `PruningTests` and the simulator's `history-is-kept` check P1 and P2.
 struct Pruner: Sendable {
   let configuration: PruningConfiguration
   /// The cut of the oldest snapshot that this node serves.
   private var snapshot = Frontier()
-  /// Such cuts of late, oldest first, with when they were heard of in this run.
+  /// Recent such cuts since startup, oldest first, with the time each was recorded.
   private var cuts: [(at: Instant, cut: Frontier)] = []
-  /// Cuts that are remembered: so many parts of the time for which members may be away.
+  /// The number of cuts sampled per `absenceMilliseconds`.
   private static let cutsMax: UInt64 = 16
-  /// Whether storage is at it.
-  var isUnderWay = false
-  /// When to look again.
+  /// Whether storage is pruning.
+  var isInFlight = false
+  /// The time of the next check.
   var due: Instant
-  /// Bundles let go of in this run.
+  /// Bundles pruned since startup.
   var count: UInt64 = 0
 
   init(_ configuration: PruningConfiguration, at now: Moment) {
     self.configuration = configuration
-    due = now.instant + configuration.period
+    due = now.instant + configuration.interval
   }
 
-  /// When something is to be done; `nil` while storage is.
-  var nextDeadline: Instant? { isUnderWay ? nil : due }
+  /// The time of the next check; `nil` while a request is in flight.
+  var nextDeadline: Instant? { isInFlight ? nil : due }
 
-  /// Takes note of the cut of the oldest snapshot that this node serves.
-  mutating func keep(_ cut: Frontier, at now: Moment) {
+  /// Records the cut of the oldest snapshot that this node serves.
+  mutating func recordSnapshot(_ cut: Frontier, at now: Moment) {
     snapshot = cut
     let step = configuration.absenceMilliseconds / Pruner.cutsMax
     if let last = cuts.last, now.instant < last.at + .milliseconds(step) { return }
     cuts.append((now.instant, cut))
-    // The first one that is old enough is all that is wanted of the past.
+    // Only the latest of the cuts that are old enough is needed.
     while cuts.count > 1, isOld(cuts[1].at, at: now) { cuts.removeFirst() }
   }
 
@@ -76,18 +76,18 @@ struct Pruner: Sendable {
     now.instant >= instant + .milliseconds(configuration.absenceMilliseconds)
   }
 
-  /// Asks for what can go, if it is time.
+  /// Returns the positions to prune to, if a check is due.
   mutating func handleDeadline(_ gossip: Gossip, at now: Moment) -> [LanePosition] {
-    guard !isUnderWay, due <= now.instant else { return [] }
-    due = now.instant + configuration.period
+    guard !isInFlight, due <= now.instant else { return [] }
+    due = now.instant + configuration.interval
     let positions = gossip.prunable(
-      below: snapshot, settled: time(configuration.keepMilliseconds, before: now),
+      below: snapshot, settled: time(configuration.retentionMilliseconds, before: now),
       abandoned: (
         time: time(
-          configuration.keepMilliseconds + configuration.absenceMilliseconds, before: now),
+          configuration.retentionMilliseconds + configuration.absenceMilliseconds, before: now),
         below: cuts.last { isOld($0.at, at: now) }?.cut ?? Frontier()
       ))
-    isUnderWay = !positions.isEmpty
+    isInFlight = !positions.isEmpty
     return positions
   }
 
@@ -96,23 +96,23 @@ struct Pruner: Sendable {
     return HybridTime(milliseconds: wall - min(wall, milliseconds), counter: 0)
   }
 
-  /// Takes note of what storage has done; there may be more to do when it has done something.
-  mutating func end(_ heads: [LaneHead], _ gossip: inout Gossip, at now: Moment) {
-    precondition(isUnderWay, "\(heads.count) lanes begin later, and nobody asked for it")
-    isUnderWay = false
+  /// Records storage's result. If it pruned anything, more may remain, so the next check is soon.
+  mutating func complete(_ heads: [LaneHead], _ gossip: inout Gossip, at now: Moment) {
+    precondition(isInFlight, "\(heads.count) lanes begin later, and nobody asked for it")
+    isInFlight = false
     for head in heads {
       count += head.number - gossip.base(of: head.lane)
       gossip.moveBase(to: head)
     }
-    if !heads.isEmpty { due = now.instant + configuration.pause }
+    if !heads.isEmpty { due = now.instant + configuration.stepDelay }
   }
 }
 
 extension SwarmMachine {
-  /// Bundles that storage let go of in this run.
+  /// Bundles pruned since startup.
   package var bundlesPruned: UInt64 { pruner?.count ?? 0 }
 
-  /// Lets go of what can go, if it is time.
+  /// Requests pruning, if it is due.
   mutating func prune(at now: Moment, into effects: inout SwarmEffects) {
     guard pruner != nil else { return }
     effects.prune += pruner?.handleDeadline(gossip, at: now) ?? []

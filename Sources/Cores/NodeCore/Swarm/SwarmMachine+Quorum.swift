@@ -3,7 +3,7 @@ internal import GossipCore
 internal import Primitives
 internal import Records
 
-/// How far a lane has come, as this node knows.
+/// The last bundle of a lane at each consistency level, as far as this node knows.
 private struct LaneLevels {
   let local: UInt64
   let quorum: UInt64
@@ -26,18 +26,18 @@ private struct LaneLevels {
 }
 
 extension SwarmMachine {
-  /// Looks up everything about a lane at once: each question to the whole machine copies it when it
-  /// is asked in a step.
+  /// Returns all levels of a lane at once, since each non-mutating call during a step copies the
+  /// whole machine.
   private func levels(of lane: LaneID) -> LaneLevels {
     LaneLevels(
       local: gossip.synced(lane), quorum: quorumSynced(lane), final: finality?.executed(lane) ?? 0)
   }
 
-  /// How far `lane` is durable on a majority of voters, as far as this node knows (S2).
+  /// Returns the last bundle of `lane` known to be durable on a majority of voters (S2).
   ///
-  /// What a peer says knowing of later voters than this node does not count. A change of voters is
-  /// in a majority's logs before it is committed; so when a majority spoke that knew of none, those
-  /// that this node knows were still the voters while it spoke.
+  /// Acknowledgements from a peer with a newer voter set do not count. A voter change is in a
+  /// majority's logs before it commits; so if a majority acknowledged without knowing of one, this
+  /// node's voter set was still current at that time.
   private func quorumSynced(_ lane: LaneID) -> UInt64 {
     var least = cluster.voterSets.isEmpty ? 0 : UInt64.max
     for voters in cluster.voterSets {
@@ -51,7 +51,7 @@ extension SwarmMachine {
   }
 
   /// Reports the writes whose level is reached.
-  mutating func settleWaiters(into effects: inout SwarmEffects) {
+  mutating func completeWaiters(into effects: inout SwarmEffects) {
     waitersDue = false
     guard !waiters.isEmpty else { return }
     var known = SortedMap<LaneID, LaneLevels>()
@@ -71,10 +71,10 @@ extension SwarmMachine {
     waiters.removeSubrange(kept...)
   }
 
-  /// Reports the writes whose deadline has passed: what becomes of them is not known, unless they
-  /// are not yet part of a bundle and now never will be.
+  /// Reports the writes that have timed out. Their outcome is unknown, except for those still
+  /// queued, which are never written.
   mutating func expireWrites(at now: Moment, into effects: inout SwarmEffects) {
-    settleWaiters(into: &effects)
+    completeWaiters(into: &effects)
     expireQueue(at: now, into: &effects)
     expireWaiters(at: now, into: &effects)
     let queued = queue.lazy.map(\.deadline).min()
@@ -90,8 +90,8 @@ extension SwarmMachine {
         kept.append(write)
         continue
       }
-      noteDequeued(write)
-      self.kept.release(write.answers)
+      recordDequeued(write)
+      self.reveals.release(write.answers)
       effects.notices.append(.write(write.identifier, .overloaded))
     }
     queue = kept

@@ -13,11 +13,11 @@ internal import Wire
 struct QueuedWrite: Sendable {
   let identifier: WriteID
   let operations: [[UInt8]]
-  /// What is to be kept of it once it is in a bundle.
-  let answers: [KeptAnswer]
+  /// The answers to reveal later, once the write is in a bundle.
+  let answers: [PendingReveal]
   let level: WriteLevel
   let deadline: Instant
-  /// The agent whose writes are limited.
+  /// The agent whose rate limit applies.
   let writer: AgentID?
 }
 
@@ -26,15 +26,15 @@ struct Waiter: Sendable {
   let identifier: WriteID
   /// Every operation, in the order given.
   let operations: [OperationID]
-  /// The last place that must be covered.
+  /// The last lane position that must reach the level.
   let position: LanePosition
   let level: WriteLevel
   let deadline: Instant
 }
 
 extension SwarmMachine {
-  /// For how long own writes wait at most until the time has come for what follows the last one;
-  /// where that would take longer, a new lane begins.
+  /// The longest that local writes wait for the clock to catch up with the lane's last stamp;
+  /// beyond that, a new lane begins.
   private static let aheadMillisecondsMax: UInt64 = 5_000
 
   mutating func submit(
@@ -50,9 +50,9 @@ extension SwarmMachine {
     let bodyBytes = SignedBundle.bodyByteCount(of: operations)
     precondition(
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
-    guard let (operations, answers) = seal(operations),
+    guard let (operations, answers) = commitAnswers(operations),
       answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
-      answers.first.map({ kept.hasRoom(for: answers.count, of: $0.sealed.agent) }) ?? true,
+      answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) }) ?? true,
       queuedOperations + operations.count <= configuration.pendingOperationsMax,
       waiters.count + queue.count < configuration.waitersMax
     else {
@@ -64,7 +64,7 @@ extension SwarmMachine {
       effects.notices.append(.write(write, .overloaded))
       return
     }
-    kept.reserve(answers)
+    reveals.reserve(answers)
     let writer = cluster.writesPerMinute > 0 ? writer : nil
     queue.append(
       QueuedWrite(
@@ -73,7 +73,7 @@ extension SwarmMachine {
     if let writer { queuedBy[writer, default: 0] += operations.count }
     queuedOperations += operations.count
     queuedBytes += byteCount
-    commitDelay.observe(unanswered: queue.count + waiters.count)
+    commitDelay.observe(pending: queue.count + waiters.count)
     nextExpiry = min(nextExpiry ?? deadline, deadline)
   }
 
@@ -89,31 +89,31 @@ extension SwarmMachine {
       Waiter(
         identifier: write, operations: [], position: position, level: level, deadline: deadline))
     if level > .local { announcePace(isAwaited: true) }
-    if level == .final { finality?.want(.bundle(position), isAnnounced: true) }
+    if level == .final { finality?.recordDemand(.bundle(position), isAnnounced: true) }
     nextExpiry = min(nextExpiry ?? deadline, deadline)
     waitersDue = true
   }
 
-  /// Makes bundles of what is queued: one when the disk is idle, more only when they are full.
-  mutating func writeOwn(at now: Moment) {
+  /// Bundles the queued writes: one bundle when the disk is idle, more only when they are full.
+  mutating func flushWrites(at now: Moment) {
     let needsTick = isTickDue(at: now)
-    guard !queue.isEmpty || !kept.isEmpty || needsTick else { return }
-    // The host's clock may be wrong, and others will soon have told theirs.
-    if let end = cluster.doubtEnds, end > now.instant { return }
-    // Nobody takes what follows a fork: what is queued expires.
+    guard !queue.isEmpty || !reveals.isEmpty || needsTick else { return }
+    // The host's clock may be wrong, and peers will soon report theirs.
+    if let end = cluster.clockUncertainUntil, end > now.instant { return }
+    // No peer accepts bundles after a fork, so the queued writes expire.
     guard stampAt == nil, !isApplying, gossip.fault(of: gossip.ownLane) == nil else { return }
-    openAnswers(at: now)
+    revealAnswers(at: now)
     if commitDelay.resetIfIdle(at: now.instant) { announcePace(isAwaited: true) }
-    if needsTick, queue.isEmpty, kept.due.isEmpty, ownInFlight.isEmpty { writeTick(at: now) }
-    while !queue.isEmpty || !kept.due.isEmpty,
+    if needsTick, queue.isEmpty, reveals.due.isEmpty, ownInFlight.isEmpty { writeTick(at: now) }
+    while !queue.isEmpty || !reveals.due.isEmpty,
       ownInFlight.count < configuration.ownBundlesInFlightMax
     {
       let isFull =
-        queuedOperations + kept.due.count >= BundleLimits.operationsMax
-        || queuedBytes + kept.dueByteCount >= BundleLimits.bodyBytesMax / 2
+        queuedOperations + reveals.due.count >= BundleLimits.operationsMax
+        || queuedBytes + reveals.dueByteCount >= BundleLimits.bodyBytesMax / 2
       guard ownInFlight.isEmpty || isFull else { return }
-      if !isFull, kept.due.isEmpty,
-        commitDelay.waits(unanswered: queue.count + waiters.count, at: now.instant)
+      if !isFull, reveals.due.isEmpty,
+        commitDelay.waits(pending: queue.count + waiters.count, at: now.instant)
       {
         return
       }
@@ -122,34 +122,34 @@ extension SwarmMachine {
     }
   }
 
-  /// Takes note that a write has left the queue.
-  mutating func noteDequeued(_ write: QueuedWrite) {
+  /// Updates the counts for a write that has left the queue.
+  mutating func recordDequeued(_ write: QueuedWrite) {
     queuedOperations -= write.operations.count
     queuedBytes -= write.operations.reduce(0) { $0 + $1.count }
     guard let writer = write.writer else { return }
-    let left = (queuedBy[writer] ?? 0) - write.operations.count
-    precondition(left >= 0, "\(left) operations of \(writer) are queued")
-    queuedBy[writer] = left > 0 ? left : nil
+    let remaining = (queuedBy[writer] ?? 0) - write.operations.count
+    precondition(remaining >= 0, "\(remaining) operations of \(writer) are queued")
+    queuedBy[writer] = remaining > 0 ? remaining : nil
   }
 
-  /// What an agent may write at a time, in milliseconds since 1970, after so many operations more;
-  /// `nil`: any number. What it has submitted here counts at once, so that asking for much at the
-  /// same time helps nobody.
+  /// Returns an agent's write allowance at a time in Unix milliseconds, after `count` more
+  /// operations; `nil` if unlimited. Locally queued writes count at once, so concurrent requests
+  /// cannot evade the limit.
   package func writeAllowance(
     of agent: AgentID, after count: Int = 0, at milliseconds: UInt64
   ) -> WriteAllowance? {
     tables.writeAllowance(of: agent, queued: (queuedBy[agent] ?? 0) + count, at: milliseconds)
   }
 
-  /// How many answers that are due fit one bundle, how many of the first queued writes beside them,
-  /// each whole, and how many operations that are. Answers go first: they have little time.
-  private func fitting() -> (answers: Int, writes: Int, operations: Int) {
+  /// Returns how many due answers and complete queued writes fit in one bundle, and their total
+  /// operations. Answers go first, since their reveal window is short.
+  private func nextBundleCounts() -> (answers: Int, writes: Int, operations: Int) {
     var byteCount = 0
     let answers =
-      kept.due.prefix(BundleLimits.operationsMax).firstIndex { answer in
+      reveals.due.prefix(BundleLimits.operationsMax).firstIndex { answer in
         byteCount += SignedBundle.bodyByteCount(of: [answer.operation.bytes])
         return byteCount > BundleLimits.bodyBytesMax
-      } ?? min(kept.due.count, BundleLimits.operationsMax)
+      } ?? min(reveals.due.count, BundleLimits.operationsMax)
     var (operations, load) = (answers, 0)
     for (index, write) in queue.enumerated() {
       operations += write.operations.count
@@ -166,21 +166,21 @@ extension SwarmMachine {
 
   /// Makes one bundle; false when the clock refuses to stamp it yet.
   private mutating func writeBundle(at now: Moment) -> Bool {
-    let (shown, taken, count) = fitting()
+    let (revealCount, writeCount, count) = nextBundleCounts()
     precondition(count > 0, "a queued write does not fit a bundle")
     guard let first = stampOrWait(count, at: now) else { return false }
-    let writes = Array(queue[..<taken])
-    queue.removeFirst(taken)
+    let writes = Array(queue[..<writeCount])
+    queue.removeFirst(writeCount)
     let operations = writes.flatMap(\.operations)
-    for write in writes { noteDequeued(write) }
-    let answers = kept.takeDue(shown).map(\.operation)
+    for write in writes { recordDequeued(write) }
+    let answers = reveals.takeDue(revealCount).map(\.operation)
     batch.released += answers.map(\.digest)
     let bundle = sign(answers.map(\.bytes) + operations, first)
     let position = LanePosition(lane: gossip.ownLane, number: bundle.value.header.number)
-    var index = shown
+    var index = revealCount
     for write in writes {
       batch.withheld += write.answers.map(\.operation)
-      for answer in write.answers { kept.keep(answer) }
+      for answer in write.answers { reveals.add(answer) }
       let identifiers = write.operations.indices.map {
         OperationID(bundle: position, index: index + $0)
       }
@@ -191,9 +191,9 @@ extension SwarmMachine {
           level: write.level, deadline: write.deadline))
     }
     if writes.contains(where: { $0.level == .final }) {
-      finality?.want(.bundle(position), isAnnounced: true)
+      finality?.recordDemand(.bundle(position), isAnnounced: true)
     }
-    announcePace(isAwaited: shown > 0 || writes.contains { $0.level > .local })
+    announcePace(isAwaited: revealCount > 0 || writes.contains { $0.level > .local })
     operationsWritten += UInt64(count)
     gossip.appendOwn(bundle, at: now, into: &gossipEffects)
     ownInFlight.append(bundle)
@@ -208,52 +208,51 @@ extension SwarmMachine {
     commitDelay.beginCommit(at: now.instant)
   }
 
-  /// Returns the first of `count` stamps, or plans the next attempt.
+  /// Returns the first of `count` stamps, or schedules the next attempt.
   private mutating func stampOrWait(_ count: Int, at now: Moment) -> HybridTime? {
     switch stamp(count, at: now) {
     case .from(let time): return time
     case .notBefore(let wallMilliseconds):
-      let pause = wallMilliseconds - min(wallMilliseconds, now.wallMilliseconds)
-      stampAt = now.instant + .milliseconds(min(max(pause, 1), 1_000))
+      let delay = wallMilliseconds - min(wallMilliseconds, now.wallMilliseconds)
+      stampAt = now.instant + .milliseconds(min(max(delay, 1), 1_000))
       return nil
     }
   }
 
-  /// Takes stamps for the next bundle.
+  /// Allocates stamps for the next bundle.
   ///
-  /// A node that was alone with a wrong clock may hold a lane, an earlier one of its own, that ends
-  /// so far ahead of the time that nobody would take what follows it. Such lanes are left out, here
-  /// and of what the bundle names.
+  /// A node that ran isolated with a wrong clock may hold an earlier lane of its own that ends so
+  /// far in the future that no peer would accept a later stamp. Such lanes are excluded, here and
+  /// from the bundle's context.
   private mutating func stamp(_ count: Int, at now: Moment) -> HybridClock.Stamp {
     let stamp = clock.stamp(count: count, wallMilliseconds: now.wallMilliseconds)
     guard case .notBefore = stamp, millisecondsAhead(at: now) == 0 else { return stamp }
     let end = now.wallMilliseconds + HybridClock.leadMillisecondsMax
     clock = HybridClock(latest: gossip.latestTime(notAfter: end))
-    // What is stamped before the rules rose may count nowhere.
-    if let rise = finality?.rules.rises.last { clock.observe(rise.time) }
+    // An operation stamped before the last version upgrade may be ignored by every node.
+    if let upgrade = finality?.protocolVersion.rises.last { clock.observe(upgrade.time) }
     return clock.stamp(count: count, wallMilliseconds: now.wallMilliseconds)
   }
 
-  /// For how many milliseconds nobody would accept what this node writes, because its lane ends
-  /// later than that; 0 when the next bundle can be stamped.
+  /// Returns the time for which peers would reject this node's writes because its lane ends in the
+  /// future; 0 when the next bundle can be stamped.
   private func millisecondsAhead(at now: Moment) -> UInt64 {
     let due = HybridClock.admissionMilliseconds(of: gossip.lastOwnTime)
     return due - min(due, now.wallMilliseconds)
   }
 
-  /// Finds out whether the own lane ends so far ahead of the time, on which a majority agrees, that
-  /// a new one must begin.
-  mutating func judgeLane(at now: Moment, into effects: inout SwarmEffects) {
-    guard !isLaneGivenUp else { return }
+  /// Abandons the local lane if it ends too far ahead of the time on which a majority agrees.
+  mutating func checkLaneSkew(at now: Moment, into effects: inout SwarmEffects) {
+    guard !isLaneAbandoned else { return }
     let ahead = millisecondsAhead(at: now)
     guard ahead > SwarmMachine.aheadMillisecondsMax else { return }
-    isLaneGivenUp = true
-    effects.notices.append(.ownLaneEarly(milliseconds: ahead))
+    isLaneAbandoned = true
+    effects.notices.append(.ownLaneInFuture(milliseconds: ahead))
   }
 
-  /// Whether own writes wait until the time has come for them, or is known.
+  /// Whether local writes wait for the clock to catch up or to be confirmed.
   package var isAwaitingClock: Bool {
-    stampAt != nil || cluster.doubtEnds != nil && !queue.isEmpty
+    stampAt != nil || cluster.clockUncertainUntil != nil && !queue.isEmpty
   }
 
   private mutating func sign(_ operations: [[UInt8]], _ time: HybridTime) -> Verified<SignedBundle>
@@ -296,7 +295,7 @@ extension SwarmMachine {
       }
     }
     gossip.markSynced(synced, at: now, into: &gossipEffects)
-    finality?.noteLanesMoved()
+    finality?.markLanesChanged()
     waitersDue = true
   }
 }

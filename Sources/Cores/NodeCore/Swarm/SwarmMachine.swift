@@ -9,9 +9,9 @@ internal import Wire
 
 /// One swarm at one node: lanes, live tables, quorums and the group commit of its own operations.
 ///
-/// An operation's life here: `submit` queues it; at the end of the turn everything queued becomes
-/// one bundle, stamped, signed, applied to the tables and put into the turn's batch; when the batch
-/// is durable the bundle is pushed, `local` is reached, and peers' acknowledgements raise it to
+/// The write path: `submit` queues it; at the end of the iteration everything queued becomes one
+/// bundle, stamped, signed, applied to the tables and put into the current batch; when the batch is
+/// durable the bundle is pushed, `local` is reached, and peers' acknowledgements raise it to
 /// `quorum`. While a bundle is on its way to the disk others queue: the disk's pace sets the size
 /// of the groups, together with `CommitDelay`.
 ///
@@ -22,127 +22,123 @@ internal import Wire
 ///          overloaded                      undecided
 /// ```
 ///
-/// Of the cluster it knows what its node tells it (`ClusterView`), of other swarms nothing.
+/// It sees the cluster only through `ClusterView`, and has no access to other swarms.
 ///
 /// Invariants:
 /// - S1: an own bundle is pushed, and a write reported, only after its batch is durable.
-/// - S2: `quorum` is reported only when a majority of voters said that it is synced.
+/// - S2: `quorum` is reported only when a majority of voters acknowledged it as synced.
 /// - S3: batches are numbered without gaps and hold whole bundles with all their rows.
 /// - S4: every write is reported exactly once.
-/// - S5: a batch is handed out when the tables hold all that gossip has delivered, and nothing
-///   else.
-/// - S6: while answers at rest are read that an operation needs, nothing else is applied; answers
-///   leave the memory only when they are durable.
-/// - S7: what a sealed answer says is in no bundle before its question takes no more answers.
+/// - S5: a batch is emitted when the tables hold all that gossip has delivered, and nothing else.
+/// - S6: while evicted answers are loaded for an operation, nothing else is applied; answers are
+///   evicted only when they are durable.
+/// - S7: a committed answer's content is in no bundle while its question accepts answers.
 ///
 /// The simulator checks S1 and S2 (`shown-is-durable`, `acknowledged-is-durable`), S4
 /// (`writes-are-reported-once`) and S7 (`answers-stay-hidden`). `NodeMachineTests` checks S5.
 ///
-/// What is final is `finality`'s business; it has invariants of its own.
+/// `FinalityPlane` handles finality and has its own invariants.
 package struct SwarmMachine: ProtocolCore {
   let configuration: SwarmConfiguration
   let node: NodeID
-  /// What the node last told of the cluster.
+  /// The latest view from the node.
   var cluster = ClusterView()
-  /// The rules in the final state, where blocks are agreed on.
-  var finalRules: UInt16?
-  /// The rules by which this node may write and send here, see `ProtocolVersion`: those that stand
-  /// in the control state and in the final state. It reads all that it knows.
-  package internal(set) var rules: UInt16 = 0
-  /// The lanes and what peers hold of them.
+  /// The protocol version of the final state; `nil` without finality.
+  var finalVersion: UInt16?
+  /// The version with which this node may write and send, see `ProtocolVersion`: the lower of the
+  /// control state's and the final state's. It reads every version that it supports.
+  package internal(set) var protocolVersion: UInt16 = 0
+  /// The lanes and the peers' progress on them.
   package internal(set) var gossip: Gossip
   /// The live tables; behind gossip's frontier while `isApplying`.
   package internal(set) var tables: LiveTables
-  /// What is final; `nil` in a swarm without finality.
+  /// The finality plane; `nil` in a swarm without finality.
   package internal(set) var finality: FinalityPlane?
-  /// Whether blocks are agreed on.
+  /// Whether the swarm runs BFT consensus.
   package var hasFinality: Bool { finality != nil }
   /// The last bundle of a lane that is executed.
   package func executed(_ lane: LaneID) -> UInt64 { finality?.executed(lane) ?? 0 }
-  /// What is let go of; `nil` in a node that keeps everything.
+  /// The pruner; `nil` in a node that retains everything.
   var pruner: Pruner?
-  /// Whether peers still have what this node lacks.
-  var reach: ReachWatch
-  /// Makes the stamps of own operations.
+  var gapDetector: PrunedGapDetector
+  /// The source of stamps for local operations.
   var clock = HybridClock()
-  /// Whether the own lane was found to end so far ahead of the time that a new one must begin.
-  var isLaneGivenUp = false
+  /// Whether the local lane ends so far in the future that a new one must begin.
+  var isLaneAbandoned = false
   var gossipEffects = GossipEffects()
-  /// When to be called next, as of the end of the last turn. It is kept, since a question to the
-  /// whole machine copies it.
+  /// The next deadline, as of the end of the last iteration. Cached, since a non-mutating call
+  /// copies the whole machine.
   package private(set) var nextDeadline: Instant?
-  /// Whether it has had an event since its last turn ended.
-  var hasNews = true
+  /// Whether an event has arrived since the last iteration ended.
+  var hasNewEvents = true
   /// Whether its storage is closed: it ignores events, and its state stays readable.
   var isClosed = false
-  /// Whether the tables lacked something at the end of the last turn; kept for the same reason.
-  package private(set) var isLoaded = false
+  /// The cached value of `isApplying` at the end of the last iteration.
+  package private(set) var isBacklogged = false
 
   // Own writes.
   var queue: [QueuedWrite] = []
   var queuedOperations = 0
   var queuedBytes = 0
-  /// How many of the queued operations are whose, while what agents write is limited. For lookup
-  /// alone.
+  /// Queued operations per agent, while rate limiting is on. Never iterated.
   var queuedBy: [AgentID: Int] = [:]
-  /// What the own lane's contexts add up to in this run.
+  /// The union of the local lane's contexts since startup.
   var ownContext = Frontier()
   /// Own bundles made and not yet durable, oldest first.
   var ownInFlight: [Verified<SignedBundle>] = []
-  /// When to try again to stamp, after the clock refused.
+  /// The time to retry stamping, after the clock refused.
   var stampAt: Instant?
 
-  /// Answers that are sealed and yet to be shown.
-  var kept: PendingReveals
+  /// Answers that are committed and not yet revealed.
+  var reveals: PendingReveals
   var commitDelay = CommitDelay()
 
   // Batches.
   var batch: StorageBatch
   var lazySync = LazySync()
-  /// How much of the batch the tables hold: whole bundles, and operations of the next one.
+  /// The applied part of the batch: complete bundles, and operations of the next one.
   var applied = (bundles: 0, operations: 0)
-  /// Those operations of the next one.
+  /// The applied operations of that next bundle.
   var prepared: [PreparedOperation] = []
-  /// What the tables may still take on in this turn, and when to go on with what is left.
+  /// The remaining work budget of this iteration, and the time to resume applying.
   var effort: Int
   var applyAt: Instant?
-  /// Batches handed out and not yet durable: what each makes durable, and how many operations the
-  /// tables were given by then.
+  /// Batches emitted and not yet durable, each with its lane positions and the tables' operation
+  /// count at the time.
   var batchesInFlight: [(sequence: UInt64, positions: [LanePosition], operations: Int)] = []
-  /// Whether other members are announced than when the node last looked.
+  /// Whether the announced members have changed since the node last checked.
   var hasMembersChanged = false
 
-  // Answers at rest.
-  /// How many of the operations that the tables were given are durable.
+  // Eviction.
+  /// The number of applied operations that are durable.
   var durableOperations: Int
-  /// Whether answers are being read.
   var isReadingAnswers = false
-  /// When answers may be let go of again, and whether some are due by then.
-  var restAt: Instant
-  var isRestDue = false
+  /// The earliest time of the next eviction step, and whether it has work.
+  var evictAt: Instant
+  var isEvictionDue = false
   /// Tombstones that wait for the end of the batch.
   var nextExpired: ExpiryPage?
   /// The final phases of questions, and the next time to look for settled ones.
   var settlement = (phases: FinalPhases(), sweepAt: Instant.origin)
 
-  /// What an earlier run has kept of hidden answers, until the tables know their questions.
+  /// Unrevealed answers recovered at startup, held until the tables have their questions.
   var withheld: [WithheldOperation] = []
-  /// Hidden answers of other nodes, of whose keys this one holds a share.
+  /// Other nodes' committed answers for which this node holds a key share.
   var escrows: HeldEscrows
 
   // Waiting writes.
   var waiters: [Waiter] = []
-  /// No write's deadline is earlier; `nil` when none waits.
+  /// A lower bound on the deadlines of pending writes; `nil` if there are none.
   var nextExpiry: Instant?
-  /// Whether something moved that may end a wait.
+  /// Whether a waiter may have reached its level.
   var waitersDue = false
 
-  /// How many own operations were written in this run.
+  /// Local operations written since startup.
   package internal(set) var operationsWritten: UInt64 = 0
-  /// Bytes of own bundles made durable in this run.
+  /// Bytes of local bundles made durable since startup.
   var bytesWritten: UInt64 = 0
 
-  /// Makes the core of a swarm from what storage held.
+  /// Creates the core of a swarm from recovered state.
   package init(
     _ configuration: SwarmConfiguration, recovery: consuming SwarmRecovery, at now: Moment
   ) throws {
@@ -155,14 +151,14 @@ package struct SwarmMachine: ProtocolCore {
     tables = recovery.tables
     tables.defersScores = true
     durableOperations = recovery.tables.counts.operations
-    restAt = now.instant
+    evictAt = now.instant
     effort = configuration.effortPerTurn
     for lane in recovery.lanes { clock.observe(lane.head.lastTime) }
     batch = StorageBatch(sequence: recovery.nextBatch)
-    kept = PendingReveals(countMax: configuration.keptAnswersMax)
+    reveals = PendingReveals(countMax: configuration.pendingRevealsMax)
     escrows = HeldEscrows(key: configuration.key)
     pruner = configuration.pruning.map { Pruner($0, at: now) }
-    reach = ReachWatch(every: configuration.reachPeriod, at: now)
+    gapDetector = PrunedGapDetector(every: configuration.gapCheckInterval, at: now)
     withheld = recovery.withheld
     guard let settings = configuration.finality else {
       tables.follow(.all)
@@ -173,7 +169,7 @@ package struct SwarmMachine: ProtocolCore {
       preconditionFailure("a swarm with finality starts without what was stored of it")
     }
     let plane = try FinalityPlane(settings, recovery: stored, at: now)
-    follow(plane.rules)
+    adopt(plane.protocolVersion)
     finality = plane
     restoreWithheld()
   }
@@ -183,7 +179,7 @@ package struct SwarmMachine: ProtocolCore {
   ) {
     guard !isClosed else { return }
     switch event {
-    case .cluster(let view): follow(view, into: &effects)
+    case .cluster(let view): adopt(view, into: &effects)
     case .connected(let peer, let node):
       gossip.connect(peer, node, at: now, into: &gossipEffects)
       finality?.connect(peer, node, at: now)
@@ -204,7 +200,7 @@ package struct SwarmMachine: ProtocolCore {
     case .comparePeer(let node): gossip.setAntiEntropyPeer(node)
     case .submit(let write, let operations, let level, let deadline, let writer):
       submit(write, operations, level, deadline, by: writer, into: &effects)
-    case .follow(let write, let position, let level, let deadline):
+    case .awaitLevel(let write, let position, let level, let deadline):
       lazySync.suspend(at: now.instant)
       wait(write, position, level, deadline, into: &effects)
     case .durable(let sequence):
@@ -212,35 +208,35 @@ package struct SwarmMachine: ProtocolCore {
     case .syncAwaited: lazySync.suspend(at: now.instant)
     case .headerLoaded(let stored, let conflicting):
       gossip.completeProof(stored, against: conflicting, at: now, into: &gossipEffects)
-    case .answersFound(let found): take(found)
+    case .answersLoaded(let found): receiveAnswers(found)
     case .expired(let page): nextExpired = page
-    case .snapshotKept(let cut): pruner?.keep(cut, at: now)
-    case .pruned(let heads): pruner?.end(heads, &gossip, at: now)
-    case .courses(let courses):
-      settlement.phases = courses
-      follow(courses, at: now)
+    case .snapshotRetained(let cut): pruner?.recordSnapshot(cut, at: now)
+    case .pruned(let heads): pruner?.complete(heads, &gossip, at: now)
+    case .phases(let phases):
+      settlement.phases = phases
+      applyPhases(phases, at: now)
     case .finality(let event):
       let isExecution = if case .executed = event { true } else { false }
       finality?.handle(event, at: now)
-      if isExecution { noteExecution() }
+      if isExecution { handleExecution() }
     case .deadline: handleDeadline(at: now, into: &effects)
     case .turnEnded:
       endTurn(at: now, into: &effects)
-      hasNews = false
+      hasNewEvents = false
       return
     }
-    hasNews = true
-    settle(at: now, into: &effects)
+    hasNewEvents = true
+    processEffects(at: now, into: &effects)
   }
 
-  /// Whether a turn or a deadline is anything to it: there was an event, or something is due. The
-  /// node goes on for its control plane alone much more often than for a swarm.
+  /// Whether the swarm needs to run: it had an event, or a deadline has passed. The node wakes far
+  /// more often for its control plane than for a swarm.
   package func isDue(at now: Moment) -> Bool {
-    !isClosed && (hasNews || nextDeadline.map { $0 <= now.instant } ?? true)
+    !isClosed && (hasNewEvents || nextDeadline.map { $0 <= now.instant } ?? true)
   }
 
-  /// Makes a closed, empty core, which holds the place of a swarm whose files are not open.
-  package static func vacant(_ configuration: SwarmConfiguration, at now: Moment) throws
+  /// Creates a closed, empty core for a swarm whose files are not open.
+  package static func placeholder(_ configuration: SwarmConfiguration, at now: Moment) throws
     -> SwarmMachine
   {
     var machine = try SwarmMachine(configuration, recovery: SwarmRecovery(), at: now)
@@ -255,11 +251,11 @@ package struct SwarmMachine: ProtocolCore {
     (isClosed, nextDeadline) = (true, nil)
   }
 
-  /// Takes what the event led to.
-  private mutating func settle(at now: Moment, into effects: inout SwarmEffects) {
-    takeGossip(at: now, into: &effects)
-    if (rules >= 2) != (gossip.voters != nil) { tellVoters(into: &effects) }
-    if waitersDue { settleWaiters(into: &effects) }
+  /// Performs the effects of the last event.
+  private mutating func processEffects(at now: Moment, into effects: inout SwarmEffects) {
+    processGossipEffects(at: now, into: &effects)
+    if (protocolVersion >= 2) != (gossip.voters != nil) { updateVoters(into: &effects) }
+    if waitersDue { completeWaiters(into: &effects) }
   }
 
   private mutating func handleDeadline(at now: Moment, into effects: inout SwarmEffects) {
@@ -268,34 +264,34 @@ package struct SwarmMachine: ProtocolCore {
     gossip.handleDeadline(at: now, into: &gossipEffects)
     finality?.handleDeadline(at: now)
     prune(at: now, into: &effects)
-    watchReach(at: now, into: &effects)
+    checkPrunedGaps(at: now, into: &effects)
     expireWrites(at: now, into: &effects)
   }
 
   private mutating func endTurn(at now: Moment, into effects: inout SwarmEffects) {
     restoreWithheld()
     openEscrows(at: now)
-    writeOwn(at: now)
-    takeGossip(at: now, into: &effects)
+    flushWrites(at: now)
+    processGossipEffects(at: now, into: &effects)
     emitBatch(at: now, into: &effects)
-    takeUpPostponed(into: &effects)
+    resumeDeferred(into: &effects)
     beginExpiry(into: &effects)
     endFinalityTurn(at: now, into: &effects.finality)
     if effects.finality.sends.count > 1 { gossip.piggybackDigest(at: now, into: &gossipEffects) }
-    settle(at: now, into: &effects)
-    isLoaded = isApplying
+    processEffects(at: now, into: &effects)
+    isBacklogged = isApplying
     var next = gossip.nextDeadline
     if let due = finality?.nextDeadline { next = min(next, due) }
     if let due = pruner?.nextDeadline { next = min(next, due) }
-    if let due = reach.due { next = min(next, due) }
+    if let due = gapDetector.due { next = min(next, due) }
     if let due = pacingDeadline(at: now) { next = min(next, due) }
     if let stampAt { next = min(next, stampAt) }
     if let applyAt { next = min(next, applyAt) }
-    if isRestDue, !isApplying { next = min(next, restAt) }
-    if let end = cluster.doubtEnds, !queue.isEmpty { next = min(next, end) }
+    if isEvictionDue, !isApplying { next = min(next, evictAt) }
+    if let end = cluster.clockUncertainUntil, !queue.isEmpty { next = min(next, end) }
     if let nextExpiry { next = min(next, nextExpiry) }
-    if let due = openingDeadline(at: now) { next = min(next, due) }
-    if let due = escrows.nextLook { next = min(next, due) }
+    if let due = revealDeadline(at: now) { next = min(next, due) }
+    if let due = escrows.nextCheck { next = min(next, due) }
     if let due = tickDeadline(at: now) { next = min(next, due) }
     nextDeadline = next
   }
@@ -304,46 +300,47 @@ package struct SwarmMachine: ProtocolCore {
     at now: Moment, into effects: inout FinalityPlaneEffects
   ) {
     guard finality != nil else { return }
-    finality?.commonRules = cluster.commonRules
+    finality?.commonVersion = cluster.commonVersion
     finality?.endTurn(gossip, at: now, into: &effects)
-    for end in finality?.lacking ?? [] {
+    for end in finality?.missing ?? [] {
       gossip.agree(
         on: LanePosition(lane: end.lane, number: end.number), digest: end.digest, at: now)
     }
     guard let found = finality?.contradiction else { return }
     gossip.suspectFork(found.position, at: now)
-    // Not without the proof: lanes that build on what is taken out could never go on.
+    // Wait for the fork proof: without it, lanes that depend on the removed bundles would stall
+    // forever.
     guard gossip.isForked(found.position.lane) else { return }
     effects.withdrawal = LanePosition(lane: found.position.lane, number: found.after)
   }
 
-  /// Moves what gossip asked for into the swarm's effects, and applies what it delivered.
-  mutating func takeGossip(at now: Moment, into effects: inout SwarmEffects) {
+  /// Moves gossip's effects into the swarm's, and applies the delivered bundles.
+  mutating func processGossipEffects(at now: Moment, into effects: inout SwarmEffects) {
     guard !gossipEffects.isEmpty else { return applyDelivered(at: now, into: &effects) }
     effects.sends.append(contentsOf: gossipEffects.sends)
     effects.disconnects.append(contentsOf: gossipEffects.disconnects)
     effects.pulls.append(contentsOf: gossipEffects.pulls)
-    for handed in gossipEffects.forwards {
-      effects.pushes.append(.init(peers: handed.peers, bytes: handed.bundle.value.encoded))
+    for relayed in gossipEffects.forwards {
+      effects.pushes.append(.init(peers: relayed.peers, bytes: relayed.bundle.value.encoded))
     }
     effects.headersWanted.append(contentsOf: gossipEffects.headerRequests)
     if let position = gossipEffects.ownLaneAhead {
       effects.notices.append(.ownLaneAhead(position))
     }
-    if !gossipEffects.proofs.isEmpty { finality?.noteLanesMoved() }
+    if !gossipEffects.proofs.isEmpty { finality?.markLanesChanged() }
     for proof in gossipEffects.proofs {
       batch.proofs.append(proof)
       effects.notices.append(.laneForked(proof))
     }
     batch.tiles.append(contentsOf: gossipEffects.tiles)
-    take(gossipEffects.delivered)
+    addToBatch(gossipEffects.delivered)
     gossipEffects.removeAll()
     applyDelivered(at: now, into: &effects)
   }
 
   /// The first numbered invariant that does not hold; for the simulator, after every step.
   package var brokenInvariant: String? {
-    // One by one: what `??` leaves for later would hold a copy of everything.
+    // Not chained with `??`, whose autoclosure would copy the whole value.
     if let broken = gossip.brokenInvariant { return broken }
     if let broken = finality?.brokenInvariant { return broken }
     if ownInFlight.count > configuration.ownBundlesInFlightMax {
@@ -356,7 +353,7 @@ package struct SwarmMachine: ProtocolCore {
     let queued = queue.reduce(0) { $0 + $1.operations.count }
     if queued != queuedOperations { return "\(queued) queued counted as \(queuedOperations)" }
     let waiting = queue.reduce(0) { $0 + $1.answers.count }
-    if let broken = kept.brokenInvariant(waiting: waiting) { return broken }
+    if let broken = reveals.brokenInvariant(waiting: waiting) { return broken }
     for pair in zip(batchesInFlight, batchesInFlight.dropFirst())
     where pair.0.sequence + 1 != pair.1.sequence {
       return "S3: batch \(pair.1.sequence) after \(pair.0.sequence)"

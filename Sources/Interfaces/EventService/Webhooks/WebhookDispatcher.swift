@@ -136,7 +136,7 @@ package final class WebhookDispatcher {
   private func submit(_ news: [WebhookUpdate], at now: Instant) {
     isSaving = true
     shared.backend.controlPlane.request {
-      .submit($0, .updateWebhooks(news), name: nil, deadline: now + WebhookDispatcher.saveSpan)
+      .submit($0, .updateWebhooks(news), idempotencyKey: nil, deadline: now + WebhookDispatcher.saveSpan)
     } completion: { [weak self] _ in
       guard let self else { return }
       // Whatever the answer is, the control state shows what has come there.

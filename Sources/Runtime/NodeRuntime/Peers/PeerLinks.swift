@@ -105,7 +105,7 @@ final class PeerLinks: PeerNetwork {
   }
 
   /// Whether a node was removed and may not connect.
-  func isShutOut(_ member: NodeID) -> Bool { node.ask { $0.control.isShutOut(member) } }
+  func isShutOut(_ member: NodeID) -> Bool { node.ask { $0.control.isBanned(member) } }
 
   /// Whether anybody is connected.
   var hasPeers: Bool { peers.contains { $0.connection != nil } }
@@ -232,7 +232,7 @@ final class PeerLinks: PeerNetwork {
   func drop(_ peer: PeerIndex, knowing rules: UInt16) {
     let place = Int(peer.value)
     guard let connection = peers[place].connection else { return }
-    let version = ProtocolVersion.firstRelease(supporting: node.core.control.rules)
+    let version = ProtocolVersion.firstRelease(supporting: node.core.control.protocolVersion)
     let now = moment.instant
     if peers[place].outdatedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
       peers[place].outdatedAt = now

@@ -152,7 +152,7 @@ final class HostDuties {
     wait = swarm.ask {
       change.wait(
         for: record, in: $0, isCaughtUp: isCaughtUp, areMemoriesPlaced: arePlaced,
-        isInReach: reachable.contains)
+        isReachable: reachable.contains)
     }
     if wait == nil { confirm() }
   }

@@ -99,7 +99,7 @@ extension HostedSwarm: SwarmNode {
       switch make(id) {
       case .submit(_, let operation, let name, let deadline):
         return .submit(
-          id, scoped(operation, to: number), name: name.map(scoped), deadline: deadline)
+          id, scoped(operation, to: number), idempotencyKey: name.map(scoped), deadline: deadline)
       case .read(_, let query, let level, let deadline):
         // The read is only a barrier; the scope is read once it has passed.
         asked = query

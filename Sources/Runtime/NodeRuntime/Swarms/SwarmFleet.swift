@@ -100,7 +100,7 @@ final class SwarmFleet {
   /// Orders a command; the result is `nil` if its outcome is unknown.
   func order(_ operation: ControlOperation, completion: @escaping (ControlResult?) -> Void) {
     node.request {
-      .submit($0, operation, name: nil, deadline: node.moment.instant + .seconds(10))
+      .submit($0, operation, idempotencyKey: nil, deadline: node.moment.instant + .seconds(10))
     } completion: {
       if case .result(let result) = $0 { completion(result) } else { completion(nil) }
     }

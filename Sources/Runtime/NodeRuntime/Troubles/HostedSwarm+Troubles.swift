@@ -51,7 +51,7 @@ extension HostedSwarm {
   /// safe to take down the next node.
   private func addReadinessTroubles(to found: inout [TroubleFinding]) {
     var (watch, now) = (catchUp, node.moment.instant)
-    let lag = node.ask { watch.look(at: $0, now: now) }
+    let lag = node.ask { watch.check(at: $0, now: now) }
     catchUp = watch
     // A swarm that has caught up needs no leader.
     if lag == .raftLog, tenant != nil { found.append((.noLeader, nil)) }

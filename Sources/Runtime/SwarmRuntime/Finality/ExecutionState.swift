@@ -240,7 +240,7 @@ struct ExecutionState {
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
       awaitedWatermark: executed.awaitedWatermark,
-      nextValidators: executed.nextValidators, rules: ledger.activeVersions)
+      nextValidators: executed.nextValidators, protocolVersion: ledger.activeVersions)
   }
 
   /// Returns the bundles of a block, and loads the rows that executing them needs.

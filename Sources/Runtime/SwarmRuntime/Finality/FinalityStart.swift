@@ -221,7 +221,7 @@ enum FinalityStart {
     chain.change = state.ledger.change.map { ($0.epoch, $0.height) }
     chain.forkedLanes = state.ledger.forkedLanes
     chain.jailed = state.ledger.jailed
-    chain.rules = state.ledger.activeVersions
+    chain.protocolVersion = state.ledger.activeVersions
     return chain.recovery(votes: votes.records, isAmnesiac: votes.isAmnesiac)
   }
 }

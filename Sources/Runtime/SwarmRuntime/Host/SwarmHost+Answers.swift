@@ -30,7 +30,7 @@ extension SwarmHost {
 
   private func take(_ outcome: Result<[AnswersFound], any Error>) {
     switch outcome {
-    case .success(let found): step(.answersFound(found))
+    case .success(let found): step(.answersLoaded(found))
     // Told by storage.
     case .failure(let error) where error is StorageDamage: break
     case .failure(let error): fail("stored answers cannot be read: \(error)")

@@ -100,7 +100,7 @@ extension SwarmHost: AgentBackend {
   private func hasRoom(for operations: [SwarmOperation]) -> Bool {
     let hidden = operations.count { if case .open = $0 { true } else { false } }
     guard hidden > 0, let agent = operations[0].author else { return true }
-    return ask { $0.hasRoom(forAnswers: hidden, of: agent) }
+    return ask { $0.hasCapacity(forAnswers: hidden, of: agent) }
   }
 
   package func wait(
@@ -126,7 +126,7 @@ extension SwarmHost: AgentBackend {
         collector.take($0, at: index)
       }
       let position = LanePosition(lane: entry.key, number: entry.value)
-      step(.follow(WriteID(write.number), position, level: level, deadline: deadline))
+      step(.awaitLevel(WriteID(write.number), position, level: level, deadline: deadline))
     }
   }
 

@@ -177,12 +177,12 @@ extension SwarmHost {
     case .summary(var summary):
       summary.attach(stores?.settlements)
       finality.summary = summary
-      step(.courses(summary.questions))
+      step(.phases(summary.questions))
     case .unconfirmed(let end):
       if let end { stores?.gate.lack(end.validators, epoch: end.epoch) }
       step(.finality(.unconfirmed(end)))
     case .rootWanted(let height): step(.finality(.wanted(.root(height: height))))
-    case .snapshotKept(let cut): step(.snapshotKept(cut))
+    case .snapshotKept(let cut): step(.snapshotRetained(cut))
     case .contradicted(let found):
       step(.finality(.contradicted(found.position, after: found.after)))
     case .damaged(let finding): repairLedger(finding)

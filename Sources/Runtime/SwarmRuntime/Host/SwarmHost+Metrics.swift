@@ -14,7 +14,7 @@ extension SwarmHost: MetricSource {
       "Questions that the live tables hold in memory.", \.machine.tables.loadedQuestionCount),
     "swarmoracle_answers_hidden": Metric(
       "Commit-reveal answers that this node withholds until their questions close.",
-      \.machine.answersKept),
+      \.machine.answersPendingReveal),
     "swarmoracle_escrows_held": Metric(
       "Other nodes' commit-reveal answers for which this node holds a key share.",
       \.machine.escrowsHeld),
@@ -23,7 +23,7 @@ extension SwarmHost: MetricSource {
       by: "outcome", ("recovered", \.machine.escrowsRecovered),
       ("refused", \.machine.escrowsRefused)),
     "swarmoracle_answers_shown_total": Metric(
-      "Commit-reveal answers revealed by this node.", \.machine.answersShown),
+      "Commit-reveal answers revealed by this node.", \.machine.answersRevealed),
     "swarmoracle_answers_late_total": Metric(
       "Commit-reveal answers that this node revealed too late to count.",
       \.machine.answersLate),

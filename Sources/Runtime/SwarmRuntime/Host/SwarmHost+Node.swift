@@ -26,7 +26,7 @@ extension SwarmHost {
 
   // MARK: The control plane
 
-  package var rules: UInt16 { ask { $0.rules } }
+  package var rules: UInt16 { ask { $0.protocolVersion } }
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {

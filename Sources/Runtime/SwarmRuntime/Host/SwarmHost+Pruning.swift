@@ -11,9 +11,9 @@ extension SwarmHost {
   /// cost nothing.
   static func pruning(_ settings: NodeSettings) -> PruningConfiguration {
     PruningConfiguration(
-      keepMilliseconds: UInt64(settings.historySeconds) * 1_000,
+      retentionMilliseconds: UInt64(settings.historySeconds) * 1_000,
       absenceMilliseconds: UInt64(settings.absenceSeconds) * 1_000,
-      period: .seconds(UInt64(min(max(settings.historySeconds / 10, 1), 60))))
+      interval: .seconds(UInt64(min(max(settings.historySeconds / 10, 1), 60))))
   }
 
   func prune(to positions: [LanePosition]) {

@@ -7,8 +7,8 @@ import Records
 import SwarmState
 import Testing
 
-/// One swarm at a node that talks to nobody, with the answers that its disk holds.
-struct LonelySwarm {
+/// A swarm on a node without peers, with the answer rows on its simulated disk.
+struct SingleNodeSwarm {
   private static let start: UInt64 = 1_700_000_000_000
 
   private(set) var machine: SwarmMachine
@@ -19,21 +19,21 @@ struct LonelySwarm {
 
   init(
     _ tables: LiveTables = LiveTables(), withheld: [WithheldOperation] = [],
-    keptAnswersMax: Int = 65_536
+    pendingRevealsMax: Int = 65_536
   ) throws {
     let cluster = ClusterID(digest: .zero)
     var configuration = SwarmConfiguration(
       key: SigningKey(seed: Digest(words: 1, 1, 1, 1)), epoch: Identifier(high: 1, low: 1),
       cluster: cluster, swarm: SwarmID(named: "tests", in: cluster), seed: 1)
-    configuration.restMilliseconds = 1_000
-    configuration.keptAnswersMax = keptAnswersMax
+    configuration.evictionDelayMilliseconds = 1_000
+    configuration.pendingRevealsMax = pendingRevealsMax
     var recovery = SwarmRecovery()
     recovery.tables = tables
     recovery.withheld = withheld
-    machine = try SwarmMachine(configuration, recovery: recovery, at: LonelySwarm.moment(0))
+    machine = try SwarmMachine(configuration, recovery: recovery, at: SingleNodeSwarm.moment(0))
     let node = NodeID(key: configuration.key.publicKey)
     (view.members, view.voterSets, view.changes) = ([node], [[node]], 1)
-    view.rules = ProtocolVersion.initial
+    view.protocolVersion = ProtocolVersion.initial
     handle(.cluster(view), at: 0)
   }
 
@@ -46,13 +46,13 @@ struct LonelySwarm {
 
   mutating func handle(_ event: SwarmEvent, at milliseconds: UInt64) {
     effects.removeAll()
-    machine.handle(event, at: LonelySwarm.moment(milliseconds), into: &effects)
+    machine.handle(event, at: SingleNodeSwarm.moment(milliseconds), into: &effects)
     #expect(machine.brokenInvariant == nil)
   }
 
-  /// Tells the swarm that the clock may be wrong until then.
-  mutating func doubt(until milliseconds: UInt64, at now: UInt64) {
-    view.doubtEnds = .origin + .milliseconds(milliseconds)
+  /// Notifies the swarm that the clock may be wrong until `milliseconds`.
+  mutating func distrustClock(until milliseconds: UInt64, at now: UInt64) {
+    view.clockUncertainUntil = .origin + .milliseconds(milliseconds)
     handle(.cluster(view), at: now)
   }
 
@@ -64,16 +64,16 @@ struct LonelySwarm {
         deadline: .origin + .seconds(60)), at: milliseconds)
   }
 
-  /// The answers to a question as the disk holds them.
-  func found(_ question: QuestionID) throws -> AnswersFound {
-    var found = StoredAnswers()
+  /// Returns the answers to `question` that are on disk.
+  func storedAnswers(_ question: QuestionID) throws -> AnswersFound {
+    var storedAnswers = StoredAnswers()
     for answer in try answers.map({ try StoredAnswer($0) }) where answer.question == question {
-      found.append(answer)
+      storedAnswers.append(answer)
     }
-    return .to(question, found)
+    return .to(question, storedAnswers)
   }
 
-  /// Ends a turn; gives the batch that it hands out.
+  /// Ends an event loop iteration and returns the storage batch that it emits.
   mutating func endTurn(at milliseconds: UInt64) -> StorageBatch? {
     handle(.turnEnded, at: milliseconds)
     answers += effects.batch?.rows.filter { $0.table == LiveTables.answerSchema.number } ?? []

@@ -5,7 +5,7 @@ import Records
 import SwarmState
 import Testing
 
-/// Rows on a disk.
+/// Rows on a simulated disk.
 private struct StoredRows: RowSource {
   var rows: [Row] = []
 
@@ -24,8 +24,8 @@ private struct StoredRows: RowSource {
   }
 }
 
-/// Answers that leave the memory, and operations that need them.
-@Suite struct RestingTests {
+/// Eviction of answers from memory, and operations that need evicted answers.
+@Suite struct AnswerEvictionTests {
   private static let agent = AgentID(high: 1, low: 1)
   private static let question = QuestionID(high: 2, low: 1)
 
@@ -36,15 +36,15 @@ private struct StoredRows: RowSource {
         specialties: [], capabilities: .all, tokenDigest: Digest(words: 7, 0, 0, agent.low)))
   }
 
-  /// A swarm whose questions are over, with one answer to each.
-  private static func answered(_ questions: [QuestionID] = [question]) throws -> LonelySwarm {
-    var swarm = try LonelySwarm()
+  /// Returns a swarm whose questions have ended, with one answer each.
+  private static func answered(_ questions: [QuestionID] = [question]) throws -> SingleNodeSwarm {
+    var swarm = try SingleNodeSwarm()
     let operations = questions.flatMap { question -> [SwarmOperation] in
       [
         .ask(
           QuestionPosting(
             question: question, asker: agent, text: "Is it too late for that question?",
-            category: .factual, deadlineMilliseconds: LonelySwarm.time(100), minimumAnswers: 1,
+            category: .factual, deadlineMilliseconds: SingleNodeSwarm.time(100), minimumAnswers: 1,
             choices: [])),
         .answer(
           AnswerPosting(
@@ -58,49 +58,49 @@ private struct StoredRows: RowSource {
     let written = try #require(first)
     let early = swarm.endTurn(at: 5_000)
     #expect(early == nil)
-    // The question is over, and its answer not yet on the disk.
+    // The question has ended, but its answer is not durable yet.
     #expect(questions.allSatisfy { swarm.machine.tables.isAwake($0) })
     swarm.handle(.durable(through: written.sequence), at: 5_001)
     return swarm
   }
 
-  /// The same with the answers at rest.
-  private static func rested(_ questions: [QuestionID] = [question]) throws -> LonelySwarm {
+  /// Returns a swarm as `answered` does, with the answers evicted.
+  private static func evicted(_ questions: [QuestionID] = [question]) throws -> SingleNodeSwarm {
     var swarm = try answered(questions)
     let second = swarm.endTurn(at: 5_010)
-    let sums = try #require(second)
-    #expect(sums.bundles.isEmpty && !sums.rows.isEmpty)
+    let summaries = try #require(second)
+    #expect(summaries.bundles.isEmpty && !summaries.rows.isEmpty)
     #expect(!questions.contains { swarm.machine.tables.isAwake($0) })
-    swarm.handle(.durable(through: sums.sequence), at: 5_011)
+    swarm.handle(.durable(through: summaries.sequence), at: 5_011)
     return swarm
   }
 
-  @Test func `while the clock may be wrong no answers leave the memory`() throws {
-    var swarm = try RestingTests.answered()
-    swarm.doubt(until: 6_000, at: 5_002)
-    for (time, isAwake) in [(5_999, true), (6_000, false)] as [(UInt64, Bool)] {
-      let sums = swarm.endTurn(at: time)
-      #expect((sums == nil) == isAwake)
-      #expect(swarm.machine.tables.isAwake(RestingTests.question) == isAwake)
+  @Test func `no answers are evicted while the clock may be wrong`() throws {
+    var swarm = try AnswerEvictionTests.answered()
+    swarm.distrustClock(until: 6_000, at: 5_002)
+    for (time, isResident) in [(5_999, true), (6_000, false)] as [(UInt64, Bool)] {
+      let summaries = swarm.endTurn(at: time)
+      #expect((summaries == nil) == isResident)
+      #expect(swarm.machine.tables.isAwake(AnswerEvictionTests.question) == isResident)
     }
   }
 
-  @Test func `an operation waits for answers at rest, and all that follows waits for it`() throws {
-    var swarm = try RestingTests.rested()
-    let question = RestingTests.question
+  @Test func `an operation waits for evicted answers, and later operations wait for it`() throws {
+    var swarm = try AnswerEvictionTests.evicted()
+    let question = AnswerEvictionTests.question
     swarm.submit(
-      [.resolve(Resolution(question: question, resolver: RestingTests.agent, value: "yes"))],
+      [.resolve(Resolution(question: question, resolver: AnswerEvictionTests.agent, value: "yes"))],
       at: 5_020)
     var batch = swarm.endTurn(at: 5_021)
     #expect(batch == nil)
     #expect(swarm.effects.answersWanted == [.to(question)])
-    swarm.submit([RestingTests.registration(AgentID(high: 1, low: 2))], at: 5_022)
+    swarm.submit([AnswerEvictionTests.registration(AgentID(high: 1, low: 2))], at: 5_022)
     batch = swarm.endTurn(at: 5_030)
     #expect(batch == nil)
-    // It asks once, and readers see nothing of the operation.
+    // The answers are requested only once, and readers do not see the operation yet.
     #expect(swarm.effects.answersWanted.isEmpty)
     #expect(swarm.machine.tables.question(question)?.resolution == nil)
-    swarm.handle(.answersFound([try swarm.found(question)]), at: 5_031)
+    swarm.handle(.answersLoaded([try swarm.storedAnswers(question)]), at: 5_031)
     batch = swarm.endTurn(at: 5_032)
     let resolved = try #require(batch)
     #expect(resolved.bundles.count == 1)
@@ -114,17 +114,17 @@ private struct StoredRows: RowSource {
     #expect(swarm.machine.tables.counts.agents == 2)
   }
 
-  @Test func `what many operations need is read in one go`() throws {
+  @Test func `the answers that many operations need are loaded in one batch`() throws {
     let questions = (1...40).map { QuestionID(high: 3, low: $0) }
-    var swarm = try RestingTests.rested(questions)
+    var swarm = try AnswerEvictionTests.evicted(questions)
     swarm.submit(
       questions.map {
-        .resolve(Resolution(question: $0, resolver: RestingTests.agent, value: "yes"))
+        .resolve(Resolution(question: $0, resolver: AnswerEvictionTests.agent, value: "yes"))
       }, at: 5_020)
     let early = swarm.endTurn(at: 5_021)
     #expect(early == nil)
     #expect(swarm.effects.answersWanted == questions.map { .to($0) })
-    swarm.handle(.answersFound(try questions.map { try swarm.found($0) }), at: 5_022)
+    swarm.handle(.answersLoaded(try questions.map { try swarm.storedAnswers($0) }), at: 5_022)
     let batch = swarm.endTurn(at: 5_023)
     #expect(batch?.bundles.count == 1)
     for question in questions {
@@ -132,53 +132,53 @@ private struct StoredRows: RowSource {
     }
   }
 
-  @Test func `operations that have waited for their rules are read and applied`() throws {
+  @Test func `operations deferred until their protocol version are loaded and applied`() throws {
     let posting = SwarmOperation.ask(
       QuestionPosting(
-        question: RestingTests.question, asker: RestingTests.agent,
+        question: AnswerEvictionTests.question, asker: AnswerEvictionTests.agent,
         text: "Is it too early for that question?", category: .factual,
-        deadlineMilliseconds: LonelySwarm.time(100_000), minimumAnswers: 1, choices: []))
-    // The same in the form of a short text: type, unit, tolerance, mode, rounds, reward, recurring,
-    // delegates.
+        deadlineMilliseconds: SingleNodeSwarm.time(100_000), minimumAnswers: 1, choices: []))
+    // The same question, typed as short text: type, unit, tolerance, mode, rounds, reward,
+    // recurring, delegates.
     var typed = posting.encoded
     typed[0] = 24
     typed.insert(contentsOf: [6, 0, 0, 1, 0, 0, 0, 0], at: 33)
     var disk = StoredRows()
     var tables = try LiveTables(restoring: disk, rowSet: [])
     let stamp = OperationStamp(
-      time: HybridTime(milliseconds: LonelySwarm.time(0), counter: 0),
+      time: HybridTime(milliseconds: SingleNodeSwarm.time(0), counter: 0),
       lane: LaneID(digest: Digest(words: 5, 0, 0, 0)), number: 1, index: 0)
     tables.apply(typed, at: stamp, into: &disk.rows)
-    #expect(tables.question(RestingTests.question) == nil && tables.hasPostponed)
-    // A swarm without blocks goes by all rules from the start.
-    var swarm = try LonelySwarm(tables)
+    #expect(tables.question(AnswerEvictionTests.question) == nil && tables.hasPostponed)
+    // A swarm without blocks has every protocol version active from the start.
+    var swarm = try SingleNodeSwarm(tables)
     var batch = swarm.endTurn(at: 1)
     #expect(batch == nil && swarm.effects.answersWanted == [.postponed(part: 0)])
-    swarm.submit([RestingTests.registration(RestingTests.agent)], at: 2)
-    swarm.handle(.answersFound(try disk.find([.postponed(part: 0)])), at: 3)
+    swarm.submit([AnswerEvictionTests.registration(AnswerEvictionTests.agent)], at: 2)
+    swarm.handle(.answersLoaded(try disk.find([.postponed(part: 0)])), at: 3)
     batch = swarm.endTurn(at: 4)
     #expect(batch?.rows.contains { $0.isRemoval } == true && batch?.bundles.count == 1)
-    #expect(swarm.machine.tables.question(RestingTests.question) != nil)
+    #expect(swarm.machine.tables.question(AnswerEvictionTests.question) != nil)
     #expect(swarm.machine.areTablesSettled)
   }
 
-  @Test func `other answers than those that left the memory are told, and nothing is applied`()
+  @Test func `loaded answers that differ from the evicted ones are reported and not applied`()
     throws
   {
-    var swarm = try RestingTests.rested()
+    var swarm = try AnswerEvictionTests.evicted()
     swarm.submit(
       [
         .resolve(
           Resolution(
-            question: RestingTests.question, resolver: RestingTests.agent, value: "yes"))
+            question: AnswerEvictionTests.question, resolver: AnswerEvictionTests.agent, value: "yes"))
       ], at: 5_020)
     _ = swarm.endTurn(at: 5_021)
-    #expect(swarm.effects.answersWanted == [.to(RestingTests.question)])
-    swarm.handle(.answersFound([.to(RestingTests.question, StoredAnswers())]), at: 5_022)
-    let isTold = swarm.effects.notices.contains {
-      if case .answersDamaged = $0 { true } else { false }
+    #expect(swarm.effects.answersWanted == [.to(AnswerEvictionTests.question)])
+    swarm.handle(.answersLoaded([.to(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
+    let isReported = swarm.effects.notices.contains {
+      if case .answersCorrupt = $0 { true } else { false }
     }
-    #expect(isTold)
+    #expect(isReported)
     let batch = swarm.endTurn(at: 5_030)
     #expect(batch == nil)
   }

@@ -1,0 +1,126 @@
+internal import AnswerCore
+internal import CoreKit
+internal import GossipCore
+internal import Operations
+internal import Primitives
+package import Records
+internal import SwarmState
+
+/// Commit-reveal: answers stay hidden until no agent can copy them (S7).
+///
+/// ```
+/// submitted ─► commitment in a bundle, answer on disk ─► pending ─► answer in a later bundle
+/// ```
+///
+/// Commitment and answer become durable atomically, as do the later bundle and the removal of the
+/// stored answer. After a crash, the node recovers every answer that it must reveal.
+extension SwarmMachine {
+  package var answersPendingReveal: Int { reveals.count }
+  /// The number of answers revealed since startup.
+  package var answersRevealed: UInt64 { reveals.revealedCount }
+  /// The number of answers that missed their reveal window since startup.
+  package var answersLate: UInt64 { reveals.lateCount }
+
+  /// The number of other nodes' committed answers of which this node holds a share.
+  package var escrowsHeld: Int { escrows.count }
+  /// The number of those that it has recovered since it started.
+  package var escrowsRecovered: UInt64 { escrows.recoveredCount }
+  /// The number that it has dropped for lack of capacity since it started.
+  package var escrowsRefused: UInt64 { escrows.refusedCount }
+
+  /// Whether this node can hold `count` more unrevealed answers of an agent.
+  package func hasCapacity(forAnswers count: Int, of agent: AgentID) -> Bool {
+    reveals.hasCapacity(for: count, of: agent)
+  }
+
+  /// Replaces the reveal operations with commitments; `nil` if a question, and so its reveal time,
+  /// is unknown here.
+  mutating func commitAnswers(_ operations: [[UInt8]]) -> (operations: [[UInt8]], answers: [PendingReveal])? {
+    var operations = operations
+    var answers: [PendingReveal] = []
+    for (index, bytes) in operations.enumerated() {
+      guard let answer = SwarmOperation.openedAnswer(bytes) else { continue }
+      guard let question = tables.question(answer.posting.question) else { return nil }
+      let reveal = PendingReveal(
+        answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
+        usesClock: finality == nil)
+      var commitment = reveal.commitment
+      if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
+      operations[index] = SwarmOperation.seal(commitment).encoded
+      answers.append(reveal)
+    }
+    return (operations, answers)
+  }
+
+  /// Restores the operations withheld before a restart, once the tables have caught up with the
+  /// lanes: startup applies operations of later protocol versions last. Those whose question is
+  /// still unknown are released.
+  mutating func restoreWithheld() {
+    guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
+    defer { withheld = [] }
+    for operation in withheld {
+      if let held = HeldEscrow(stored: operation.bytes), hold(held) { continue }
+      guard let answer = SwarmOperation.openedAnswer(operation.bytes),
+        let question = tables.question(answer.posting.question)
+      else {
+        batch.released.append(operation.digest)
+        continue
+      }
+      let restored = PendingReveal(
+        answer, operation, deadline: question.deadlineMilliseconds, usesClock: finality == nil)
+      reveals.reserve([restored])
+      reveals.add(restored)
+      if question.resolution != nil { reveals.revealNow(question.question) }
+    }
+  }
+
+  /// Schedules reveals for the questions that accept no more answers in the final state.
+  mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
+    restoreWithheld()
+    if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
+    guard !reveals.isEmpty else { return }
+    for (question, lifecycle) in phases.underWay where lifecycle.phase == .opening {
+      // After a stall, the next block extends the window.
+      reveals.revealNow(question, until: finalVersion ?? 0 >= Tick.rules ? nil : lifecycle.ends)
+    }
+    let late = reveals.popEnded(phases)
+    reveals.drop(late)
+    batch.released += late.map(\.operation.digest)
+  }
+
+  /// Schedules the pending answers to questions whose ground truth the batch declares.
+  mutating func scheduleResolved() {
+    guard !reveals.isEmpty else { return }
+    for row in batch.rows where row.table == LiveTables.resolutionSchema.number {
+      // order: a row's values are an array in column order.
+      guard case .bytes(let bytes)? = row.values.first, let question = QuestionID(bytes),
+        tables.question(question)?.resolution != nil
+      else { continue }
+      reveals.revealNow(question)
+    }
+  }
+
+  /// Queues the answers that are due for reveal. The local lane must be fully applied.
+  mutating func revealAnswers(at now: Moment) {
+    while let (question, answers, isLate) = reveals.popScheduled(at: now.wallMilliseconds) {
+      // Once ground truth is known, a node could reveal selectively, so a reveal proves nothing.
+      if isLate || tables.question(question)?.resolution != nil {
+        reveals.drop(answers)
+        batch.released += answers.map(\.operation.digest)
+        continue
+      }
+      // Even for agents that also answered through another node: only the final state determines
+      // which answer was first.
+      for answer in answers { reveals.enqueueReveal(answer) }
+    }
+  }
+
+  /// Returns the time of the next reveal; `nil` while nothing can be written.
+  func revealDeadline(at now: Moment) -> Instant? {
+    guard let time = reveals.nextRevealTime, stampAt == nil, !isApplying,
+      gossip.fault(of: gossip.ownLane) == nil
+    else { return nil }
+    let delay = time - min(time, now.wallMilliseconds)
+    return max(now.instant + .milliseconds(max(delay, 1)), cluster.clockUncertainUntil ?? .origin)
+  }
+}

@@ -1,0 +1,56 @@
+internal import CoreKit
+internal import Primitives
+internal import Records
+internal import SwarmState
+
+/// Incremental eviction of the answers to ended questions, which are reloaded when an operation
+/// needs them.
+extension SwarmMachine {
+  private static var evictionInterval: TimeSpan { .milliseconds(5) }
+  /// The work budget per eviction step, roughly in microseconds.
+  private static var evictionEffort: Int { 500 }
+
+  /// Evicts answers and writes their sums to the batch, within this iteration's budget; returns
+  /// false while sums are missing.
+  mutating func evictAnswers(at now: Moment) -> Bool {
+    // The host's clock may be wrong, and peers will soon report theirs.
+    if let end = cluster.clockUncertainUntil { evictAt = max(evictAt, end) }
+    if evictAt <= now.instant {
+      let delay = min(configuration.evictionDelayMilliseconds, now.wallMilliseconds)
+      if settlement.sweepAt <= now.instant {
+        tables.noteSettled(settlement.phases, at: now.wallMilliseconds - delay)
+        tables.unloadEnded(settlement.phases)
+        settlement.sweepAt = now.instant + .milliseconds(100)
+      }
+      var budget = min(effort, SwarmMachine.evictionEffort)
+      isEvictionDue = !tables.rest(
+        endedBefore: now.wallMilliseconds - delay, stored: durableOperations, within: &budget)
+      evictAt = now.instant + SwarmMachine.evictionInterval
+    }
+    // Finish a partly evicted question first: its sums are written together.
+    let isComplete =
+      tables.finishRest(within: &effort)
+      && tables.writeSums(within: &effort, into: &batch.rows)
+    batch.countRows()
+    if !isComplete { applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay }
+    return isComplete
+  }
+
+  /// Requests the answers that block applying, and prefetches those needed next.
+  mutating func requestAnswers(into effects: inout SwarmEffects) {
+    isReadingAnswers = true
+    if tables.areAnswersDamaged {
+      effects.notices.append(.answersCorrupt)
+    } else {
+      effects.answersWanted = tables.wantedAhead(
+        of: batch.bundles[applied.bundles...], from: applied.operations)
+    }
+  }
+
+  /// Resumes applying with the loaded answers.
+  mutating func receiveAnswers(_ loaded: [AnswersFound]) {
+    precondition(isReadingAnswers, "S6: answers were read that nobody asked for")
+    tables.load(loaded)
+    isReadingAnswers = false
+  }
+}
