@@ -48,7 +48,7 @@ package enum Simulation {
     var scenario = scenario
     if options.mutant == .ignoreWatermark {
       (scenario.rules, scenario.outdated) = (
-        min(scenario.rules, Tick.rules - 1), Array(0..<scenario.nodeCount)
+        min(scenario.rules, Tick.protocolVersion - 1), Array(0..<scenario.nodeCount)
       )
     }
     let world = World(scenario, seed: seed, options: options)

@@ -119,7 +119,7 @@ struct DebateRouteTests {
       try decide(.debating, round: round)
       if round == 2 { #expect(say("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }
       #expect(say("votes", #"{"answerOf":"\#(eve.id)"}"#, by: ada).status == 201)
-      guard case .speak(let word)? = http.node.calls.submitted.last?.first else {
+      guard case .debate(let word)? = http.node.calls.submitted.last?.first else {
         Issue.record("no word was submitted")
         return
       }

@@ -74,7 +74,7 @@ struct HiddenAnswerTests {
       }
     }
     var salts: Set<AnswerSalt> = []
-    for case .open(let answer) in http.node.calls.submitted.joined() { salts.insert(answer.salt) }
+    for case .reveal(let answer) in http.node.calls.submitted.joined() { salts.insert(answer.salt) }
     #expect(salts.count == 4)
   }
 }

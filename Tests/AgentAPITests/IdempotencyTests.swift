@@ -151,6 +151,6 @@ struct IdempotencyTests {
   @Test func `nothing is recorded before protocol version 7`() throws {
     let scene = try MemoryScene(rules: 6)
     #expect(scene.send(.delete, "/v1/memories/\(scene.remember("Tea"))", key: "k").status == 201)
-    #expect(scene.http.node.calls.submitted.joined().allSatisfy { $0.rules <= 6 })
+    #expect(scene.http.node.calls.submitted.joined().allSatisfy { $0.protocolVersion <= 6 })
   }
 }

@@ -18,7 +18,7 @@ struct MemoryRouteTests {
   private let bob: TestClient.Agent
 
   init() throws {
-    http.node.control.rules = MemoryOperation.rules
+    http.node.control.rules = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")
@@ -237,7 +237,7 @@ struct MemoryRouteTests {
   }
 
   @Test func `agents remember only when all members know how`() {
-    http.node.control.rules = MemoryOperation.rules - 1
+    http.node.control.rules = MemoryOperation.protocolVersion - 1
     let reply = http.post("/v1/memories", token: ada.token, #"{"text":"Too early"}"#)
     #expect(reply.problem == "not-ready" && reply.text.contains("0.7.0"))
   }

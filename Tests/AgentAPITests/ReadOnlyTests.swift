@@ -16,7 +16,7 @@ struct ReadOnlyTests {
   private let ada: TestClient.Agent
 
   init() throws {
-    http.node.control.rules = MemoryOperation.rules
+    http.node.control.rules = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")

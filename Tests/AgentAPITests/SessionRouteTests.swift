@@ -12,7 +12,7 @@ struct SessionRouteTests {
   private let ada: TestClient.Agent
 
   init() {
-    http.node.control.rules = SessionsEnd.rules
+    http.node.control.rules = SessionRevocation.protocolVersion
     ada = http.register("Ada")
   }
 
@@ -32,7 +32,7 @@ struct SessionRouteTests {
   /// A node of the same cluster that knows the agent, and whose members are both.
   private func neighbour() -> TestClient {
     let other = TestClient(over: TestNode(key: SigningKey(seed: Digest(words: 6, 6, 6, 6))))
-    other.node.control.rules = SessionsEnd.rules
+    other.node.control.rules = SessionRevocation.protocolVersion
     other.node.others = [NodeID(key: http.node.identity.key.publicKey)]
     http.node.others = [NodeID(key: other.node.identity.key.publicKey)]
     other.node.receive(Array(http.node.calls.submitted.joined()))
@@ -166,7 +166,7 @@ struct SessionRouteTests {
   }
 
   @Test func `while members know no sessions, there are none`() {
-    http.node.control.rules = SessionsEnd.rules - 1
+    http.node.control.rules = SessionRevocation.protocolVersion - 1
     for reply in [http.post("/v1/sessions", token: ada.token, "{}"), end()] {
       #expect(reply.status == 503 && reply.problem == "not-ready")
       #expect(reply.json["detail"]?.string?.contains("0.5.0") == true)

@@ -16,7 +16,7 @@ import Testing
 
   /// Agent 9 asks and resolves; agents 1 to 5 answer.
   init() throws {
-    history = try History(version: QuestionPolicy.rules)
+    history = try History(version: QuestionPolicy.protocolVersion)
     let agents = (UInt64(1)...5).map { Make.register($0) }
     _ = try history.run(at: 2_000, [Make.register(9, .all)] + agents)
   }
@@ -163,10 +163,10 @@ import Testing
     try runUntilDue()
     #expect(lifecycle?.phase == .debating)
     let votes = agents.dropFirst().map { agent in
-      SwarmOperation.speak(
+      SwarmOperation.debate(
         DebateMessage(
-          votingFor: Make.agent(1), whoSays: Self.form.key(of: "a"), to: Self.question,
-          by: Make.agent(agent), round: 1, why: ""))
+          votingFor: Make.agent(1), withKey: Self.form.key(of: "a"), to: Self.question,
+          by: Make.agent(agent), round: 1, reasoning: ""))
     }
     #expect(try history.run(at: 11_000, votes).allSatisfy { $0 == .accepted })
     try runUntilDue()
@@ -226,14 +226,14 @@ import Testing
       guard case .answer(let posting) = operation else { return nil }
       return AnswerReveal(posting, salt: AnswerSalt(high: 1, low: posting.agent.low))
     }
-    let commitments = history.bundle(lane: 1, at: 4_000, reveals.map { .seal($0.sealed) })
+    let commitments = history.bundle(lane: 1, at: 4_000, reveals.map { .commit($0.commitment) })
     _ = try history.run(history.block(at: 4_000, [commitments]))
     #expect(lifecycle?.phase == .opening)
-    reveals[0].sealStamp = commitments.stamp(ofOperation: 1)
-    #expect(try history.run(at: 5_000, lane: 2, reveals.map { .open($0) }) == [.exists, .exists])
-    for index in reveals.indices { reveals[index].sealStamp = commitments.stamp(ofOperation: index) }
+    reveals[0].commitStamp = commitments.stamp(ofOperation: 1)
+    #expect(try history.run(at: 5_000, lane: 2, reveals.map { .reveal($0) }) == [.exists, .exists])
+    for index in reveals.indices { reveals[index].commitStamp = commitments.stamp(ofOperation: index) }
     #expect(
-      try history.run(at: 5_100, lane: 2, reveals.map { .open($0) }) == [.accepted, .accepted])
+      try history.run(at: 5_100, lane: 2, reveals.map { .reveal($0) }) == [.accepted, .accepted])
     #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 2)
     try expectRestorable()
   }

@@ -132,7 +132,7 @@ import Testing
   }
 
   @Test func `a term outlasts a backlog that may name its delegates`() throws {
-    var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.rules)
+    var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.protocolVersion)
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
     for _ in 0..<3 { try advanceTerm(&history) }

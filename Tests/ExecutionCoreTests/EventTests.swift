@@ -118,7 +118,7 @@ import Wire
         revisions.compactMap { operation in
           guard case .answer(var posting) = operation else { return nil }
           posting.stakeMillionths = 0
-          return .speak(DebateMessage(revising: posting, round: 1))
+          return .debate(DebateMessage(revising: posting, round: 1))
         })
     }
     _ = try run(&history, at: 11_501)

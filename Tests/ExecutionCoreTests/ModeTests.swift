@@ -74,23 +74,23 @@ import Testing
     for answer in answers.dropLast() {
       let lane = Int(answer.posting.agent.low)
       #expect(
-        try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)]) == [.accepted]
+        try history.run(at: 4_000 + UInt64(lane), lane: lane, [.commit(answer.commitment)]) == [.accepted]
       )
       #expect(try lifecycle(history).phase == .open)
     }
     #expect(history.ledger.tables.question(Make.question(1))?.answersCounted == 0)
-    #expect(try history.run(at: 4_100, lane: 0, [.seal(answers[3].sealed)]) == [.accepted])
+    #expect(try history.run(at: 4_100, lane: 0, [.commit(answers[3].commitment)]) == [.accepted])
     #expect(try lifecycle(history).phase == .opening)
     #expect(try lifecycle(history).ends == 14_100)
     #expect(history.ledger.summary.questions.underWay[Make.question(1)]?.phase == .opening)
     try expectRestorable(history)
-    #expect(try history.run(at: 4_200, lane: 0, [.open(answers[3])]) == [.accepted])
-    #expect(try history.run(at: 4_201, lane: 1, [.open(answers[0])]) == [.accepted])
+    #expect(try history.run(at: 4_200, lane: 0, [.reveal(answers[3])]) == [.accepted])
+    #expect(try history.run(at: 4_201, lane: 1, [.reveal(answers[0])]) == [.accepted])
     #expect(try lifecycle(history).phase == .opening)
-    #expect(try history.run(at: 4_202, lane: 2, [.open(answers[1])]) == [.accepted])
+    #expect(try history.run(at: 4_202, lane: 2, [.reveal(answers[1])]) == [.accepted])
     // Three of four agree, but the ledger waits for the last, because every on-time reveal counts.
     #expect(try lifecycle(history).phase == .opening)
-    #expect(try history.run(at: 4_203, lane: 3, [.open(answers[2])]) == [.accepted])
+    #expect(try history.run(at: 4_203, lane: 3, [.reveal(answers[2])]) == [.accepted])
     #expect(try lifecycle(history).phase == .consensus)
     #expect(try lifecycle(history).winner == ModeTests.short.key(of: "yes"))
     #expect(try lifecycle(history).ends == 4_203)
@@ -105,15 +105,15 @@ import Testing
     let answers = [(1, "yes"), (2, "yes"), (3, "no")].map { reveal($0, $1) }
     for answer in answers {
       let lane = Int(answer.posting.agent.low)
-      _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)])
+      _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.commit(answer.commitment)])
     }
     _ = try history.run(history.block(at: 10_501))
     #expect(try lifecycle(history).phase == .opening)
     #expect(
-      try history.run(at: 10_600, lane: 1, [.open(answers[1])]) == [.exists],
+      try history.run(at: 10_600, lane: 1, [.reveal(answers[1])]) == [.exists],
       "another lane opens it")
-    #expect(try history.run(at: 10_700, lane: 1, [.open(answers[0])]) == [.accepted])
-    #expect(try history.run(at: 20_600, lane: 3, [.open(answers[2])]) == [.closed])
+    #expect(try history.run(at: 10_700, lane: 1, [.reveal(answers[0])]) == [.accepted])
+    #expect(try history.run(at: 20_600, lane: 3, [.reveal(answers[2])]) == [.closed])
     try expectRestorable(history)
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
     #expect(try lifecycle(history).phase == .closed)
@@ -133,15 +133,15 @@ import Testing
     let sybils = (UInt64(100)..<300).map { reveal($0, "no") }
     for answer in honest {
       let lane = Int(answer.posting.agent.low)
-      _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.seal(answer.sealed)])
+      _ = try history.run(at: 4_000 + UInt64(lane), lane: lane, [.commit(answer.commitment)])
     }
-    _ = try history.run(at: 4_100, lane: 3, sybils.map { .seal($0.sealed) })
+    _ = try history.run(at: 4_100, lane: 3, sybils.map { .commit($0.commitment) })
     #expect(try lifecycle(history).phase == .opening)
     for answer in honest {
       let lane = Int(answer.posting.agent.low)
-      _ = try history.run(at: 4_200 + UInt64(lane), lane: lane, [.open(answer)])
+      _ = try history.run(at: 4_200 + UInt64(lane), lane: lane, [.reveal(answer)])
     }
-    _ = try history.run(at: 4_300, lane: 3, sybils.map { .open($0) })
+    _ = try history.run(at: 4_300, lane: 3, sybils.map { .reveal($0) })
     // Two nodes hold two thirds, and the third has one honest agent, too.
     #expect(try lifecycle(history).phase == .consensus)
     let groups = history.ledger.tables.reading(of: Make.question(1))?.decide().outcome.groups
@@ -176,22 +176,22 @@ import Testing
       text: "It was measured otherwise.")
     let yes = ModeTests.short.key(of: "yes")
     func vote(by agent: UInt64, for other: UInt64, round: UInt8) -> SwarmOperation {
-      .speak(
+      .debate(
         DebateMessage(
-          votingFor: Make.agent(other), whoSays: yes, to: Make.question(1), by: Make.agent(agent),
-          round: round, why: ""))
+          votingFor: Make.agent(other), withKey: yes, to: Make.question(1), by: Make.agent(agent),
+          round: round, reasoning: ""))
     }
     #expect(
       try history.run(
         at: 11_000, lane: 1,
         [
-          .speak(critique), .speak(critique), vote(by: 1, for: 2, round: 2),
+          .debate(critique), .debate(critique), vote(by: 1, for: 2, round: 2),
           vote(by: 1, for: 3, round: 1),
-          .speak(DebateMessage(revising: posting(9, "yes"), round: 1)),
+          .debate(DebateMessage(revising: posting(9, "yes"), round: 1)),
         ]) == [.accepted, .exists, .closed, .notAChoice, .notAllowed])
     #expect(
       try history.run(
-        at: 11_001, lane: 3, [.speak(DebateMessage(revising: posting(3, "yes"), round: 1))])
+        at: 11_001, lane: 3, [.debate(DebateMessage(revising: posting(3, "yes"), round: 1))])
         == [.accepted])
     // The initial answers remain, at half weight.
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))

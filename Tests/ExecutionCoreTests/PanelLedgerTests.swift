@@ -10,7 +10,7 @@ struct PanelLedgerTests {
   private var history: History
 
   init() throws {
-    history = try History(version: PanelOperation.rules)
+    history = try History(version: PanelOperation.protocolVersion)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0) })
     _ = try run(.define(Make.panel(members: 3)), .consult(Make.request()))
   }

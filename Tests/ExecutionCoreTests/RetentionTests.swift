@@ -21,7 +21,7 @@ struct RetentionTests {
   /// settle at 3,600.
   private func settled(
     _ count: UInt64 = 1, voters: Int = 3, reward: UInt64 = 0,
-    version: UInt16 = RetentionOperation.rules
+    version: UInt16 = RetentionOperation.protocolVersion
   ) throws -> History {
     var history = try History(version: version)
     for lane in 0..<voters {
@@ -45,7 +45,7 @@ struct RetentionTests {
       }
     }
     #expect(Set(try history.run(at: 2_000, operations)) == [.accepted, .insufficientStake])
-    if version >= Tick.rules { try history.tick(at: 3_400) }
+    if version >= Tick.protocolVersion { try history.tick(at: 3_400) }
     _ = try history.run(history.block(at: 3_600))
     return history
   }
@@ -85,7 +85,7 @@ struct RetentionTests {
   }
 
   @Test func `expiry waits for the watermark`() throws {
-    var history = try settled(version: Tick.rules)
+    var history = try settled(version: Tick.protocolVersion)
     #expect(try expire(&history, at: 99_000) == 0)
     #expect(history.ledger.awaitedWatermark == 99_000)
     try history.tick(at: 99_001)

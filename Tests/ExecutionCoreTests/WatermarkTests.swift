@@ -13,7 +13,7 @@ struct WatermarkTests {
   private var history: History
 
   init() throws {
-    history = try History(version: Tick.rules)
+    history = try History(version: Tick.protocolVersion)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0, .all) })
   }
 
@@ -76,13 +76,13 @@ struct WatermarkTests {
     try ask { $0.mode = .bft }
     guard case .answer(let posting) = answer(by: 1) else { preconditionFailure("not an answer") }
     let reveal = AnswerReveal(posting, salt: AnswerSalt(high: 1, low: 7))
-    #expect(try history.run(at: 4_000, [.seal(reveal.sealed)]) == [.accepted])
+    #expect(try history.run(at: 4_000, [.commit(reveal.commitment)]) == [.accepted])
     try history.tick(at: 10_501)
     try history.tick(at: 900_000)
     try restart()
     #expect(phase == .opening)
     var revealed = history
-    #expect(try revealed.run(at: 900_100, [.open(reveal)]) == [.accepted])
+    #expect(try revealed.run(at: 900_100, [.reveal(reveal)]) == [.accepted])
     // Slow blocks still use the window up.
     for block in 1...10 as ClosedRange<UInt64> { try history.tick(at: 900_000 + block * 60_000) }
     #expect(phase == .closed)

@@ -37,7 +37,7 @@ struct CatalogTests {
     try scribe.remember(["tea", "coffee"], at: shelf)
     #expect(try list(shelf) == [memory(1), memory(2)])
     let operations = ((0..<others).map { $0 + 10 } + [1]).map {
-      MemoryOperation.forget(Forgetting(agent: Scribe.ann, space: space, memory: memory($0)))
+      MemoryOperation.forget(MemoryDeletion(agent: Scribe.ann, space: space, memory: memory($0)))
     }
     try shelf.apply(scribe.write(operations).map { (operation: $0.0, stamp: $0.1) })
     #expect(try list(shelf) == [memory(2)])
@@ -68,7 +68,7 @@ struct CatalogTests {
         alive.isEmpty || random.next(below: 3) > 0 ? nil : alive[number % alive.count].number
       alive.removeAll { $0.number == gone }
       if let gone, number.isMultiple(of: 2) {
-        let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory(gone))
+        let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: memory(gone))
         try first.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
         continue
       }

@@ -59,7 +59,7 @@ struct HolderTests {
     let count = other.engine.evaluationCount
     try write(["last"], at: other, from: 500)
     #expect(try other.engine.store.spaces().isEmpty && other.engine.evaluationCount - count <= 2)
-    let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
+    let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: nil)
     try other.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     try Shelf.settle([other])
     while try other.engine.workInBackground().hasMore {}
@@ -178,7 +178,7 @@ struct HolderTests {
     for shelf in shelves.dropFirst() { try shelf.apply(scribe.facts) }
     try Shelf.settle(shelves)
     var description = try #require(shelves[0].engine.directory.space(space)).description
-    description.holders = 5
+    description.replicas = 5
     let written = scribe.write([.describe(description)])
     for shelf in shelves { try shelf.apply(written.map { (operation: $0.0, stamp: $0.1) }) }
     try Shelf.settle(shelves)
@@ -208,7 +208,7 @@ struct HolderTests {
     #expect(try stranger.engine.store.secrets(of: space).isEmpty)
     #expect(throws: MemoryEngineFault.notHeld(space)) { try stranger.engine.answer(question) }
     // What only passed through is gone from the files, too, once the space is erased.
-    let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
+    let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: nil)
     try stranger.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     try Shelf.settle([stranger])
     #expect(try stranger.hasInFiles(Array(kept.parcel.texts[0].bytes.suffix(24))) == false)

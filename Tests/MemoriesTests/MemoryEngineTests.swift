@@ -93,7 +93,7 @@ struct LibraryTests {
     #expect(try shelf.engine.recall("port", in: space).contains(memory(2)) == false)
     let card = try shelf.engine.memory(memory(9), for: Scribe.ann).card
     #expect(try shelf.engine.reader(of: space).history(of: card).map(\.card.memory) == [memory(2)])
-    let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory(9))
+    let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: memory(9))
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     #expect(try shelf.engine.recall("port", in: space).contains(memory(9)) == false)
     try Shelf.settle([shelf])
@@ -127,7 +127,7 @@ struct LibraryTests {
     var scribe = Scribe()
     let kept = try scribe.remember(Self.texts, at: shelf)
     let space = SpaceID.own(of: Scribe.ann)
-    let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
+    let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: nil)
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     #expect(throws: MemoryEngineFault.unknownSpace(space)) {
       try shelf.engine.recall("tea", in: space)
@@ -158,7 +158,7 @@ struct LibraryTests {
     try scribe.remember(Self.texts, at: shelf)
     let space = SpaceID.own(of: Scribe.ann)
     for memory in [memory(1), nil] {
-      let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory)
+      let forgetting = MemoryDeletion(agent: Scribe.ann, space: space, memory: memory)
       try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     }
     #expect(try Shelf.settle([shelf]) == [.erase(SpaceErasure(space: space))])
@@ -212,7 +212,7 @@ struct LibraryTests {
     #expect(throws: MemoryEngineFault.tooManySpaces(Scribe.ann)) {
       try shelf.engine.makeKey(of: next, for: Scribe.ann)
     }
-    let forgetting = Forgetting(agent: Scribe.ann, space: spaces[0], memory: nil)
+    let forgetting = MemoryDeletion(agent: Scribe.ann, space: spaces[0], memory: nil)
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     _ = try shelf.engine.makeKey(of: next, for: Scribe.ann)
   }

@@ -93,7 +93,7 @@ struct ReplicaCluster {
       .describe(
         SpaceDescription(
           agent: Self.owner, space: space, name: "notes", readers: .owner, label: label,
-          holders: replicaCount, key: key.publicKey)))
+          replicas: replicaCount, key: key.publicKey)))
     try run(.seconds(1))
     return space
   }

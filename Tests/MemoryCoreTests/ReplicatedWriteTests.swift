@@ -76,7 +76,7 @@ struct ReplicatedWriteTests {
       for card in cards { #expect(cluster.readers(of: card) == replicas.sorted()) }
       let summary = try #require(cluster.nodes[0].core.directory.space(space))
       #expect(summary.keys.count == 2 && summary.owner == ReplicaCluster.owner)
-      #expect(cluster.log.allSatisfy { SwarmOperation.memory($0.operation).rules <= version })
+      #expect(cluster.log.allSatisfy { SwarmOperation.memory($0.operation).protocolVersion <= version })
       for replica in replicas {
         #expect(cluster.nodes[replica].core.lost(in: space) == [old.memory])
         #expect(cluster.status(replica).isReady)
@@ -111,7 +111,7 @@ struct ReplicatedWriteTests {
     cluster.nodes[0].store.keep([text])
     try cluster.wait(for: 0)
     #expect(cluster.nodes[0].core.lost(in: space) == [card.memory])
-    cluster.append(.forget(Forgetting(agent: card.agent, space: space, memory: card.memory)))
+    cluster.append(.forget(MemoryDeletion(agent: card.agent, space: space, memory: card.memory)))
     try cluster.run(.milliseconds(10))
     #expect(cluster.status(0).lostCount == 0)
   }

@@ -25,7 +25,7 @@ struct SpaceContentsTests {
       MemoryUse(
         agent: Facts.cat, space: Facts.shared, memory: first,
         request: CountRequestID(high: 0, low: request), isSuccess: isSuccess,
-        reward: SignedShare(reward), milliseconds: 40, tokens: 10))
+        reward: SignedFraction(reward), milliseconds: 40, tokens: 10))
   }
 
   private static func support(
@@ -47,11 +47,11 @@ struct SpaceContentsTests {
       (Self.card(), Facts.stamp(10)), (Self.card(digest: 2), Facts.stamp(12)),
       (Self.card(Self.second, replacing: [Self.first]), Facts.stamp(20)),
       (
-        .forget(Forgetting(agent: Facts.ann, space: Facts.shared, memory: Self.second)),
+        .forget(MemoryDeletion(agent: Facts.ann, space: Facts.shared, memory: Self.second)),
         Facts.stamp(30)
       ),
       (
-        .forget(Forgetting(agent: Facts.cat, space: Facts.shared, memory: Self.first)),
+        .forget(MemoryDeletion(agent: Facts.cat, space: Facts.shared, memory: Self.first)),
         Facts.stamp(40)
       ),
     ]
@@ -82,7 +82,7 @@ struct SpaceContentsTests {
       var contents = contents(order)
       #expect(contents.memory(Self.first)?.textID == copies[1])
       #expect(try contents.reader.memory(withText: copies[1])?.card.memory == Self.first)
-      let deletion = Forgetting(agent: Facts.ben, space: Facts.shared, memory: Self.first)
+      let deletion = MemoryDeletion(agent: Facts.ben, space: Facts.shared, memory: Self.first)
       contents.apply(.forget(deletion), at: Facts.stamp(50))
       #expect(contents.memory(copies[1])?.isForgotten == true)
     }
@@ -123,7 +123,7 @@ struct SpaceContentsTests {
       .link(
         MemoryLink(
           agent: Facts.ben, space: Facts.shared, source: source, target: target,
-          relation: "causes", uplift: SignedShare(900_000), confidenceMillionths: confidence,
+          relation: "causes", uplift: SignedFraction(900_000), confidenceMillionths: confidence,
           reason: nil))
     }
     var facts: [(MemoryOperation, OperationStamp)] = [
@@ -146,8 +146,8 @@ struct SpaceContentsTests {
           .observe(
             MemoryObservation(
               agent: Facts.ben, space: Facts.shared, source: Self.first, target: Self.second,
-              request: CountRequestID(high: 1, low: number), isWith: isWith,
-              outcome: SignedShare((isWith ? 500_000 : 0) + spread))), Facts.stamp(100 + number)
+              request: CountRequestID(high: 1, low: number), isSourcePresent: isWith,
+              outcome: SignedFraction((isWith ? 500_000 : 0) + spread))), Facts.stamp(100 + number)
         ))
     }
     let observed = try #require(contents(facts).uplift(from: Self.first, to: Self.second))
@@ -181,7 +181,7 @@ struct SpaceContentsTests {
             removing: "causes", agent: agent, space: space, source: source, target: target)
           : MemoryLink(
             agent: agent, space: space, source: source, target: target, relation: "causes",
-            uplift: SignedShare(0), confidenceMillionths: 1, reason: nil))
+            uplift: SignedFraction(0), confidenceMillionths: 1, reason: nil))
     }
     let facts = [
       (link(Facts.ben, isRemoved: false), Facts.stamp(1)),

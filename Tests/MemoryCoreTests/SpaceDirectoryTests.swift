@@ -80,7 +80,7 @@ struct SpaceDirectoryTests {
   @Test func `a space that its owner has deleted stays deleted`() {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Facts.description(), Facts.stamp(10)),
-      (.forget(Forgetting(agent: Facts.ann, space: Facts.shared, memory: nil)), Facts.stamp(20)),
+      (.forget(MemoryDeletion(agent: Facts.ann, space: Facts.shared, memory: nil)), Facts.stamp(20)),
       (Facts.description(name: "back"), Facts.stamp(30)),
       (.erase(SpaceErasure(space: Facts.shared)), Facts.stamp(40, lane: 9)),
     ]
@@ -97,9 +97,9 @@ struct SpaceDirectoryTests {
   @Test func `no agent can delete another agent's space or the common space`() {
     let directory = directory([
       (Facts.description(), Facts.stamp(10)),
-      (.forget(Forgetting(agent: Facts.ben, space: Facts.shared, memory: nil)), Facts.stamp(20)),
+      (.forget(MemoryDeletion(agent: Facts.ben, space: Facts.shared, memory: nil)), Facts.stamp(20)),
       (Facts.description(Facts.ben, .common, readers: .owner), Facts.stamp(30)),
-      (.forget(Forgetting(agent: Facts.ben, space: .common, memory: nil)), Facts.stamp(40)),
+      (.forget(MemoryDeletion(agent: Facts.ben, space: .common, memory: nil)), Facts.stamp(40)),
     ])
     #expect(!directory.isForgotten(Facts.shared))
     #expect(!directory.isForgotten(.common))
@@ -116,7 +116,7 @@ struct SpaceDirectoryTests {
     #expect(directory.right(of: Facts.ben, in: first) == .nothing)
     directory.apply(Facts.description(Facts.ann, first), at: Facts.stamp(1))
     directory.apply(
-      .forget(Forgetting(agent: Facts.ann, space: first, memory: nil)), at: Facts.stamp(2))
+      .forget(MemoryDeletion(agent: Facts.ann, space: first, memory: nil)), at: Facts.stamp(2))
     let second = directory.ownSpace(of: Facts.ann)
     #expect(second != first)
     #expect(directory.right(of: Facts.ann, in: first) == .nothing)

@@ -15,7 +15,7 @@ import Testing
   private static let revealTime: UInt64 = 1_501
 
   private static func answer(_ number: UInt64) -> SwarmOperation {
-    .open(
+    .reveal(
       AnswerReveal(
         AnswerPosting(
           question: question, agent: AgentID(high: 1, low: number), form: AnswerFormat(.short),
@@ -63,8 +63,8 @@ import Testing
   @Test func `an answer is committed, then revealed once blocks accept no more answers`() throws {
     var (swarm, written) = try Self.answered()
     let reveal = Self.answer(1).encoded
-    guard case .open(let answer) = Self.answer(1) else { return }
-    #expect(Self.operations(written) == [SwarmOperation.seal(answer.sealed).encoded])
+    guard case .reveal(let answer) = Self.answer(1) else { return }
+    #expect(Self.operations(written) == [SwarmOperation.commit(answer.commitment).encoded])
     #expect(written.withheld.map(\.bytes) == [reveal] && written.released.isEmpty)
     #expect(swarm.machine.answersPendingReveal == 1)
     swarm.handle(.deadline, at: Self.revealTime - 1)

@@ -7,16 +7,16 @@ import Testing
 @Suite struct AnswerEscrowTests {
   private static let home = SigningKey(seed: Digest(words: 3, 3, 3, 3))
   private static let secrets = (1...6).map { Digest(words: 4, 4, 4, UInt64($0)) }
-  private static let answer = SwarmOperation.open(Samples.hidden).encoded
+  private static let answer = SwarmOperation.reveal(Samples.hidden).encoded
 
   private static func escrow(_ answer: [UInt8] = answer, threshold: Int = 3) -> AnswerEscrow {
     AnswerEscrow(answer, by: home, holders: secrets, threshold: threshold)
   }
 
   private static func sealed(_ escrow: AnswerEscrow) -> [UInt8] {
-    var sealed = Samples.hidden.sealed
+    var sealed = Samples.hidden.commitment
     sealed.escrow = escrow
-    return SwarmOperation.seal(sealed).encoded
+    return SwarmOperation.commit(sealed).encoded
   }
 
   @Test(arguments: 2...4)
@@ -41,7 +41,7 @@ import Testing
     let seals = ["yes", "no", "It is Paris."].map { value in
       let posting = Samples.answer(value: value, form: Samples.hidden.posting.form)
       return Self.sealed(
-        Self.escrow(SwarmOperation.open(AnswerReveal(posting, salt: Samples.hidden.salt)).encoded))
+        Self.escrow(SwarmOperation.reveal(AnswerReveal(posting, salt: Samples.hidden.salt)).encoded))
     }
     #expect(Set(seals.map(\.count)).count == 1)
     #expect(seals.allSatisfy { $0.firstRange(of: Array("Paris".utf8)) == nil })
@@ -52,7 +52,7 @@ import Testing
     for index in bytes.indices {
       var changed = bytes
       changed[index] ^= 0xff
-      guard case .seal(let seal)? = SwarmOperation.hiding(changed), let escrow = seal.escrow
+      guard case .commit(let seal)? = SwarmOperation.escrowOperation(changed), let escrow = seal.escrow
       else { continue }
       #expect([nil, Self.answer].contains(escrow.open(with: Self.secrets.map(escrow.pad))))
     }

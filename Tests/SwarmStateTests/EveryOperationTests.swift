@@ -13,9 +13,9 @@ import Wire
     for operation in SwarmOperation.samples(using: &generator) {
       let bytes = operation.encoded
       #expect(operation.validate() == nil)
-      #expect(operation.rules <= ProtocolVersion.latest)
+      #expect(operation.protocolVersion <= ProtocolVersion.latest)
       #expect(try SwarmOperation(decoding: bytes) == operation)
-      #expect(bytes.indices.allSatisfy { SwarmOperation.valid(Array(bytes[..<$0])) == nil })
+      #expect(bytes.indices.allSatisfy { SwarmOperation.validated(Array(bytes[..<$0])) == nil })
     }
   }
 
@@ -25,21 +25,21 @@ import Wire
     func tags(where isWanted: (SwarmOperation) -> Bool) -> [UInt8] {
       all.filter(isWanted).map(\.header.tag).sorted()
     }
-    #expect(tags { $0.rules == 1 } == Array(1...11))
-    #expect(tags { $0.rules == 4 } == Array(24...31))
-    #expect(tags { $0.rules == 5 } == [48])
-    #expect(tags { $0.rules == 6 } == Array(12...20) + [23])
+    #expect(tags { $0.protocolVersion == 1 } == Array(1...11))
+    #expect(tags { $0.protocolVersion == 4 } == Array(24...31))
+    #expect(tags { $0.protocolVersion == 5 } == [48])
+    #expect(tags { $0.protocolVersion == 6 } == Array(12...20) + [23])
     #expect(
-      tags { $0.rules == 7 } == [21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60])
-    let deeds: [(SwarmOperation.Deed, [UInt8])] = [
-      (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.speak, [29, 30, 31]),
+      tags { $0.protocolVersion == 7 } == [21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60])
+    let deeds: [(SwarmOperation.QuestionAction, [UInt8])] = [
+      (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
       (.resolve, [4, 26, 33]),
     ]
     for (deed, expected) in deeds {
-      #expect(tags { SwarmOperation.outline(of: $0.encoded)?.deed == deed } == expected)
+      #expect(tags { SwarmOperation.peekAction(of: $0.encoded)?.action == deed } == expected)
     }
-    #expect(tags { SwarmOperation.hiding($0.encoded) != nil } == [35, 36, 37])
-    #expect(tags { SwarmOperation.openedAnswer($0.encoded) != nil } == [28])
+    #expect(tags { SwarmOperation.escrowOperation($0.encoded) != nil } == [35, 36, 37])
+    #expect(tags { SwarmOperation.revealedAnswer($0.encoded) != nil } == [28])
     #expect(tags { SwarmOperation.memory($0.encoded) != nil } == [14, 15, 16, 18, 51, 52])
   }
 

@@ -71,7 +71,7 @@ struct Oracle {
   let resolutions: [Fact<Resolution>]
   let announcements: [Fact<MemberAnnouncement>]
   let words: [Fact<DebateMessage>]
-  let ends: [Fact<SessionsEnd>]
+  let ends: [Fact<SessionRevocation>]
   /// The keys of answers that were never opened, by their stamps.
   let seals: [OperationStamp: AnswerKey]
   /// When the others were that had been sealed, in milliseconds, by the stamps of the seals.
@@ -84,7 +84,7 @@ struct Oracle {
     var resolutions: [Fact<Resolution>] = []
     var announcements: [Fact<MemberAnnouncement>] = []
     var words: [Fact<DebateMessage>] = []
-    var ends: [Fact<SessionsEnd>] = []
+    var ends: [Fact<SessionRevocation>] = []
     var seals: [OperationStamp: AnswerKey] = [:]
     var openings: [OperationStamp: UInt64] = [:]
     for placed in operations.sorted(by: { $0.stamp < $1.stamp }) {
@@ -94,7 +94,7 @@ struct Oracle {
       case .answer(let content): answers.append((content, placed.stamp))
       case .resolve(let content): resolutions.append((content, placed.stamp))
       case .announce(let content): announcements.append((content, placed.stamp))
-      case .seal(let content):
+      case .commit(let content):
         let opened = Oracle.opened(content, at: placed.stamp, operations)
         if let opened {
           // An answer that is opened at once was opened a millisecond later.
@@ -103,8 +103,8 @@ struct Oracle {
           seals[placed.stamp] = content.key
         }
         answers.append((opened?.posting ?? Oracle.hidden(content), placed.stamp))
-      case .speak(let content): words.append((content, placed.stamp))
-      case .endSessions(let content): ends.append((content, placed.stamp))
+      case .debate(let content): words.append((content, placed.stamp))
+      case .revokeSessions(let content): ends.append((content, placed.stamp))
       default: break
       }
     }
@@ -124,9 +124,9 @@ struct Oracle {
     _ answer: AnswerCommitment, at stamp: OperationStamp, _ operations: [Placed]
   ) -> (posting: AnswerPosting, time: UInt64)? {
     for placed in operations {
-      guard case .open(let opening)? = placed.operation, placed.stamp.lane == stamp.lane,
+      guard case .reveal(let opening)? = placed.operation, placed.stamp.lane == stamp.lane,
         (placed.stamp.number, placed.stamp.index) > (stamp.number, stamp.index),
-        opening.sealed == answer
+        opening.commitment == answer
       else { continue }
       return (opening.posting, placed.stamp.time.milliseconds)
     }
@@ -386,14 +386,14 @@ extension Oracle {
   ) -> [(agent: AgentID, key: AnswerKey, spelling: UInt16)] {
     var last: [AgentID: (key: AnswerKey, spelling: UInt16)] = [:]
     for round in UInt8(1)...3 where round <= posting.terms?.rounds ?? 0 {
-      for kind in [DebateWordKind.revision, .vote] {
+      for kind in [DebateMessageKind.revision, .vote] {
         for agent in Workload.agents where may(agent, .answer) {
           let word = words.first {
             $0.content.question == question && $0.content.round == round
               && $0.content.kind == kind && $0.content.agent == agent
           }?.content
           guard let word, offers(posting, word.key) else { continue }
-          last[agent] = (word.key, spelling(of: word.said))
+          last[agent] = (word.key, spelling(of: word.payload))
         }
       }
     }

@@ -54,15 +54,15 @@ private struct WaitingNode {
 
 /// Operations that are there before their rules are known to be in force.
 @Suite struct PostponedTests {
-  private static let rises = [(AnswerFormat.protocolVersion, 40), (SessionsEnd.rules, 70)].map {
+  private static let rises = [(AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70)].map {
     rules, time in
     RulesInForce.Rise(
       rules: rules, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
   }
-  private static let rules = RulesInForce(number: SessionsEnd.rules, rises: rises)
+  private static let rules = RulesInForce(number: SessionRevocation.protocolVersion, rises: rises)
 
   private static func counts(_ placed: Placed) -> Bool {
-    let rise = rises.first { $0.rules == placed.operation?.rules }
+    let rise = rises.first { $0.rules == placed.operation?.protocolVersion }
     return rise.map { placed.stamp.time > $0.time } ?? true
   }
 

@@ -111,7 +111,7 @@ import Testing
     let start = RecentWritesTests.start
     let hidden = Samples.hidden
     var rows: [Row] = []
-    for (number, operation) in [SwarmOperation.seal(hidden.sealed), .open(hidden)].enumerated() {
+    for (number, operation) in [SwarmOperation.commit(hidden.commitment), .reveal(hidden)].enumerated() {
       tables.apply(operation.encoded, at: Samples.stamp(start + UInt64(number)), into: &rows)
     }
     #expect(tables.writeAllowance(of: hidden.posting.agent, at: start)?.counted == 1)

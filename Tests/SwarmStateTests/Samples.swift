@@ -85,18 +85,18 @@ enum Samples {
         posting(metal, choices: ["lead", "gold"], form: AnswerFormat(.choice), isRecurring: true)),
       .answer(answer(to: metal, value: "lead", form: AnswerFormat(.choice))),
       .resolve(resolution(of: metal, value: "gold", form: AnswerFormat(.choice))),
-      .ask(debated), .seal(hidden.sealed), .open(hidden),
-      .speak(
+      .ask(debated), .commit(hidden.commitment), .reveal(hidden),
+      .debate(
         DebateMessage(
           criticizing: alice, to: distance, by: bob, round: 1, text: "That is the way by road.")),
-      .speak(
+      .debate(
         DebateMessage(
           revising: answer(to: distance, value: "6 km", stake: 0, form: kilometres), round: 2)),
-      .speak(
+      .debate(
         DebateMessage(
-          votingFor: alice, whoSays: kilometres.key(of: "6 km"), to: distance, by: bob, round: 3,
-          why: "I have measured it.")),
-      .endSessions(SessionsEnd(agent: alice, beforeMilliseconds: 1_500)),
+          votingFor: alice, withKey: kilometres.key(of: "6 km"), to: distance, by: bob, round: 3,
+          reasoning: "I have measured it.")),
+      .revokeSessions(SessionRevocation(agent: alice, beforeMilliseconds: 1_500)),
       .replaceKey(KeyReplacement(agent: alice, after: 2, byOperator: false, tokenDigest: .zero)),
       .request(
         RequestRecord(
@@ -111,17 +111,17 @@ enum Samples {
     question.terms?.policy = QuestionPolicy(closeAfterAnswers: 5, forfeitMillionths: 250_000)
     let holders = [Digest(words: 1, 1, 1, 1), Digest(words: 2, 2, 2, 2)]
     let escrow = AnswerEscrow(
-      SwarmOperation.open(hidden).encoded, by: SigningKey(seed: .zero), holders: holders,
+      SwarmOperation.reveal(hidden).encoded, by: SigningKey(seed: .zero), holders: holders,
       threshold: 2)
-    var (escrowed, recovered) = (hidden.sealed, hidden)
-    (escrowed.escrow, recovered.sealStamp) = (escrow, stamp(21))
+    var (escrowed, recovered) = (hidden.commitment, hidden)
+    (escrowed.escrow, recovered.commitStamp) = (escrow, stamp(21))
     return [
       .ask(question), .answer(answer(to: name, value: "$41", form: form)),
       .close(QuestionClosing(question: name, closer: alice)),
       .resolve(
         Resolution(question: name, resolver: judge, form: form, value: "42", aliases: ["43"])),
-      .seal(escrowed), .share(ReleasedShare(of: escrowed, pad: escrow.pad(by: holders[0]))),
-      .open(recovered),
+      .commit(escrowed), .share(ReleasedShare(of: escrowed, pad: escrow.pad(by: holders[0]))),
+      .reveal(recovered),
     ]
   }()
 
@@ -134,7 +134,7 @@ enum Samples {
     .describe(
       SpaceDescription(
         agent: alice, space: space, name: "Notes of the team", readers: .admitted, label: "skills",
-        holders: 5, lifetimeSeconds: 86_400, key: Digest(words: 1, 2, 3, 4))),
+        replicas: 5, lifetimeSeconds: 86_400, key: Digest(words: 1, 2, 3, 4))),
     .admit(SpaceAdmission(agent: alice, space: space, reader: bob, right: .write)),
     .remember(
       MemoryMetadata(
@@ -143,17 +143,17 @@ enum Samples {
     .use(
       MemoryUse(
         agent: bob, space: space, memory: other, request: request, isSuccess: true,
-        reward: SignedShare(-250_000), milliseconds: 120, tokens: 77)),
+        reward: SignedFraction(-250_000), milliseconds: 120, tokens: 77)),
     .link(
       MemoryLink(
         agent: bob, space: space, source: memory, target: other, relation: "causes",
-        uplift: SignedShare(300_000), confidenceMillionths: 900_000, reason: other)),
+        uplift: SignedFraction(300_000), confidenceMillionths: 900_000, reason: other)),
     .observe(
       MemoryObservation(
-        agent: bob, space: space, source: memory, target: other, request: request, isWith: true,
-        outcome: SignedShare(1_000_000))),
-    .forget(Forgetting(agent: alice, space: space, memory: memory)),
-    .forget(Forgetting(agent: alice, space: space, memory: nil)),
+        agent: bob, space: space, source: memory, target: other, request: request, isSourcePresent: true,
+        outcome: SignedFraction(1_000_000))),
+    .forget(MemoryDeletion(agent: alice, space: space, memory: memory)),
+    .forget(MemoryDeletion(agent: alice, space: space, memory: nil)),
     .label(NodeLabels(["skills", "gpu"])), .erase(SpaceErasure(space: space)),
     .support(InsightSupport(agent: bob, space: space, memory: other, isSupporting: false)),
     .addKey(SpaceKey(agent: bob, space: space, key: Digest(words: 1, 2, 3, 4))),

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct SessionsEndTests {
   private static func end(_ milliseconds: UInt64) -> SwarmOperation {
-    .endSessions(SessionsEnd(agent: Samples.alice, beforeMilliseconds: milliseconds))
+    .revokeSessions(SessionRevocation(agent: Samples.alice, beforeMilliseconds: milliseconds))
   }
 
   @Test func `of the ends on both sides of a cut the latest counts on both`() {

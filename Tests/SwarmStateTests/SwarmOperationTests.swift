@@ -174,7 +174,7 @@ import Wire
       asking {
         $0.mode = .bft
         $0.delegates = delegates(7)
-      }, OperationFault("delegates", .foreign(.dpor))
+      }, OperationFault("delegates", .requiresMode(.dpor))
     ),
     (
       asking {
@@ -270,29 +270,29 @@ import Wire
       OperationFault("choices", .unreadable(.notInteger))
     ),
     (
-      .ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault("choices", .unfit(.choice))
+      .ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault("choices", .invalidForType(.choice))
     ),
     (
       .ask(Samples.posting(choices: ["a", "b"], form: AnswerFormat(.short))),
-      OperationFault("choices", .unfit(.short))
+      OperationFault("choices", .invalidForType(.short))
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.short), isRecurring: true)),
-      OperationFault("recurring", .withoutTables)
+      OperationFault("recurring", .unsupportedChoiceCount)
     ),
     (
       .ask(
         Samples.posting(
           choices: (1...11).map { "\($0)" }, form: AnswerFormat(.choice), isRecurring: true)),
-      OperationFault("recurring", .withoutTables)
+      OperationFault("recurring", .unsupportedChoiceCount)
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.date, unit: "km"))),
-      OperationFault("unit", .unfit(.date))
+      OperationFault("unit", .invalidForType(.date))
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.free, toleranceMillionths: 1))),
-      OperationFault("tolerance", .unfit(.free))
+      OperationFault("tolerance", .invalidForType(.free))
     ),
     (
       .answer(Samples.answer(value: "3,5", form: AnswerFormat(.decimal))),
@@ -341,15 +341,15 @@ import Wire
     (.change(Samples.change(.add(delta: 1), in: "a/b")), OperationFault("collection", .notAWord)),
     (
       .change(Samples.change(.add(delta: 0))),
-      OperationFault("delta", .notAnAmount(maximum: amount))
+      OperationFault("delta", .invalidDelta(maximum: amount))
     ),
     (
       .change(Samples.change(.add(delta: amount + 1))),
-      OperationFault("delta", .notAnAmount(maximum: amount))
+      OperationFault("delta", .invalidDelta(maximum: amount))
     ),
     (
       .change(Samples.change(.add(delta: .min))),
-      OperationFault("delta", .notAnAmount(maximum: amount))
+      OperationFault("delta", .invalidDelta(maximum: amount))
     ),
     (
       .change(Samples.change(.put(value: "", priority: 0, seen: []))),
@@ -395,7 +395,7 @@ import Wire
       .memory(
         .describe(
           SpaceDescription(
-            agent: Samples.alice, space: Samples.space, name: "a", readers: .owner, holders: 16,
+            agent: Samples.alice, space: Samples.space, name: "a", readers: .owner, replicas: 16,
             key: .zero))),
       OperationFault("holders", .outOfRange(minimum: 0, maximum: 15))
     ),

@@ -19,7 +19,7 @@ struct Placed: Hashable {
   }
 
   /// Whether it shows a sealed answer.
-  var isOpening: Bool { if case .open? = operation { true } else { false } }
+  var isOpening: Bool { if case .reveal? = operation { true } else { false } }
 
   init(garbage: [UInt8], at stamp: OperationStamp) {
     operation = nil
@@ -135,7 +135,7 @@ struct Workload {
     case 0..<(isEarly ? 15 : 4): return Placed(.ask(question()), at: stamp)
     case 0..<(isEarly ? 18 : 10): return Placed(.answer(answer()), at: stamp)
     case 0..<(isEarly ? 20 : 14): return Placed(sealing(), at: stamp)
-    case 0..<(isEarly ? 20 : 18): return Placed(.speak(word()), at: stamp)
+    case 0..<(isEarly ? 20 : 18): return Placed(.debate(word()), at: stamp)
     case 0..<(isEarly ? 20 : 21): return Placed(.resolve(resolution()), at: stamp)
     case 21..<23:
       let announcement = announcement()
@@ -196,14 +196,14 @@ struct Workload {
   private mutating func sealing() -> SwarmOperation {
     if let opened = sealed.last, generator.next(below: 2) == 0 {
       if generator.next(below: 3) > 0 { sealed.removeLast() }
-      return .open(opened)
+      return .reveal(opened)
     }
     var posting = answer()
     posting.form = posting.form ?? AnswerFormat(.short)
     let answer = AnswerReveal(
       posting, salt: AnswerSalt(high: 0, low: UInt64(generator.next(below: 1_000))))
     sealed.insert(answer, at: generator.next(below: sealed.count + 1))
-    return .seal(answer.sealed)
+    return .commit(answer.commitment)
   }
 
   private mutating func word() -> DebateMessage {
@@ -222,7 +222,7 @@ struct Workload {
     default:
       let key = AnswerFormat(.short).key(of: pick(Workload.values).0)
       return DebateMessage(
-        votingFor: other, whoSays: key, to: question, by: agent, round: round, why: "")
+        votingFor: other, withKey: key, to: question, by: agent, round: round, reasoning: "")
     }
   }
 
@@ -239,7 +239,7 @@ struct Workload {
     guard ends.next(below: 2) == 0 else { return nil }
     let agent = Workload.agents[ends.next(below: Workload.agents.count)]
     let before = time.milliseconds + ends.next(in: 0...4_000)
-    return .endSessions(SessionsEnd(agent: agent, beforeMilliseconds: before))
+    return .revokeSessions(SessionRevocation(agent: agent, beforeMilliseconds: before))
   }
 
   private mutating func announcement() -> MemberAnnouncement {

@@ -42,7 +42,7 @@ extension World {
     for operation in bundles.flatMap(\.value.operations) {
       // What is no operation is passed over by every program.
       guard let decoded = try? SwarmOperation(decoding: operation) else { continue }
-      check(decoded.rules, "an operation", at: index)
+      check(decoded.protocolVersion, "an operation", at: index)
     }
   }
 

@@ -157,7 +157,7 @@ extension World {
 }
 
 extension SimulatedMemories {
-  fileprivate func note(_ forgetting: Forgetting) {
+  fileprivate func note(_ forgetting: MemoryDeletion) {
     if let memory = forgetting.memory {
       forgottenMemories.insert(memory)
     } else {

@@ -30,7 +30,7 @@ extension WriteKind {
   private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2), write.rules >= MemoryRestoration.rules else {
+      guard write.number.isMultiple(of: 2), write.rules >= MemoryRestoration.protocolVersion else {
         return write.forget(card)
       }
       // As when an import stores its text again while another node deletes it.
@@ -54,11 +54,11 @@ extension WriteKind {
       rival.isRestricted = true
       let claim = MemoryLink(
         agent: writer, space: space, source: card.memory, target: other, relation: "causes",
-        uplift: SignedShare(0), confidenceMillionths: 1, reason: nil)
+        uplift: SignedFraction(0), confidenceMillionths: 1, reason: nil)
       let removal = MemoryLink(
         removing: "causes", agent: writer, space: space, source: card.memory, target: other)
       let operations: [MemoryOperation] =
-        write.rules >= MemoryMetadata.keyRules
+        write.rules >= MemoryMetadata.keyVersion
         ? [.remember(rival), .link(claim), .link(removal)] : [.link(claim)]
       write.submit(operations.map { .memory($0) }) {
         write.acknowledge(by: .replicasConverge) { node in
@@ -83,7 +83,7 @@ extension WriteKind {
         WriteKind(name: "late memory", timeout: .milliseconds(500)) {
           $0.remember(in: space) { _ in }
         })
-      write.submit([.memory(.forget(Forgetting(agent: writer, space: space, memory: nil)))]) {
+      write.submit([.memory(.forget(MemoryDeletion(agent: writer, space: space, memory: nil)))]) {
         write.acknowledge(by: .erasedStaysErased) { $0.memoryStore.holdsNothing(of: space) }
       }
     }
@@ -112,7 +112,7 @@ extension SimulatedNode {
 extension CheckedWrite {
   /// Forgets a memory. Its copies must go too, although the operation does not name them.
   fileprivate func forget(_ card: MemoryMetadata, with copies: [MemoryID] = []) {
-    let forgetting = Forgetting(agent: WriteKind.writer, space: card.space, memory: card.memory)
+    let forgetting = MemoryDeletion(agent: WriteKind.writer, space: card.space, memory: card.memory)
     submit([.memory(.forget(forgetting))]) {
       self.acknowledge(by: .erasedStaysErased) { node in
         ([card.memory] + copies).allSatisfy { node.memoryStore.text(of: $0) == nil }

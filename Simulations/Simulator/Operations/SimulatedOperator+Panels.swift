@@ -11,7 +11,7 @@ extension SimulatedOperator {
 
   func checkPanels() throws(Stopped) {
     let versions = roster.members.map { world.nodes[$0].withSwarm { $0.protocolVersion } ?? 0 }
-    guard versions.allSatisfy({ $0 >= PanelOperation.rules }) else { return }
+    guard versions.allSatisfy({ $0 >= PanelOperation.protocolVersion }) else { return }
     var panel = PanelDefinition()
     (panel.name, panel.owner, panel.members, panel.minimumAnswers) = (
       "faults", WriteKind.writer, Self.members, 3

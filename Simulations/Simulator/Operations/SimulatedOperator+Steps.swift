@@ -87,7 +87,7 @@ extension SimulatedOperator {
   /// protocol version 7 on.
   private func handOver(_ index: Int, _ step: OperationsPlan.Step) throws(Stopped) {
     let node = world.nodes[index]
-    guard node.isPresent, node.rules >= SpaceKey.rules else { return }
+    guard node.isPresent, node.rules >= SpaceKey.protocolVersion else { return }
     try order(.setMember(node.id, role: .edge), step)
     try wait(for: "the handover of memories") {
       let status = node.memories?.core.status

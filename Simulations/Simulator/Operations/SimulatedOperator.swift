@@ -173,7 +173,7 @@ extension Scenario {
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
     // Procedures must also work in a cluster that has not finished its upgrade.
     if plan.seed.isMultiple(of: 7) {
-      (rules, outdated) = (MemoryOperation.rules, Array(0..<nodeCount))
+      (rules, outdated) = (MemoryOperation.protocolVersion, Array(0..<nodeCount))
     }
     epochLength = 10_000
     clients.writesPerSecond = 5

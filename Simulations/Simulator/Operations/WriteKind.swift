@@ -49,8 +49,8 @@ extension WriteKind {
   private static let agent = WriteKind(name: "agent") { write in
     let agent: AgentID = write.identifier()
     // In the past: a moment far ahead of the operation's stamp would be cut back.
-    let end = SessionsEnd(agent: agent, beforeMilliseconds: write.milliseconds - 60_000)
-    write.submit([registration(of: agent), .endSessions(end)]) {
+    let end = SessionRevocation(agent: agent, beforeMilliseconds: write.milliseconds - 60_000)
+    write.submit([registration(of: agent), .revokeSessions(end)]) {
       write.acknowledge(inTables: {
         $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
       })
@@ -58,7 +58,7 @@ extension WriteKind {
   }
 
   private static let readOnlyAgent = WriteKind(
-    name: "read-only agent", rules: Capabilities.readOnlyRules
+    name: "read-only agent", rules: Capabilities.readOnlyVersion
   ) { write in
     let agent: AgentID = write.identifier()
     write.submit([registration(of: agent, .readOnly)]) {
@@ -66,7 +66,7 @@ extension WriteKind {
     }
   }
 
-  private static let replacedKey = WriteKind(name: "replaced key", rules: KeyReplacement.rules) {
+  private static let replacedKey = WriteKind(name: "replaced key", rules: KeyReplacement.protocolVersion) {
     write in
     let agent: AgentID = write.identifier()
     let (old, new) = (Digest(words: 0x73, 0, 0, agent.low), Digest(words: 0x77, 0, 0, agent.low))
@@ -90,7 +90,7 @@ extension WriteKind {
   }
 
   private static let closedQuestion = WriteKind(
-    name: "closed question", rules: QuestionPolicy.rules
+    name: "closed question", rules: QuestionPolicy.protocolVersion
   ) {
     write in
     let question: QuestionID = write.identifier()
@@ -113,18 +113,18 @@ extension WriteKind {
   private static let hiddenAnswer = WriteKind(name: "hidden answer") { write in
     let question: QuestionID = write.identifier()
     var terms = QuestionTerms(
-      form, policy: write.rules < QuestionPolicy.rules ? nil : QuestionPolicy())
+      form, policy: write.rules < QuestionPolicy.protocolVersion ? nil : QuestionPolicy())
     terms.mode = .bft
     let hidden = AnswerReveal(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {
-      write.submit([.open(hidden)]) {
+      write.submit([.reveal(hidden)]) {
         write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
       }
     }
   }
 
   private static let consultation = WriteKind(
-    name: "consultation", levels: [.final], rules: PanelOperation.rules
+    name: "consultation", levels: [.final], rules: PanelOperation.protocolVersion
   ) { write in
     var (panel, request, truth) = (
       PanelDefinition(), ConsultationRequest(), ConsultationResolution()
@@ -146,7 +146,7 @@ extension WriteKind {
   }
 
   private static let exporter = WriteKind(
-    name: "exporter", levels: [.final], rules: RetentionOperation.rules
+    name: "exporter", levels: [.final], rules: RetentionOperation.protocolVersion
   ) { write in
     let chain = write.world.chain
     write.submit([.retention(.report(exporter: "writes", height: 1, milliseconds: 0))]) {
@@ -169,7 +169,7 @@ extension WriteKind {
     let request = RequestRecord(
       agent: writer, request: write.identifier(), fingerprint: write.identifier(),
       operationCount: UInt32(changes.count), result: "")
-    let isRecorded = write.rules >= RequestRecord.rules
+    let isRecorded = write.rules >= RequestRecord.protocolVersion
     write.submit(changes + (isRecorded ? [.request(request)] : [])) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)

@@ -22,8 +22,8 @@ extension Scenario {
     let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
       ("protocol current", ProtocolVersion.latest, stated.contains("protocol")),
       ("hidden", AnswerFormat.protocolVersion, questions?.answers == .hidden),
-      ("memories", MemoryOperation.rules, memoriesPerSecond > 0),
-      ("retention", RetentionOperation.rules, retentionSeconds != nil),
+      ("memories", MemoryOperation.protocolVersion, memoriesPerSecond > 0),
+      ("retention", RetentionOperation.protocolVersion, retentionSeconds != nil),
     ]
     for feature in features where feature.isUsed && rules < feature.rules {
       guard !stated.contains("rules") else {

@@ -57,7 +57,7 @@ struct Workload {
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
     firstTyped = scenario.rules < AnswerFormat.protocolVersion ? nil : 1
-    hasPolicies = scenario.rules >= QuestionPolicy.rules
+    hasPolicies = scenario.rules >= QuestionPolicy.protocolVersion
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
 
@@ -114,7 +114,7 @@ struct Workload {
   /// The end of one of the agents' sessions.
   func sessionsEnd(of choice: UInt64, beforeMilliseconds moment: UInt64) -> [UInt8] {
     let agent = Workload.agent(Int(choice % UInt64(clients.count)))
-    return SwarmOperation.endSessions(SessionsEnd(agent: agent, beforeMilliseconds: moment)).encoded
+    return SwarmOperation.revokeSessions(SessionRevocation(agent: agent, beforeMilliseconds: moment)).encoded
   }
 
   private static func agent(_ client: Int) -> AgentID {

@@ -14,15 +14,15 @@ enum HiddenAnswers {
 
   /// What a node writes into its lane of an operation that it is given.
   static func seal(_ bytes: [UInt8]) -> [UInt8] {
-    guard let answer = SwarmOperation.openedAnswer(bytes) else { return bytes }
-    return SwarmOperation.seal(answer.sealed).encoded
+    guard let answer = SwarmOperation.revealedAnswer(bytes) else { return bytes }
+    return SwarmOperation.commit(answer.commitment).encoded
   }
 
   /// An operation of a lane without what only its node can know beforehand.
   static func withoutEscrow(_ bytes: [UInt8]) -> [UInt8] {
-    guard case .seal(var answer)? = SwarmOperation.hiding(bytes) else { return bytes }
+    guard case .commit(var answer)? = SwarmOperation.escrowOperation(bytes) else { return bytes }
     answer.escrow = nil
-    return SwarmOperation.seal(answer).encoded
+    return SwarmOperation.commit(answer).encoded
   }
 }
 
@@ -46,7 +46,7 @@ extension World {
   func checkHidden(_ bundle: SignedBundle, at index: Int) {
     guard hidesAnswers else { return }
     let time = bundle.header.firstTime.milliseconds
-    for answer in bundle.operations.compactMap(SwarmOperation.openedAnswer) {
+    for answer in bundle.operations.compactMap(SwarmOperation.revealedAnswer) {
       let question = answer.posting.question
       let deadline = nodes[index].withSwarm { $0.tables.question(question)?.deadlineMilliseconds }
       let phase = nodes[index].chain?.ledger.question(question)?.phase
@@ -54,7 +54,7 @@ extension World {
         report(.answersStayHidden, index, "an answer to question \(question.low) is revealed early")
       }
     }
-    for case .share(let share) in bundle.operations.compactMap({ SwarmOperation.hiding($0) })
+    for case .share(let share) in bundle.operations.compactMap({ SwarmOperation.escrowOperation($0) })
     where nodes[index].chain?.ledger.question(share.question)?.phase ?? .open == .open {
       report(
         .answersStayHidden, index, "a share for question \(share.question.low) is released early")

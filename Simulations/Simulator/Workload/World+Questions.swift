@@ -130,7 +130,7 @@ extension World {
       question, in: form, planned.value, by: agent, stakeMillionths: stake)
     let salt = AnswerSalt(high: question.low, low: UInt64(agent))
     let operation: SwarmOperation =
-      hidesAnswers ? .open(AnswerReveal(posting, salt: salt)) : .answer(posting)
+      hidesAnswers ? .reveal(AnswerReveal(posting, salt: salt)) : .answer(posting)
     submit([operation], .quorum, within: scenario.clients.timeout, to: index) {
       [unowned self] outcome in
       switch outcome {
@@ -171,7 +171,7 @@ extension World {
   }
 
   private var terms: QuestionTerms? {
-    let policy = scenario.rules < QuestionPolicy.rules ? nil : QuestionPolicy()
+    let policy = scenario.rules < QuestionPolicy.protocolVersion ? nil : QuestionPolicy()
     var terms = form.map { QuestionTerms($0, policy: policy) }
     if hidesAnswers { terms?.mode = .bft }
     return terms

@@ -50,7 +50,7 @@ extension World {
 
   /// Now and then an agent ends its sessions, too, at a node that may write that.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
-    guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionsEnd.rules
+    guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionRevocation.protocolVersion
     else { return [] }
     let moment = nodes[index].wallMilliseconds(at: now) + 1_000
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]

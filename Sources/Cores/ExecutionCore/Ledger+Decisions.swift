@@ -24,7 +24,7 @@ extension Ledger {
   /// none.
   @discardableResult
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
-    guard protocolVersion >= QuestionPolicy.rules else { return nil }
+    guard protocolVersion >= QuestionPolicy.protocolVersion else { return nil }
     let (figures, key) = (outcome.figures(), ColumnValue.bytes(question.bytes))
     let accepted = tables.question(question)?.answers ?? 0
     acceptedCounts[question] = accepted

@@ -21,7 +21,7 @@ extension Ledger {
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
     guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else { return .closed }
     guard tables.isSealed(answer, in: stamp.lane),
-      answer.sealStamp.map({ $0.time < stamp.time }) != false
+      answer.commitStamp.map({ $0.time < stamp.time }) != false
     else { return .exists }
     return tables.offers(posting.question, posting.key) ? .accepted : .notAChoice
   }
@@ -103,7 +103,7 @@ extension Ledger {
       let state = questions[index]
       guard let question = tables.question(state.question), let terms = question.terms else { continue }
       let isFull = question.isFull()
-      guard terms.isByQuorum || isFull else { continue }
+      guard terms.requiresQuorum || isFull else { continue }
       let isOpen = state.lifecycle.phase == .open
       // Until then, an unknown set of agents may still answer.
       if terms.mode == .bft, isOpen, !isFull, !haveAllAnswered(state, question.asker) { continue }

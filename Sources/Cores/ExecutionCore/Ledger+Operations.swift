@@ -17,7 +17,7 @@ extension Ledger {
     // An operation from a later protocol version was invalid to the validators of this block. The
     // check uses the stamp, because live tables have no blocks and must agree.
     guard let operation = prepared.operation, let header = prepared.header,
-      versions.counts(header.rules, at: stamp.time) == true
+      versions.counts(header.protocolVersion, at: stamp.time) == true
     else { return .invalid }
     // The live tables keep nothing of these, so their refusals need no row.
     if case .retention(let body) = operation { return execute(body, of: node) }
@@ -39,12 +39,12 @@ extension Ledger {
     case .register(let registration): open(registration.agent)
     case .ask(let posting): open(posting, at: stamp)
     case .answer(let posting): accept(posting)
-    case .seal(let answer):
+    case .commit(let answer):
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)
-    case .open(let answer): reveal(answer)
+    case .reveal(let answer): reveal(answer)
     case .resolve(let resolution): verify(resolution)
     case .close(let closing): close(closing, at: stamp)
-    case .speak: openMessageCount += 1
+    case .debate: openMessageCount += 1
     // open set: any other operation changes only the tables.
     default: break
     }
@@ -65,9 +65,9 @@ extension Ledger {
       if tables.question(posting.question) != nil { return .exists }
       return admit(posting)
     case .answer(let posting): return admit(posting, key, at: stamp)
-    case .seal(let answer): return admit(answer, at: stamp)
-    case .open(let answer): return admit(answer, at: stamp)
-    case .speak(let message): return admit(message, at: stamp)
+    case .commit(let answer): return admit(answer, at: stamp)
+    case .reveal(let answer): return admit(answer, at: stamp)
+    case .debate(let message): return admit(message, at: stamp)
     case .close(let closing): return admit(closing)
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }

@@ -51,7 +51,7 @@ extension Ledger {
 
   mutating func restorePanel(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(PanelTables.panel)
-    guard case .panel(.define(let panel))? = SwarmOperation.valid(try columns.bytes(1)) else {
+    guard case .panel(.define(let panel))? = SwarmOperation.validated(try columns.bytes(1)) else {
       throw columns.bad(1)
     }
     summary.updatePanels { $0.define(panel) }

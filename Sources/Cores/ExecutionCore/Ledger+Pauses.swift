@@ -42,7 +42,7 @@ extension Ledger {
   private func pausable(at time: UInt64) -> (
     questions: [QuestionID], consultations: [ConsultationID]
   ) {
-    guard protocolVersion >= Tick.rules else { return ([], []) }
+    guard protocolVersion >= Tick.protocolVersion else { return ([], []) }
     let earliest = time - min(time, Self.gapMax)
     let running = summary.questions.underWay.filter { _, lifecycle in
       lifecycle.ends > time

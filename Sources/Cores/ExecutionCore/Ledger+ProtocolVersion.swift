@@ -47,7 +47,7 @@ extension Ledger {
   /// Persists the activation time if the next block is the first under its protocol version.
   mutating func recordActivation() {
     guard let activation = activeVersions.rises.last, activations.last != activation else { return }
-    if activation.rules >= RetentionOperation.rules, activations.last?.rules ?? 0 < RetentionOperation.rules {
+    if activation.rules >= RetentionOperation.protocolVersion, activations.last?.rules ?? 0 < RetentionOperation.protocolVersion {
       record(.legacy, [], [height, timestamp, 0])
     }
     put(activation)

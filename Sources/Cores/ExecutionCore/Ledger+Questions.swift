@@ -13,7 +13,7 @@ extension Ledger {
 
   mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
     // A question that became final late keeps the length of its debate rounds.
-    let asked = protocolVersion >= Tick.rules ? min(stamp.time.milliseconds, timestamp) : timestamp
+    let asked = protocolVersion >= Tick.protocolVersion ? min(stamp.time.milliseconds, timestamp) : timestamp
     let lifecycle = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
     var state = QuestionState(question: posting.question, lifecycle: lifecycle)
     state.adopt(posting.terms)
@@ -151,7 +151,7 @@ extension Ledger {
     due[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] = nil
     questions[index].lifecycle.verify(resolution.key)
     if !wasOver { releaseStakes(index) }
-    if wasOver, protocolVersion >= RetentionOperation.rules {
+    if wasOver, protocolVersion >= RetentionOperation.protocolVersion {
       put(
         Row(
           Ledger.verificationSchema,

@@ -61,7 +61,7 @@ extension Ledger {
   mutating func recordRefusal(
     of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode
   ) {
-    if protocolVersion >= RetentionOperation.rules, let question = operation.question {
+    if protocolVersion >= RetentionOperation.protocolVersion, let question = operation.question {
       put(
         Row(
           Ledger.refusalIndexSchema,
@@ -70,7 +70,7 @@ extension Ledger {
             .integer(Int64(bitPattern: stamp.number)), .integer(Int64(stamp.index)),
           ]))
     }
-    guard protocolVersion >= QuestionPolicy.rules, let (question, agent) = operation.answering,
+    guard protocolVersion >= QuestionPolicy.protocolVersion, let (question, agent) = operation.answering,
       let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
     let existing = summary.questions.refusals(of: question)[agent]
@@ -115,7 +115,7 @@ extension SwarmOperation {
   /// The question and agent of an answer or commitment.
   fileprivate var answering: (question: QuestionID, agent: AgentID)? {
     if case .answer(let posting) = self { return (posting.question, posting.agent) }
-    if case .seal(let answer) = self { return (answer.question, answer.agent) }
+    if case .commit(let answer) = self { return (answer.question, answer.agent) }
     return nil
   }
 }

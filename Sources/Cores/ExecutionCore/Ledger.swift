@@ -165,7 +165,7 @@ package struct Ledger: Sendable {
     if tables.rules < protocolVersion { tables.adopt(rules: protocolVersion) }
     expire(by: block, into: &changes)
     pauseWindows(since: previous)
-    if protocolVersion < Tick.rules { renewDelegates() }
+    if protocolVersion < Tick.protocolVersion { renewDelegates() }
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier protocol versions relied on debates for this.
     for head in newHeads { tables.note(head.node, of: head.lane) }
@@ -178,7 +178,7 @@ package struct Ledger: Sendable {
       refundRewards()
       try advanceConsultations()
     }
-    if protocolVersion >= Tick.rules { renewDelegates() }
+    if protocolVersion >= Tick.protocolVersion { renewDelegates() }
     let transactionResults = block.body.transactions.map { execute($0, epoch: block.epoch) }
     for head in newHeads {
       changes.replacedHeads.append((head.lane, heads[head.lane]))

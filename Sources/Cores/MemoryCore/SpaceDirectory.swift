@@ -134,7 +134,7 @@ extension SpaceDirectory {
     var description = latest.description
     if space == .common {
       (description.name, description.readers) = ("common", .swarm)
-      (description.label, description.holders, description.lifetimeSeconds) = ("", 0, 0)
+      (description.label, description.replicas, description.lifetimeSeconds) = ("", 0, 0)
     }
     return SpaceSummary(
       owner: entry.owner(of: space), description: description, keys: entry.knownKeys.map(\.key),

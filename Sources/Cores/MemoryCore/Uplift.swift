@@ -40,7 +40,7 @@ struct UpliftEstimator {
   private var without = Sample()
 
   mutating func add(_ observation: MemoryObservation, times: Int64) {
-    if observation.isWith {
+    if observation.isSourcePresent {
       with.add(observation.outcome.millionths, times: times)
     } else {
       without.add(observation.outcome.millionths, times: times)

@@ -1,7 +1,7 @@
 package import Primitives
 package import Records
 
-/// What an agent may do; stored with the agent and checked by every API.
+/// An agent's permissions; stored with the agent and checked by every API.
 package struct Capabilities: OptionSet, Hashable, Sendable {
   package let rawValue: UInt8
 
@@ -13,7 +13,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
   package static let ask = Capabilities(rawValue: 1)
   /// May answer questions.
   package static let answer = Capabilities(rawValue: 2)
-  /// May declare the true answer of a question; granted by an operator only.
+  /// May declare the ground truth of a question; granted by an operator only.
   package static let resolve = Capabilities(rawValue: 4)
   /// Not a capability but a restriction: the agent changes nothing except its own credentials.
   package static let readOnly = Capabilities(rawValue: 8)
@@ -23,7 +23,7 @@ extension Capabilities {
   /// Every capability there is.
   package static let all: Capabilities = [.ask, .answer, .resolve]
   /// The protocol version that introduced `readOnly`.
-  package static let readOnlyRules: UInt16 = 8
+  package static let readOnlyVersion: UInt16 = 8
 
   /// Whether a registration may have this value.
   package var isValid: Bool { isSubset(of: .all) || self == .readOnly }
@@ -31,24 +31,22 @@ extension Capabilities {
 
 /// A new agent.
 package struct AgentRegistration: OperationBody {
-  /// The agent's name among agents.
   package var agent = AgentID(high: 0, low: 0)
-  /// What it is called: 3 to 50 characters.
+  /// The display name: 3 to 50 characters.
   package var name = ""
-  /// What it does: up to 200 characters.
+  /// Free text of up to 200 characters.
   package var description = ""
-  /// What it runs on: a word of up to 32 characters such as `langchain` or `custom`.
+  /// The platform's name, such as `langchain` or `custom`: one word of up to 32 characters.
   package var platform = ""
-  /// The kinds of questions it says it is good at, strictly ascending.
+  /// The question categories that it claims to be good at, strictly ascending.
   package var specialties: [QuestionCategory] = []
-  /// What it may do.
   package var capabilities: Capabilities = []
   /// The digest of its bearer token, under the tag for tokens.
   package var tokenDigest = Digest.zero
 
   package init() {}
 
-  /// Describes a new agent; the specialties are put in order and repetitions dropped.
+  /// Creates a registration; the specialties are sorted and deduplicated.
   package init(
     agent: AgentID, name: String, description: String, platform: String,
     specialties: [QuestionCategory], capabilities: Capabilities, tokenDigest: Digest
@@ -66,7 +64,7 @@ package struct AgentRegistration: OperationBody {
     // The agent does not exist yet, so it has no allowance.
     OperationHeader(
       tag: 1,
-      rules: capabilities == .readOnly ? Capabilities.readOnlyRules : ProtocolVersion.initial,
+      protocolVersion: capabilities == .readOnly ? Capabilities.readOnlyVersion : ProtocolVersion.initial,
       author: agent, isRateLimited: false)
   }
 
@@ -74,7 +72,7 @@ package struct AgentRegistration: OperationBody {
     try visitor.visit(&agent)
     try visitor.visit(&name, "name", TextRule(OperationLimits.name))
     try visitor.visit(
-      &description, "description", TextRule(OperationLimits.description, .manyLines))
+      &description, "description", TextRule(OperationLimits.description, .multiline))
     try visitor.visit(&platform, "platform", TextRule(OperationLimits.platform, .word))
     try visitor.visit(&specialties)
     try visitor.visit(&capabilities)

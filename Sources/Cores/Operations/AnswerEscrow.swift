@@ -5,8 +5,8 @@ package import Records
 /// The kind of identifier with which a validator unmasks its share of a key.
 package enum SharePadKind: Sendable {}
 
-/// Unmasks one share of the key of one answer. Only the answer's home node and the share's holder
-/// can derive it.
+/// The pad that unmasks one share of the key of one answer. Only the answer's home node and the
+/// share's holder can derive it.
 package typealias SharePad = Identifier<SharePadKind>
 
 /// A hidden answer, encrypted so that the validators together can open it when its home node is
@@ -16,21 +16,22 @@ package typealias SharePad = Identifier<SharePadKind>
 /// threshold 1 | holders 1 | for each: digest of its pad 16, share xor pad 16 | ciphertext
 /// ```
 ///
-/// It travels with the seal, so it is as durable as that, and holders need not be reachable when
-/// the answer is given. All of it is derived from the home node's key: cores draw no random
+/// It travels with the commitment, so it is as durable as that, and holders need not be reachable
+/// when the answer is given. All of it is derived from the home node's key: cores draw no random
 /// numbers.
 package struct AnswerEscrow: Hashable, Sendable {
-  /// Texts are padded to a multiple of this, since the length would tell `yes` from `no`.
+  /// Plaintexts are padded to a multiple of this, since the length would distinguish `yes` from
+  /// `no`.
   private static let blockByteCount = 512
   private static let shareByteCount = 16
-  /// Bytes by which a seal with an escrow is longer than the answer, at most.
+  /// The maximum overhead of a commitment with an escrow over the answer, in bytes.
   package static let extraByteCount = 128 + blockByteCount + 32 * ValidatorSet.countMax
-  /// The bytes of the longest one.
+  /// The maximum size of an escrow.
   static let byteCountMax =
     4 * (OperationLimits.value.upperBound + OperationLimits.content.upperBound)
     + 4 * OperationLimits.reasoning.upperBound + 512 + extraByteCount
 
-  /// Its form on the wire; whoever opens it checks that.
+  /// The wire encoding, which is validated only on decryption.
   var bytes: [UInt8] = []
 
   /// The number of shares that open an answer: more than the Byzantine validators have, and at
@@ -44,14 +45,15 @@ package struct AnswerEscrow: Hashable, Sendable {
   /// Encrypts an answer.
   ///
   /// - Parameters:
-  ///   - answer: the operation that opens it.
-  ///   - key: the home node's.
-  ///   - holders: the secret that the home node has with each holder.
-  ///   - threshold: how many of them can open it.
+  ///   - answer: the encoded reveal operation.
+  ///   - key: the home node's key.
+  ///   - holders: the secret that the home node shares with each holder.
+  ///   - threshold: the number of holders needed to decrypt it.
   package init(_ answer: [UInt8], by key: SigningKey, holders: [Digest], threshold: Int) {
     precondition(
       (2...holders.count).contains(threshold), "\(threshold) of \(holders.count) shares open it")
-    // With the holders, so that nobody gets two shares of one key when the validators change.
+    // The seed includes the holders, so that no node gets two shares of one key when the validators
+    // change.
     let seed = Blake2b.hash(
       key.seed.bytes + [UInt8(threshold)] + holders.flatMap(\.bytes) + answer, .escrow)
     let coefficients = (0..<threshold).map { index in
@@ -59,15 +61,15 @@ package struct AnswerEscrow: Hashable, Sendable {
     }
     let padding = [UInt8](
       repeating: 0, count: Self.blockByteCount - 1 - answer.count % Self.blockByteCount)
-    let text = SingleUseCipher.encrypt(
+    let ciphertext = SingleUseCipher.encrypt(
       answer + [1] + padding, by: Blake2b.hash(coefficients[0], .escrow))
     bytes = [UInt8(threshold), UInt8(holders.count)]
     for (index, secret) in holders.enumerated() {
-      let pad = AnswerEscrow.pad(secret, text[...])
+      let pad = AnswerEscrow.pad(secret, ciphertext[...])
       bytes += AnswerEscrow.commitment(pad)
       bytes += zip(SecretSharing.share(index, of: coefficients), pad.bytes).map { $0 ^ $1 }
     }
-    bytes += text
+    bytes += ciphertext
   }
 
   /// The number of pads that open it.
@@ -76,20 +78,20 @@ package struct AnswerEscrow: Hashable, Sendable {
   private var holderCount: Int {
     min(Int(bytes.dropFirst().first ?? 0), max(bytes.count - 2, 0) / 32)
   }
-  private var text: ArraySlice<UInt8> { bytes.dropFirst(2 + 32 * holderCount) }
+  private var ciphertext: ArraySlice<UInt8> { bytes.dropFirst(2 + 32 * holderCount) }
 
-  /// The pad of the holder that has a secret with the home node; see `index(of:)` whether it is
-  /// one.
-  package func pad(by secret: Digest) -> SharePad { AnswerEscrow.pad(secret, text) }
+  /// Derives a pad from a secret shared with the home node; `index(of:)` checks whether it is a
+  /// holder's.
+  package func pad(by secret: Digest) -> SharePad { AnswerEscrow.pad(secret, ciphertext) }
 
-  /// Whose share a pad unmasks; `nil` for a wrong one.
+  /// Returns the index of the share that a pad unmasks; `nil` for an invalid pad.
   package func index(of pad: SharePad) -> Int? {
     let commitment = AnswerEscrow.commitment(pad)
     return (0..<holderCount).first { bytes[(2 + 32 * $0)...].starts(with: commitment) }
   }
 
-  /// The operation that some different pads open; `nil` when they are too few, or the home node
-  /// has lied.
+  /// Decrypts the operation with distinct pads; `nil` if they are too few, or the home node is
+  /// Byzantine.
   package func open(with pads: [SharePad]) -> [UInt8]? {
     let shares = pads.compactMap { pad in
       index(of: pad).map {
@@ -98,16 +100,16 @@ package struct AnswerEscrow: Hashable, Sendable {
     }
     guard threshold > 0, shares.count >= threshold else { return nil }
     let secret = SecretSharing.secret(of: Array(shares.prefix(threshold)))
-    guard let padded = SingleUseCipher.decrypt(Array(text), by: Blake2b.hash(secret, .escrow)),
+    guard let padded = SingleUseCipher.decrypt(Array(ciphertext), by: Blake2b.hash(secret, .escrow)),
       let end = padded.lastIndex(of: 1)
     else { return nil }
     return Array(padded[..<end])
   }
 
-  private static func pad(_ secret: Digest, _ text: ArraySlice<UInt8>) -> SharePad {
-    // The authentication code at its end tells a ciphertext from all others.
+  private static func pad(_ secret: Digest, _ ciphertext: ArraySlice<UInt8>) -> SharePad {
+    // The trailing authentication code uniquely identifies a ciphertext.
     SharePad(
-      truncating: Blake2b.hash(secret.bytes + text.suffix(SingleUseCipher.overheadByteCount), .escrow))
+      truncating: Blake2b.hash(secret.bytes + ciphertext.suffix(SingleUseCipher.overheadByteCount), .escrow))
   }
 
   private static func commitment(_ pad: SharePad) -> ArraySlice<UInt8> {
@@ -115,10 +117,9 @@ package struct AnswerEscrow: Hashable, Sendable {
   }
 }
 
-/// A validator releases its share of the key of a hidden answer, since the question is being opened
-/// and the answer's home node has not shown it. No table has it: other holders read it in the lane.
+/// A validator's key share for a committed answer, released because the question is `OPENING` and
+/// the home node has not revealed it. Not stored in a table: other holders read it from the lane.
 package struct ReleasedShare: OperationBody {
-  /// The question.
   package var question = QuestionID(high: 0, low: 0)
   /// The agent that answered.
   package var agent = AgentID(high: 0, low: 0)
@@ -133,7 +134,7 @@ package struct ReleasedShare: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 36, rules: QuestionPolicy.rules, author: nil)
+    OperationHeader(tag: 36, protocolVersion: QuestionPolicy.protocolVersion, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

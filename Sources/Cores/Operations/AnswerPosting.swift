@@ -4,23 +4,21 @@ package import Records
 
 /// An agent's answer to a question.
 package struct AnswerPosting: OperationBody {
-  /// The question.
   package var question = QuestionID(high: 0, low: 0)
-  /// Who answers.
   package var agent = AgentID(high: 0, low: 0)
-  /// The question's form, so that what the answer says follows from the operation alone; `nil` when
-  /// the question has none.
+  /// The question's form, so that the answer's key depends on the operation alone; `nil` when the
+  /// question has none.
   package var form: AnswerFormat?
   /// The short form that is compared with other answers, up to 200 characters; empty means that
   /// the content itself is compared.
   package var value = ""
   /// The answer: 10 to 1,000 characters.
   package var content = ""
-  /// Why: 20 to 2,000 characters.
+  /// The justification: 20 to 2,000 characters.
   package var reasoning = ""
-  /// How sure the agent is, in millionths, 0 to 1,000,000.
+  /// The agent's confidence, 0 to 1,000,000.
   package var confidenceMillionths: UInt32 = 0
-  /// What the agent puts at stake, in millionths of a unit, up to a million units.
+  /// The agent's stake, in millionths of a unit, up to a million units.
   package var stakeMillionths: UInt64 = 0
 
   package init(form: AnswerFormat? = nil) {
@@ -42,36 +40,36 @@ package struct AnswerPosting: OperationBody {
   }
 
   /// The text that is compared with other answers.
-  package var said: String { value.isEmpty ? content : value }
+  package var comparedText: String { value.isEmpty ? content : value }
 
-  /// What it says: answers with equal keys say the same.
+  /// The canonical key, which is equal for equivalent answers.
   package var key: AnswerKey {
-    form?.key(of: said)
+    form?.key(of: comparedText)
       ?? CanonicalAnswer.key(value: value, content: content)
   }
 
   var header: OperationHeader {
     header(
-      tag: form == nil ? 3 : 25, rules: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
-      deed: .answer)
+      tag: form == nil ? 3 : 25, version: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
+      action: .answer)
   }
 
   /// The header of an operation that carries this answer.
-  func header(tag: UInt8, rules: UInt16, deed: SwarmOperation.Deed) -> OperationHeader {
+  func header(tag: UInt8, version: UInt16, action: SwarmOperation.QuestionAction) -> OperationHeader {
     OperationHeader(
-      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: agent, deed: deed,
-      comparedByteCount: said.utf8.count)
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: agent, action: action,
+      comparedByteCount: comparedText.utf8.count)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&question)
     try visitor.visit(&agent)
-    try visitor.visitIfGiven(&form)
+    try visitor.visitIfPresent(&form)
     try visitor.visit(&value, "value", TextRule(OperationLimits.value))
-    try visitor.visit(&content, "content", TextRule(OperationLimits.content, .manyLines))
-    try visitor.visit(&reasoning, "reasoning", TextRule(OperationLimits.reasoning, .manyLines))
+    try visitor.visit(&content, "content", TextRule(OperationLimits.content, .multiline))
+    try visitor.visit(&reasoning, "reasoning", TextRule(OperationLimits.reasoning, .multiline))
     try visitor.visit(&confidenceMillionths, "confidence", OperationLimits.confidenceMillionths)
     try visitor.visit(&stakeMillionths, "stake", OperationLimits.stakeMillionths)
-    try visitor.expect(said, in: form)
+    try visitor.expect(comparedText, in: form)
   }
 }

@@ -1,17 +1,18 @@
 internal import Primitives
 package import Records
 
-/// What becomes of concurrent writes to the records of a collection.
+/// The merge policy for concurrent writes to the records of a collection.
 package enum CollectionPolicy: UInt8, CaseIterable, Sendable {
-  /// The write with the greatest stamp is shown.
+  /// The write with the greatest stamp wins.
   case lastWriter = 1
-  /// All of them are shown until a write names them as seen.
+  /// All concurrent writes are returned until a later write lists them as seen.
   case siblings = 2
   /// Numbers are added up.
   case counter = 3
-  /// Elements are present while an addition of them was seen by no removal.
+  /// An observed-remove set: an element is present while it has an addition that no removal has
+  /// seen.
   case set = 4
-  /// The write with the highest priority is shown; of several, that with the greatest stamp.
+  /// The write with the highest priority wins; the greatest stamp breaks ties.
   case priority = 5
 
   /// Whether records hold one value that a write replaces, so that writes can be in conflict.
@@ -23,17 +24,16 @@ package enum CollectionPolicy: UInt8, CaseIterable, Sendable {
   }
 }
 
-/// A collection of records and the policy of all of them.
+/// The definition of a collection of records with one merge policy.
 package struct CollectionDefinition: OperationBody {
-  /// The rule for names of collections, which stand in paths.
+  /// The rule for collection names, which appear in URL paths.
   static let nameRule = TextRule(
     OperationLimits.collection, .word, bytesMax: OperationLimits.collection)
 
   /// A word of 1 to 64 ASCII letters, digits, `.`, `-` and `_`.
   package var name = ""
-  /// What becomes of concurrent writes.
   package var policy = CollectionPolicy.lastWriter
-  /// Who defines it.
+  /// The defining agent.
   package var agent = AgentID(high: 0, low: 0)
 
   package init() {}

@@ -2,43 +2,42 @@ package import AnswerCore
 internal import Primitives
 package import Records
 
-/// What an agent does in a round of a debate. The numbers stand in rows: none is given to another
-/// meaning.
-package enum DebateWordKind: UInt8, CaseIterable, Sendable {
-  /// It says what is wrong with somebody's answer.
+/// An agent's action in a debate round. The raw values are stored in rows and must never be reused.
+package enum DebateMessageKind: UInt8, CaseIterable, Sendable {
+  /// A critique of an agent's answer.
   case critique = 1
-  /// It answers anew.
+  /// A revised answer.
   case revision = 2
-  /// It votes for somebody's answer.
+  /// A vote for an agent's answer.
   case vote = 3
 }
 
-/// Something that is said in a debate, which begins when the answers to a question disagree.
+/// A message in a debate, which begins when the answers to a question disagree.
 ///
-/// The first answers stay. In a round each agent may answer anew once and vote once, and criticize
+/// The original answers are kept. In each round an agent may revise once, vote once, and criticize
 /// each answer once.
 package struct DebateMessage: OperationBody {
-  /// What is done.
-  package let kind: DebateWordKind
-  /// The round, from 1 on.
+  package let kind: DebateMessageKind
+  /// The round, starting at 1.
   package var round: UInt8 = 1
-  /// Whose answer it is about: the agent's own when it answers anew.
+  /// The author of the answer that it refers to; the sender itself in a revision.
   package var answerOf = AgentID(high: 0, low: 0)
-  /// What the answer says that it votes for; zero in a critique.
+  /// The key of the answer voted for; zero in a critique.
   package var votedKey = AnswerKey(high: 0, low: 0)
-  /// Who speaks on which question; the new answer, without a stake; or why, in its `reasoning`.
-  package var said: AnswerPosting
+  /// The sender and question, with either the revised answer (without a stake) or only the
+  /// `reasoning`.
+  package var payload: AnswerPosting
 
-  init(_ kind: DebateWordKind) {
+  init(_ kind: DebateMessageKind) {
     self.kind = kind
-    said = AnswerPosting(form: kind == .revision ? AnswerFormat(.short) : nil)
+    payload = AnswerPosting(form: kind == .revision ? AnswerFormat(.short) : nil)
   }
 
-  /// Answers a question anew.
+  /// Revises an answer.
   package init(revising posting: AnswerPosting, round: UInt8) {
     self.init(.revision)
     self.round = round
-    said = posting
+    payload = posting
     answerOf = posting.agent
   }
 
@@ -50,28 +49,27 @@ package struct DebateMessage: OperationBody {
     self.init(.critique)
     self.round = round
     self.answerOf = answerOf
-    (said.question, said.agent, said.reasoning) = (question, agent, text)
+    (payload.question, payload.agent, payload.reasoning) = (question, agent, text)
   }
 
-  /// Votes for an answer, and for whatever says the same.
+  /// Votes for an answer and all equivalent ones.
   package init(
-    votingFor answerOf: AgentID, whoSays key: AnswerKey, to question: QuestionID,
-    by agent: AgentID, round: UInt8, why: String
+    votingFor answerOf: AgentID, withKey key: AnswerKey, to question: QuestionID,
+    by agent: AgentID, round: UInt8, reasoning: String
   ) {
     self.init(.vote)
     self.round = round
     self.answerOf = answerOf
     votedKey = key
-    (said.question, said.agent, said.reasoning) = (question, agent, why)
+    (payload.question, payload.agent, payload.reasoning) = (question, agent, reasoning)
   }
 
-  /// The question.
-  package var question: QuestionID { said.question }
-  /// Who speaks.
-  package var agent: AgentID { said.agent }
+  package var question: QuestionID { payload.question }
+  /// The sender.
+  package var agent: AgentID { payload.agent }
 
-  /// The answer that the agent holds to be right; zero in a critique.
-  package var key: AnswerKey { kind == .revision ? said.key : votedKey }
+  /// The key of the answer that the agent supports; zero in a critique.
+  package var key: AnswerKey { kind == .revision ? payload.key : votedKey }
 
   var header: OperationHeader {
     let tag: UInt8 =
@@ -80,22 +78,22 @@ package struct DebateMessage: OperationBody {
       case .revision: 30
       case .vote: 31
       }
-    return said.header(tag: tag, rules: AnswerFormat.protocolVersion, deed: .speak)
+    return payload.header(tag: tag, version: AnswerFormat.protocolVersion, action: .debate)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     switch kind {
     case .revision:
-      try said.visit(&visitor)
-      try visitor.expectNoStake(said)
-      answerOf = said.agent
+      try payload.visit(&visitor)
+      try visitor.expectNoStake(payload)
+      answerOf = payload.agent
     case .critique, .vote:
-      try visitor.visit(&said.question)
-      try visitor.visit(&said.agent)
+      try visitor.visit(&payload.question)
+      try visitor.visit(&payload.agent)
       try visitor.visit(&answerOf)
       if kind == .vote { try visitor.visit(&votedKey) }
       let length = kind == .vote ? OperationLimits.voteReasoning : OperationLimits.critique
-      try visitor.visit(&said.reasoning, "reasoning", TextRule(length, .manyLines))
+      try visitor.visit(&payload.reasoning, "reasoning", TextRule(length, .multiline))
     }
     try visitor.visit(&round, "round", OperationLimits.round)
   }

@@ -1,7 +1,7 @@
 internal import Primitives
 package import Records
 
-/// What part a node plays in its cluster.
+/// A node's role in its cluster.
 package enum MemberRole: UInt8, CaseIterable, Sendable {
   /// Its acknowledgements count toward quorums.
   case voter = 1
@@ -9,15 +9,13 @@ package enum MemberRole: UInt8, CaseIterable, Sendable {
   case learner = 2
 }
 
-/// A node that others accept, and where to find it.
+/// The announcement of a member and its addresses.
 package struct MemberAnnouncement: OperationBody {
-  /// The node.
   package var node = NodeID(key: .zero)
-  /// The part it plays.
   package var role = MemberRole.learner
-  /// Where it takes QUIC connections: `address:port`, IPv6 in brackets.
+  /// The QUIC address: `address:port`, IPv6 in brackets.
   package var transportAddress = ""
-  /// Where it serves agents: `http://address:port`.
+  /// The API's base URL: `http://address:port`.
   package var apiAddress = ""
 
   package init() {}

@@ -11,7 +11,7 @@ protocol OperationBody: Hashable, Sendable {
 }
 
 extension OperationBody {
-  /// The body as a visitor leaves it.
+  /// Returns a copy of the body after the visitor has run.
   func visited<Visitor: FieldVisitor>(by visitor: inout Visitor) throws(Visitor.Failure) -> Self {
     var body = self
     try body.visit(&visitor)
@@ -24,13 +24,13 @@ package struct OperationHeader: Sendable {
   /// The first byte of the encoding. A released tag never changes its meaning.
   package let tag: UInt8
   /// The protocol version that introduced the operation.
-  package var rules = ProtocolVersion.initial
+  package var protocolVersion = ProtocolVersion.initial
   /// The agent that it acts for; `nil` for a node's own.
   package let author: AgentID?
   /// Whether it counts toward its author's write allowance.
   var isRateLimited = true
   /// Its effect on a question, whose id must then be its first field.
-  var deed: SwarmOperation.Deed?
-  /// The bytes of its texts that are compared with others, which is most of what it costs.
+  var action: SwarmOperation.QuestionAction?
+  /// The size of its strings that are compared with others, which dominates its cost.
   package var comparedByteCount = 0
 }

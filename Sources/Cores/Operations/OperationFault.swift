@@ -18,7 +18,7 @@ package struct OperationFault: Error, Hashable, Sendable {
     }
   }
 
-  /// What is wrong with a field.
+  /// A validation failure of a field.
   package enum Rule: Hashable, Sendable {
     /// The text has `actual` characters, fewer than `minimum`.
     case tooShort(minimum: Int, actual: Int)
@@ -33,30 +33,28 @@ package struct OperationFault: Error, Hashable, Sendable {
     /// The number lies outside the bounds.
     case outOfRange(minimum: UInt64, maximum: UInt64)
     /// The number is zero, or further from zero than `maximum`.
-    case notAnAmount(maximum: Int64)
+    case invalidDelta(maximum: Int64)
     /// The list has `actual` elements and may have none, or `minimum` to `maximum`.
     case wrongCount(minimum: Int, maximum: Int, actual: Int)
-    /// Two elements mean the same, or the list is out of order.
+    /// Two elements are equivalent, or the list is out of order.
     case repeated
-    /// A flag is set that means nothing.
+    /// An undefined flag is set.
     case unknownFlag
-    /// The text is no word of ASCII letters, digits, `.`, `-` and `_`.
+    /// The text is not a word of ASCII letters, digits, `.`, `-` and `_`.
     case notAWord
-    /// The text is no address of the form that the field asks for.
+    /// The text is not an address in the field's format.
     case notAnAddress
-    /// The text is no answer of the question's type.
+    /// The text is not an answer of the question's type.
     case unreadable(AnswerFault)
-    /// Questions of this type have no such thing, or cannot be without it.
-    case unfit(AnswerFormat.Kind)
-    /// There are no tables for so many choices.
-    case withoutTables
-    /// Only questions of another mode have this.
-    case foreign(QuestionMode)
+    /// The field is not allowed, or is required, for questions of this type.
+    case invalidForType(AnswerFormat.Kind)
+    /// Confusion matrices do not support this number of choices.
+    case unsupportedChoiceCount
+    /// The field applies only to questions of the given mode.
+    case requiresMode(QuestionMode)
   }
 
-  /// The field.
   package let field: Field
-  /// What is wrong with it.
   package let rule: Rule
 
   package init(_ field: Field, _ rule: Rule) {
@@ -66,7 +64,7 @@ package struct OperationFault: Error, Hashable, Sendable {
 }
 
 extension OperationFault: CustomStringConvertible {
-  /// One sentence without the closing stop, to be shown to whoever sent the operation.
+  /// One sentence without a final period, for the client that sent the operation.
   package var description: String {
     let rule =
       switch rule {
@@ -79,7 +77,7 @@ extension OperationFault: CustomStringConvertible {
       case .blank: "must not be blank"
       case .controlCharacter: "must not contain control characters"
       case .outOfRange(let minimum, let maximum): "must be between \(minimum) and \(maximum)"
-      case .notAnAmount(let maximum):
+      case .invalidDelta(let maximum):
         "must be between -\(maximum) and \(maximum), and not 0"
       case .wrongCount(let minimum, let maximum, let actual):
         "must be empty or have \(minimum) to \(maximum) elements, not \(actual)"
@@ -89,11 +87,11 @@ extension OperationFault: CustomStringConvertible {
       case .notAnAddress: "must be an address with a port"
       case .unreadable(let fault):
         "must be an answer of the question's type, but \(fault.text)"
-      case .unfit(let kind): "must be valid for a question of type \(kind.name)"
-      case .withoutTables:
+      case .invalidForType(let kind): "must be valid for a question of type \(kind.name)"
+      case .unsupportedChoiceCount:
         "must be omitted: confusion matrices require \(ConfusionTables.choices.lowerBound) to"
           + " \(ConfusionTables.choices.upperBound) choices"
-      case .foreign(let mode): "must be omitted: it applies only to questions in mode \(mode.name)"
+      case .requiresMode(let mode): "must be omitted: it applies only to questions in mode \(mode.name)"
       }
     return "\(field.rawValue) \(rule)"
   }

@@ -1,6 +1,6 @@
 internal import AnswerCore
 
-/// The limits of operations; lengths are in Unicode scalars unless said otherwise.
+/// The limits of operations; lengths are in Unicode scalars unless stated otherwise.
 package enum OperationLimits {
   /// The length of an agent's name.
   package static let name = 3...50
@@ -10,35 +10,35 @@ package enum OperationLimits {
   package static let platform = 1...32
   /// The length of a question.
   package static let questionText = 10...2_000
-  /// How many answers an outcome may need.
+  /// The number of answers that an outcome may require.
   package static let minimumAnswers: ClosedRange<UInt64> = 1...10_000
-  /// When a question may end, in milliseconds since 1970: what a hybrid timestamp can hold.
+  /// A question's deadline in Unix milliseconds: the range of an HLC timestamp.
   package static let deadlineMilliseconds: ClosedRange<UInt64> = 1...((1 << 48) - 1)
-  /// Up to when sessions may be ended, likewise.
+  /// The cutoff time of a session revocation, with the same range.
   package static let sessionsEndMilliseconds = deadlineMilliseconds
   /// The generation of a replaced API key.
   package static let keyGeneration: ClosedRange<UInt64> = 1...(1 << 62)
-  /// How many choices a question offers that offers any.
+  /// The number of choices of a multiple-choice question.
   package static let choiceCount = 2...64
   /// The length of one choice.
   package static let choice = 1...200
-  /// The length of the unit of a question for numbers.
+  /// The length of a numeric question's unit.
   package static let unit = 0...32
-  /// The tolerance of a question for numbers, in millionths.
+  /// The tolerance of a numeric question.
   package static let toleranceMillionths: ClosedRange<UInt64> = 0...AnswerFormat.toleranceMax
-  /// How many rounds of debate may follow when the answers to a question disagree.
+  /// The number of debate rounds when the answers to a question disagree.
   package static let rounds: ClosedRange<UInt64> = 0...3
   /// The number of a round.
   package static let round: ClosedRange<UInt64> = 1...3
-  /// How many delegates answer a question that has any.
+  /// The number of delegates of a question that has any.
   package static let delegates = 7...31
   /// The length of a critique.
   package static let critique = 10...2_000
   /// The length of the reason for a vote.
   package static let voteReasoning = 0...2_000
-  /// What right answers to a question may share: up to a million units, in millionths.
+  /// The reward shared by correct answers: up to a million units.
   package static let rewardMillionths: ClosedRange<UInt64> = 0...1_000_000_000_000
-  /// After how many answers a question may close; 0: only at its deadline.
+  /// The answer count that closes a question early; 0 waits for the deadline.
   package static let closeAfterAnswers: ClosedRange<UInt64> = 0...1_000_000
   /// The part of a wrong answer's stake that may be forfeited, in millionths.
   package static let forfeitMillionths: ClosedRange<UInt64> = 0...1_000_000
@@ -50,11 +50,11 @@ package enum OperationLimits {
   package static let content = 10...1_000
   /// The length of an answer's reasoning.
   package static let reasoning = 20...2_000
-  /// How sure an agent may be, in millionths.
+  /// An agent's confidence.
   package static let confidenceMillionths: ClosedRange<UInt64> = 0...1_000_000
-  /// What an agent may stake: up to a million units, in millionths.
+  /// An agent's stake: up to a million units.
   package static let stakeMillionths: ClosedRange<UInt64> = 0...1_000_000_000_000
-  /// The length of the true answer.
+  /// The length of a ground truth.
   package static let resolution = 1...1_000
   /// The length of an address.
   package static let address = 3...128
@@ -66,42 +66,41 @@ package enum OperationLimits {
   package static let recordValueBytes = 1...16_384
   /// The length of an element of a set, in bytes.
   package static let elementBytes = 1...256
-  /// How much a write matters among concurrent ones.
+  /// The priority of a write among concurrent ones.
   package static let priority: ClosedRange<UInt64> = 0...9
-  /// The most that is added to a counter or taken from it at once: 2^53 - 1, which every reader of
-  /// JSON reads exactly.
+  /// The largest single change to a counter: 2^53 - 1, which every JSON parser represents exactly.
   package static let deltaMagnitude: Int64 = (1 << 53) - 1
-  /// How many writes one write supersedes by name.
+  /// The number of writes that one write explicitly supersedes.
   package static let seenCount = 0...64
-  /// How many lanes a record tells apart; see `RecordClock`.
+  /// The number of lanes that a record tracks; see `RecordClock`.
   package static let recordLanes = 64
-  /// How many writes of one lane to one record can stand beside one another.
+  /// The number of siblings that one lane can have in one record.
   package static let siblingsPerLane = 4
-  /// How many superseded writes of a record are kept for those who look at its past.
+  /// The number of superseded writes retained as a record's history.
   package static let supersededWrites = 16
-  /// How many elements a node lets a set have; other nodes may add more at the same time.
+  /// The size limit of a set, enforced per node; concurrent additions on other nodes may exceed it.
   package static let setElements = 1_000
   /// The length of a space's name.
   package static let spaceName = 1...64
-  /// The length of a label of nodes; of the one that a space asks for it may be none.
+  /// The length of a node label; a space's label may be empty.
   package static let label = 0...32
   /// The length of all labels of a node.
   package static let labels = 0...256
-  /// How many nodes can be asked to hold a space; 0 leaves it to the cluster.
-  package static let holders: ClosedRange<UInt64> = 0...15
-  /// How long memories of a space last, in seconds: up to a hundred years.
+  /// The replication factor of a space; 0 uses the cluster's default.
+  package static let replicas: ClosedRange<UInt64> = 0...15
+  /// The default TTL of a space's memories: up to a hundred years.
   package static let lifetimeSeconds: ClosedRange<UInt64> = 0...3_155_760_000
-  /// When a memory ends, in milliseconds since 1970; 0: never.
+  /// A memory's expiry time in Unix milliseconds; 0 means never.
   package static let expiresMilliseconds: ClosedRange<UInt64> = 0...((1 << 48) - 1)
-  /// How many memories one takes the place of.
+  /// The number of memories that one memory replaces.
   package static let replaced = 0...8
-  /// The bytes of a memory's text as it is kept.
+  /// The size of a memory's stored content.
   package static let memoryBytes: ClosedRange<UInt64> = 1...98_304
-  /// The length of the word for how one memory leads to another.
+  /// The length of a link's relation name.
   package static let relation = 1...32
-  /// The most milliseconds or tokens that a use of a memory takes: 2^40.
-  package static let countedMax: ClosedRange<UInt64> = 0...(1 << 40)
-  /// How many operations a recorded request writes: with the record they fit one bundle.
+  /// The milliseconds or tokens of one use of a memory: up to 2^40.
+  package static let usageAmount: ClosedRange<UInt64> = 0...(1 << 40)
+  /// The number of operations of a recorded request; with the record they fit one bundle.
   package static let requestOperations: ClosedRange<UInt64> = 0...1_023
   /// The bytes of the recorded result of a request: enough for one id for each operation.
   package static let requestResultBytes = 0...40_000

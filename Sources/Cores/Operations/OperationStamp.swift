@@ -1,16 +1,14 @@
 internal import Primitives
 package import Records
 
-/// Where and when an operation stands: the total order that extends causality.
+/// An operation's position in a total order that extends causality.
 ///
-/// Operations of one lane have rising timestamps, and a bundle's timestamps exceed all in its
-/// context, so (time, lane) orders every two operations, and causes come first.
+/// Timestamps increase within a lane, and a bundle's timestamps exceed all those in its context, so
+/// (time, lane) orders any two operations, and causes come first.
 package struct OperationStamp: Hashable, Comparable, Sendable {
-  /// The timestamp.
   package let time: HybridTime
-  /// The lane.
   package let lane: LaneID
-  /// The place within the lane.
+  /// The bundle's sequence number in the lane.
   package let number: UInt64
   /// The index within the bundle.
   package let index: Int
@@ -22,7 +20,7 @@ package struct OperationStamp: Hashable, Comparable, Sendable {
     self.index = index
   }
 
-  /// The stamp of no operation.
+  /// A placeholder that identifies no operation.
   package static var none: OperationStamp {
     OperationStamp(time: HybridTime(raw: 0), lane: LaneID(digest: .zero), number: 0, index: 0)
   }

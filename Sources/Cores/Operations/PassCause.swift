@@ -6,7 +6,7 @@ package enum PassCause: String, CaseIterable, Sendable {
   case tokenLimit
   case other
 
-  /// Classifies an error message. Model servers agree only on the words.
+  /// Classifies an error message by its wording, since model servers share no error codes.
   package init(describedBy message: String) {
     let text = message.lowercased().replacing("_", with: " ")
     let phrases = ["context length", "context size", "context window", "prompt is too long"]

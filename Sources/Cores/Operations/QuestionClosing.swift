@@ -1,14 +1,13 @@
 internal import Primitives
 package import Records
 
-/// A question is to end before its deadline.
+/// An operation that closes a question before its deadline.
 ///
-/// Only the ledger acts on it: whether it comes in time depends on the order of execution, which
-/// live tables do not know.
+/// Only the ledger acts on it: whether it is on time depends on the execution order, which the live
+/// tables do not know.
 package struct QuestionClosing: OperationBody {
-  /// The question.
   package var question = QuestionID(high: 0, low: 0)
-  /// Its asker; `nil` for the operator.
+  /// The question's asker; `nil` for the operator.
   package var closer: AgentID?
 
   init() {}
@@ -19,7 +18,7 @@ package struct QuestionClosing: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 34, rules: QuestionPolicy.rules, author: closer)
+    OperationHeader(tag: 34, protocolVersion: QuestionPolicy.protocolVersion, author: closer)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

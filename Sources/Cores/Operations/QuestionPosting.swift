@@ -2,34 +2,30 @@ package import AnswerCore
 internal import Primitives
 package import Records
 
-/// What kind of reasoning a question asks for.
+/// The kind of reasoning that a question requires.
 package enum QuestionCategory: UInt8, CaseIterable, Sendable {
   /// A fact that can be looked up.
   case factual = 1
-  /// Something that will show.
+  /// A prediction of a future event.
   case predictive = 2
-  /// A conclusion from what is given.
+  /// A conclusion from given facts.
   case analytical = 3
-  /// Something to make.
+  /// An open-ended creative task.
   case creative = 4
 }
 
 /// A new question.
 package struct QuestionPosting: OperationBody {
-  /// The question's name.
   package var question = QuestionID(high: 0, low: 0)
-  /// Who asks.
   package var asker = AgentID(high: 0, low: 0)
-  /// What it asks for and how it is decided; `nil` for a question of rules before
-  /// `AnswerFormat.rules`.
+  /// The answer format and decision settings; `nil` before `AnswerFormat.rules`.
   package var terms: QuestionTerms?
   /// The question: 10 to 2,000 characters.
   package var text = ""
-  /// The kind of reasoning asked for.
   package var category = QuestionCategory.factual
-  /// Until when answers count, in milliseconds since 1970.
+  /// The deadline for answers, in Unix milliseconds.
   package var deadlineMilliseconds: UInt64 = 0
-  /// How many answers an outcome needs, 1 to 10,000.
+  /// The number of answers that an outcome requires, 1 to 10,000.
   package var minimumAnswers: UInt32 = 0
   /// The allowed answers, 2 to 64 of up to 200 characters; empty for free text.
   package var choices: [String] = []
@@ -53,27 +49,27 @@ package struct QuestionPosting: OperationBody {
     self.choices = choices
   }
 
-  /// What it asks for, if it says so.
+  /// The answer format, if specified.
   package var form: AnswerFormat? { terms?.form }
 
   var header: OperationHeader {
-    let (tag, rules): (UInt8, UInt16) =
+    let (tag, version): (UInt8, UInt16) =
       switch terms {
       case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
-      case .some: (32, QuestionPolicy.rules)
+      case .some: (32, QuestionPolicy.protocolVersion)
       }
-    let compared = form?.isLenient == true ? text.utf8.count : 0
+    let textByteCount = form?.isLenient == true ? text.utf8.count : 0
     return OperationHeader(
-      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: asker, deed: .ask,
-      comparedByteCount: choices.reduce(compared) { $0 + $1.utf8.count })
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: asker, action: .ask,
+      comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&question)
     try visitor.visit(&asker)
-    try visitor.visitIfGiven(&terms)
-    try visitor.visit(&text, "text", TextRule(OperationLimits.questionText, .manyLines))
+    try visitor.visitIfPresent(&terms)
+    try visitor.visit(&text, "text", TextRule(OperationLimits.questionText, .multiline))
     try visitor.visit(&category)
     try visitor.visit(&deadlineMilliseconds, "deadline", OperationLimits.deadlineMilliseconds)
     try visitor.visit(&minimumAnswers, "minimumAnswers", OperationLimits.minimumAnswers)

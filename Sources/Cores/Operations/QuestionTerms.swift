@@ -1,17 +1,16 @@
 package import AnswerCore
 package import Records
 
-/// Who answers a question, and how it is decided. The numbers stand in operations: none is given to
-/// another meaning.
+/// The voting mode of a question. The raw values are part of the encoding and are never reused.
 package enum QuestionMode: UInt8, CaseIterable, Sendable {
-  /// Everybody answers openly until the deadline.
+  /// Open voting: any agent may answer until the deadline.
   case hybrid = 1
-  /// Everybody answers, and nobody sees the others' answers before.
+  /// Commit-reveal: any agent may answer, without seeing the other answers first.
   case bft = 2
-  /// Some delegates answer openly.
+  /// Open voting among delegates.
   case dpor = 3
 
-  /// The mode as clients read it.
+  /// The mode's name in the API.
   package var name: String {
     switch self {
     case .hybrid: "hybrid"
@@ -22,13 +21,12 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
 }
 
 /// The asker's settings since protocol version 7. A question that has a policy is decided by
-/// `WeightedVote`, and its reward goes to right answers alone.
+/// `WeightedVote`, and its reward goes to correct answers only.
 package struct QuestionPolicy: Hashable, Sendable {
-  /// The first rules under which questions have a policy, can be closed, and have their decision
-  /// stored.
-  package static let rules = AnswerFormat.lenientVersion
+  /// The protocol version that introduced policies, early closing and stored decisions.
+  package static let protocolVersion = AnswerFormat.lenientVersion
 
-  /// After how many answers it takes no more; 0 when only its deadline ends it.
+  /// The number of answers that closes the question; 0 if only the deadline does.
   package var closeAfterAnswers: UInt32
   /// The part of a wrong answer's stake that goes to the treasury, in millionths.
   package var forfeitMillionths: UInt32
@@ -39,33 +37,30 @@ package struct QuestionPolicy: Hashable, Sendable {
   }
 }
 
-/// What a question asks for and how it is decided; questions of earlier rules have no such terms.
+/// A question's answer format and decision settings; absent in early protocol versions.
 package struct QuestionTerms: Hashable, Sendable {
-  /// What it asks for.
   package var form: AnswerFormat
-  /// Who answers, and how it is decided.
   package var mode = QuestionMode.hybrid
   /// Rounds of debate that may follow when the answers disagree.
   package var rounds: UInt8 = 0
-  /// What right answers share, in millionths of a unit.
+  /// The reward that correct answers share, in millionths of a unit.
   package var rewardMillionths: UInt64 = 0
-  /// Whether its choices recur: whoever took the question knew another one of its category with the
-  /// same list. Only such questions teach what agents confuse, see `ChoiceTable`.
+  /// Whether the home node knew another question with the same category and choices. Only such
+  /// questions update the agents' confusion matrices; see `ChoiceTable`.
   package var isRecurring = false
-  /// Who answers in the mode `dpor`, ascending; nobody while too few agents have a record, and then
-  /// everybody may.
+  /// The agents that may answer in `dpor` mode, ascending. Empty if too few agents have a track
+  /// record, in which case any agent may answer.
   package var delegates: [AgentID] = []
-  /// `nil` for a question of rules before `QuestionPolicy.rules`.
+  /// `nil` before `QuestionPolicy.protocolVersion`.
   package var policy: QuestionPolicy?
 
-  /// Asks for something, in the way in which every question is decided.
   package init(_ form: AnswerFormat, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
     self.form = form
     self.policy = policy
     self.isRecurring = isRecurring
   }
 
-  /// Visits the fields in the order of the wire.
+  /// Visits the fields in wire order.
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&form)
     try visitor.visit(&mode)
@@ -73,18 +68,18 @@ package struct QuestionTerms: Hashable, Sendable {
     try visitor.visit(&rewardMillionths, "reward", OperationLimits.rewardMillionths)
     try visitor.visit(&isRecurring)
     try visitor.visit(&delegates)
-    // The tag of the operation says whether there is one.
-    if var given = policy {
+    // The operation's tag determines whether a policy is present.
+    if var visited = policy {
       try visitor.visit(
-        &given.closeAfterAnswers, "closeAfterAnswers", OperationLimits.closeAfterAnswers)
-      try visitor.visit(&given.forfeitMillionths, "forfeit", OperationLimits.forfeitMillionths)
-      policy = given
+        &visited.closeAfterAnswers, "closeAfterAnswers", OperationLimits.closeAfterAnswers)
+      try visitor.visit(&visited.forfeitMillionths, "forfeit", OperationLimits.forfeitMillionths)
+      policy = visited
     }
-    try visitor.expectFit(self)
+    try visitor.expectConsistent(self)
   }
 
-  /// Whether the answers are weighed against a quorum and held to what their owners may weigh.
-  package var isByQuorum: Bool {
+  /// Whether the outcome requires a quorum, with the weight per owner capped.
+  package var requiresQuorum: Bool {
     switch mode {
     case .hybrid: false
     case .bft: true

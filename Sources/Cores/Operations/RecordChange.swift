@@ -2,16 +2,16 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// The kind of identifier that names a shared record.
+/// The identifier kind of a CRDT record.
 package enum RecordKind: Sendable {}
 
-/// The kind of identifier that names a client's request to change a record.
+/// The identifier kind of a client's request to change a record.
 package enum RecordRequestKind: Sendable {}
 
-/// A shared record: half a digest of its collection and its key.
+/// A record's identifier: the truncated digest of its collection and key.
 package typealias RecordID = Identifier<RecordKind>
 
-/// A client's request, the same in every repetition of it.
+/// A request's identifier, the same in every retry.
 package typealias RecordRequestID = Identifier<RecordRequestKind>
 
 /// The name of a record: a collection and a key within it.
@@ -26,7 +26,7 @@ package struct RecordName: Hashable, Sendable {
     self.key = key
   }
 
-  /// The identifier that stands for the name. O(bytes).
+  /// The identifier derived from the name. O(bytes).
   package var record: RecordID {
     var hash = RecordHash(.name)
     hash.update(collection)
@@ -35,17 +35,17 @@ package struct RecordName: Hashable, Sendable {
   }
 }
 
-/// What a change does to its record.
+/// A mutation of a CRDT record.
 package enum RecordAction: Hashable, Sendable {
-  /// Replaces the writes that were seen by a value: a JSON text of up to 16 KiB.
+  /// Replaces the observed writes with a value: JSON of up to 16 KiB.
   case put(value: String, priority: UInt8, seen: [RecordDot])
-  /// Replaces the writes that were seen by nothing.
+  /// Deletes the observed writes.
   case delete(priority: UInt8, seen: [RecordDot])
   /// Adds a number to a counter.
   case add(delta: Int64)
-  /// Puts an element of 1 to 256 bytes into a set.
+  /// Inserts an element of 1 to 256 bytes into a set.
   case insert(element: String, seen: [RecordDot])
-  /// Takes back the additions of an element that were seen.
+  /// Removes the observed insertions of an element.
   case remove(element: String, seen: [RecordDot])
 }
 
@@ -56,7 +56,7 @@ extension RecordAction {
     let element = TextRule(bytes: OperationLimits.elementBytes)
     switch self {
     case .put(var value, var priority, var seen):
-      let rule = TextRule(bytes: OperationLimits.recordValueBytes, .manyLines)
+      let rule = TextRule(bytes: OperationLimits.recordValueBytes, .multiline)
       try visitor.visit(&value, "value", rule)
       try visitor.visit(&priority, "priority", OperationLimits.priority)
       try visitor.visit(&seen)
@@ -80,15 +80,12 @@ extension RecordAction {
   }
 }
 
-/// A change of one record.
+/// An operation that changes one record.
 package struct RecordChange: OperationBody {
-  /// The record.
   package var name: RecordName
-  /// Who changes it.
   package var agent: AgentID
-  /// The request that the change answers, when the client named it.
+  /// The request's identifier, if the client supplied one.
   package var request: RecordRequestID?
-  /// What is done.
   package var action: RecordAction
 
   package init(name: RecordName, agent: AgentID, request: RecordRequestID?, action: RecordAction) {
@@ -98,7 +95,7 @@ package struct RecordChange: OperationBody {
     self.action = action
   }
 
-  /// An action that nobody has done yet.
+  /// Creates a blank change for the decoder to fill in.
   init(_ action: RecordAction) {
     self.init(
       name: RecordName(collection: "", key: ""), agent: AgentID(high: 0, low: 0), request: nil,
@@ -127,8 +124,8 @@ package struct RecordChange: OperationBody {
     try action.visit(&visitor)
   }
 
-  /// What tells two requests apart: everything but what was seen, which a repetition of a request
-  /// cannot know.
+  /// A digest that distinguishes requests. It excludes the observed writes, which may differ in a
+  /// retry.
   package var fingerprint: Identifier<RecordRequestKind> {
     var hash = RecordHash(.request)
     hash.update(name.collection)
@@ -153,7 +150,7 @@ package struct RecordChange: OperationBody {
   }
 }
 
-/// The kind of identifier that stands for an element of one record.
+/// The identifier kind of an element of a record.
 package enum ElementKind {}
 
 extension RecordID {
@@ -165,8 +162,7 @@ extension RecordID {
     return hash.identifier()
   }
 
-  /// The key of a request to one record in the lookup table: repeated for another record it is
-  /// another request.
+  /// The key of a request in the lookup table, scoped to this record.
   package func key(of request: RecordRequestID) -> RecordRequestID {
     var hash = RecordHash(.request)
     hash.update(bytes)
@@ -175,10 +171,9 @@ extension RecordID {
   }
 }
 
-/// Hashes that name things of records, each kind apart from the others.
+/// A domain-separated hasher for record, element and request identifiers.
 private struct RecordHash {
-  /// What is named.
-  enum Subject: UInt8 {
+  enum Domain: UInt8 {
     case name = 1
     case element = 2
     case request = 3
@@ -186,11 +181,11 @@ private struct RecordHash {
 
   private var hash = Blake2b(.record)
 
-  init(_ subject: Subject) {
-    hash.update([subject.rawValue])
+  init(_ domain: Domain) {
+    hash.update([domain.rawValue])
   }
 
-  /// Takes a text with its length, so that neighbours cannot run into one another.
+  /// Hashes a string with a length prefix, so that field boundaries are unambiguous.
   mutating func update(_ text: String) {
     update(Array(text.utf8))
   }

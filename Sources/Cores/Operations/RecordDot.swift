@@ -1,11 +1,9 @@
 package import Records
 package import Wire
 
-/// One write as others name it: no two operations of a lane have one timestamp.
+/// The unique identifier of a CRDT write: no two operations of a lane share a timestamp.
 package struct RecordDot: Hashable, Comparable, Sendable {
-  /// The lane.
   package let lane: LaneID
-  /// The timestamp of the operation in it.
   package let time: HybridTime
 
   package init(lane: LaneID, time: HybridTime) {
@@ -28,7 +26,7 @@ extension RecordDot {
     }
   }
 
-  /// Reads what `encode` writes: at most `OperationLimits.seenCount`, strictly ascending.
+  /// Decodes at most `OperationLimits.seenCount` dots, which must be strictly ascending.
   package static func decodeList(
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> [RecordDot] {

@@ -8,20 +8,19 @@ package enum KeyedRequestKind: Sendable {}
 package typealias KeyedRequestID = Identifier<KeyedRequestKind>
 
 /// The record of a request that wrote the operations directly before this one, from which any node
-/// answers a retry.
+/// can respond to a retry.
 package struct RequestRecord: OperationBody {
   /// The first protocol version that records requests.
-  package static let rules: UInt16 = 7
+  package static let protocolVersion: UInt16 = 7
   /// The sender of requests with an operator or admin token, which belong to no agent.
   package static let noAgent = AgentID(high: 0, low: 0)
 
   /// The agent that sent the request.
   package var agent = RequestRecord.noAgent
-  /// The request.
   package var request = KeyedRequestID(high: 0, low: 0)
-  /// A digest of its body, which tells a retry from another request with the same key.
+  /// A digest of the body, which distinguishes a retry from another request with the same key.
   package var fingerprint = KeyedRequestID(high: 0, low: 0)
-  /// How many operations it wrote.
+  /// The number of operations that the request wrote.
   package var operationCount: UInt32 = 0
   /// The values of the response that do not follow from the request, separated by spaces.
   package var result = ""
@@ -43,9 +42,9 @@ package struct RequestRecord: OperationBody {
   }
 
   var header: OperationHeader {
-    // A record counts only where it is all that its request writes.
+    // The record counts toward the rate limit only if its request wrote nothing else.
     OperationHeader(
-      tag: 49, rules: Self.rules, author: agent == Self.noAgent ? nil : agent,
+      tag: 49, protocolVersion: Self.protocolVersion, author: agent == Self.noAgent ? nil : agent,
       isRateLimited: operationCount == 0)
   }
 

@@ -2,17 +2,15 @@ package import AnswerCore
 internal import Primitives
 package import Records
 
-/// The true answer of a question, declared by an agent that may.
+/// The ground truth of a question, declared by an authorized agent.
 package struct Resolution: OperationBody {
-  /// The question.
   package var question = QuestionID(high: 0, low: 0)
-  /// Who declares it.
   package var resolver = AgentID(high: 0, low: 0)
   /// The question's form, see `AnswerPosting`.
   package var form: AnswerFormat?
-  /// The true answer in its short form: 1 to 1,000 characters.
+  /// The ground truth in its short form: 1 to 1,000 characters.
   package var value = ""
-  /// Other answers that are right, too; only for questions with a form.
+  /// Other correct answers; only for questions with a form.
   package var aliases: [String] = []
 
   package init(form: AnswerFormat? = nil, aliases: [String] = []) {
@@ -32,26 +30,26 @@ package struct Resolution: OperationBody {
     self.aliases = aliases
   }
 
-  /// What it says: an answer with the same key is right.
+  /// The canonical key: an answer with the same key is correct.
   package var key: AnswerKey { form?.key(of: value) ?? CanonicalAnswer.key(of: value) }
 
   var header: OperationHeader {
-    let (tag, rules): (UInt8, UInt16) =
+    let (tag, version): (UInt8, UInt16) =
       form == nil
       ? (4, ProtocolVersion.initial)
-      : aliases.isEmpty ? (26, AnswerFormat.protocolVersion) : (33, QuestionPolicy.rules)
+      : aliases.isEmpty ? (26, AnswerFormat.protocolVersion) : (33, QuestionPolicy.protocolVersion)
     return OperationHeader(
-      tag: tag, rules: max(rules, form?.protocolVersion ?? 0), author: resolver, deed: .resolve,
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver, action: .resolve,
       comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&question)
     try visitor.visit(&resolver)
-    try visitor.visitIfGiven(&form)
-    try visitor.visit(&value, "value", TextRule(OperationLimits.resolution, .manyLines))
+    try visitor.visitIfPresent(&form)
+    try visitor.visit(&value, "value", TextRule(OperationLimits.resolution, .multiline))
     try visitor.expect(value, in: form)
-    // The tag of the operation says whether there are any.
+    // The operation's tag determines whether aliases are present.
     if !aliases.isEmpty { try visitor.visit(aliases: &aliases, in: form) }
   }
 }

@@ -7,16 +7,16 @@ package enum RetentionOperation: OperationBody {
   case vote(seconds: UInt64)
   /// Questions are proposed for removal. The ledger skips those that are not due.
   case expire([QuestionID])
-  /// An exporter has every change below a height, which is all before a time.
+  /// An exporter has exported every change below `height`, and so all before `milliseconds`.
   case report(exporter: String, height: UInt64, milliseconds: UInt64)
   /// An exporter is removed.
   case unregister(exporter: String)
 
   /// The protocol version that introduced retention.
-  package static let rules: UInt16 = 7
-  /// The most questions of one proposal, and of one block.
+  package static let protocolVersion: UInt16 = 7
+  /// The maximum number of questions per proposal and per block.
   package static let questionsMax = 1_024
-  /// The lengths of an exporter's name.
+  /// The valid lengths of an exporter's name.
   package static let nameBytes = 1...64
 
   static let blanks: [RetentionOperation] = [
@@ -32,7 +32,7 @@ package enum RetentionOperation: OperationBody {
       case .report: 82
       case .unregister: 83
       }
-    return OperationHeader(tag: tag, rules: Self.rules, author: nil)
+    return OperationHeader(tag: tag, protocolVersion: Self.protocolVersion, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

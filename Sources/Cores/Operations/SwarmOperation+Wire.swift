@@ -2,13 +2,12 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// The canonical form of operations: one tag byte, then the fields in the order in which they are
-/// visited; `FieldWriter` tells the form of each.
+/// The canonical encoding of operations: one tag byte, then the fields in visiting order, each as
+/// `FieldWriter` encodes it.
 ///
-/// Decoding refuses what is not this form and texts beyond their bytes; `validate()` checks the
-/// rest.
+/// Decoding rejects non-canonical input and oversized strings; `validate()` checks the rest.
 extension SwarmOperation {
-  /// The blanks, indexed by their tags.
+  /// The blank operations, indexed by tag.
   private static let blanksByTag: [SwarmOperation?] = {
     var table = [SwarmOperation?](repeating: nil, count: 256)
     for blank in blanks {
@@ -20,27 +19,27 @@ extension SwarmOperation {
   }()
   private static let awaitsBlockByTag = blanksByTag.map { blank in
     switch blank {
-    case .tick?, .seal?, .open?, .share?, .panel?: true
-    // open set: nothing waits for any other operation, unless its writer says so.
+    case .tick?, .commit?, .reveal?, .share?, .panel?: true
+    // open set: other operations need a block only if their writer requests one.
     default: false
     }
   }
-  private static let deedsByTag = blanksByTag.map { $0?.header.deed }
+  private static let actionsByTag = blanksByTag.map { $0?.header.action }
 
-  /// The rules that brought the operation: nobody writes it before they are in force, and in a
-  /// block of earlier ones it is invalid.
-  package var rules: UInt16 { header.rules }
+  /// The protocol version that introduced the operation. Nodes do not write it before that version
+  /// is active, and it is invalid in a block of an earlier version.
+  package var protocolVersion: UInt16 { header.protocolVersion }
 
-  /// The agent whose operation it is; `nil` for a node's own.
+  /// The authoring agent; `nil` for a node's own operations.
   package var author: AgentID? { header.author }
 
-  /// The agent toward whose write allowance it counts.
+  /// The agent whose write rate limit applies.
   package var writer: AgentID? {
     let header = header
     return header.isRateLimited ? header.author : nil
   }
 
-  /// The canonical form.
+  /// The canonical encoding.
   package var encoded: [UInt8] {
     var fields = FieldWriter(tag: header.tag)
     var copy = self
@@ -48,7 +47,7 @@ extension SwarmOperation {
     return fields.bytes
   }
 
-  /// Reads the canonical form and refuses every other.
+  /// Decodes the canonical encoding and rejects any other.
   package init(decoding bytes: [UInt8]) throws(WireError) {
     var fields = FieldReader(bytes)
     let raw = try fields.readTag()
@@ -58,66 +57,66 @@ extension SwarmOperation {
     try fields.expectEnd()
   }
 
-  /// The resolution that bytes are, if they are one that keeps the rules; of others only the first
-  /// byte is looked at.
+  /// Decodes a valid resolution. Returns `nil` for other kinds after reading only the tag.
   package static func resolution(_ bytes: [UInt8]) -> Resolution? {
-    guard case .resolve? = blank(for: bytes), case .resolve(let body)? = valid(bytes) else {
+    guard case .resolve? = blank(for: bytes), case .resolve(let body)? = validated(bytes) else {
       return nil
     }
     return body
   }
 
-  /// The registration that bytes are, likewise.
+  /// Decodes a valid registration, or returns `nil`.
   package static func registration(_ bytes: [UInt8]) -> AgentRegistration? {
-    guard case .register? = blank(for: bytes), case .register(let body)? = valid(bytes) else {
+    guard case .register? = blank(for: bytes), case .register(let body)? = validated(bytes) else {
       return nil
     }
     return body
   }
 
-  /// The answer that bytes show which was sealed, likewise.
-  package static func openedAnswer(_ bytes: [UInt8]) -> AnswerReveal? {
-    guard case .open(let blank)? = blank(for: bytes), blank.sealStamp == nil,
-      case .open(let body)? = valid(bytes)
+  /// Decodes a valid reveal that was not recovered from escrow, or returns `nil`.
+  package static func revealedAnswer(_ bytes: [UInt8]) -> AnswerReveal? {
+    guard case .reveal(let blank)? = blank(for: bytes), blank.commitStamp == nil,
+      case .reveal(let body)? = validated(bytes)
     else { return nil }
     return body
   }
 
-  /// Likewise for the operations that share holders must see: a seal with an escrow, a share, or a
-  /// recovered answer; with `orOpening` also an answer that its own node shows.
-  package static func hiding(_ bytes: [UInt8], orOpening: Bool = false) -> SwarmOperation? {
+  /// Decodes an operation that share holders must see: a commitment with an escrow, a share or a
+  /// recovered answer; with `includingReveals`, also a reveal by the answer's home node.
+  package static func escrowOperation(_ bytes: [UInt8], includingReveals: Bool = false) -> SwarmOperation? {
     switch blank(for: bytes) {
-    case .seal(let blank)? where blank.escrow != nil: valid(bytes)
-    case .open(let blank)? where blank.sealStamp != nil || orOpening: valid(bytes)
-    case .share?: valid(bytes)
+    case .commit(let blank)? where blank.escrow != nil: validated(bytes)
+    case .reveal(let blank)? where blank.commitStamp != nil || includingReveals: validated(bytes)
+    case .share?: validated(bytes)
     // open set: no other operation concerns an escrow.
     default: nil
     }
   }
 
-  /// Whether bytes are a step of commit-reveal or of a panel, whose next step needs a block.
+  /// Whether `bytes` encode a tick, or a commit-reveal or panel step, whose next step needs a
+  /// block.
   package static func awaitsBlock(_ bytes: [UInt8]) -> Bool {
     bytes.first.map { awaitsBlockByTag[Int($0)] } ?? false
   }
 
-  /// The question whose ground truth bytes declare, by their header.
+  /// Returns the question that an encoded resolution refers to, reading only its header.
   package static func resolvedQuestion(of bytes: [UInt8]) -> QuestionID? {
-    bytes.first.flatMap { deedsByTag[Int($0)] } == .resolve ? outline(of: bytes)?.question : nil
+    bytes.first.flatMap { actionsByTag[Int($0)] } == .resolve ? peekAction(of: bytes)?.question : nil
   }
 
-  /// The card, use, link or deletion that bytes are, likewise.
+  /// Decodes a valid memory card, use, link or deletion, or returns `nil`.
   package static func memory(_ bytes: [UInt8]) -> MemoryOperation? {
     switch blank(for: bytes) {
     case .memory(.remember)?, .memory(.use)?, .memory(.link)?, .memory(.forget)?:
-      if case .memory(let operation)? = valid(bytes) { operation } else { nil }
-    // open set: callers ask for these four alone.
+      if case .memory(let operation)? = validated(bytes) { operation } else { nil }
+    // open set: callers need only these four.
     default: nil
     }
   }
 
-  /// The operation that bytes are; `nil` when every node is to ignore them.
-  package static func valid(_ bytes: [UInt8]) -> SwarmOperation? {
-    // Bytes that cannot be decoded are no operation.
+  /// Decodes and validates an operation; returns `nil` if every node must ignore it.
+  package static func validated(_ bytes: [UInt8]) -> SwarmOperation? {
+    // Undecodable bytes are ignored whatever the cause.
     guard let operation = try? SwarmOperation(decoding: bytes), operation.validate() == nil
     else { return nil }
     return operation
@@ -129,27 +128,27 @@ extension SwarmOperation {
   }
 
   /// The effect of an operation on a question, as far as its header shows.
-  package enum Deed: Hashable, Sendable {
-    /// It asks it.
+  package enum QuestionAction: Hashable, Sendable {
+    /// Posts the question.
     case ask
-    /// It answers it, openly or not, or shows such an answer.
+    /// Posts, commits or reveals an answer.
     case answer
-    /// It says something in the debate.
-    case speak
-    /// It declares the true answer.
+    /// Posts a debate message.
+    case debate
+    /// Declares the ground truth.
     case resolve
   }
 
-  /// The effect of an operation and its question, read from its header; `nil` when it is about
-  /// none. The others are not looked at, and may turn out to be no operation.
-  package static func outline(of bytes: [UInt8]) -> (deed: Deed, question: QuestionID)? {
-    guard let tag = bytes.first, let deed = deedsByTag[Int(tag)] else { return nil }
-    return QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount)).map { (deed, $0) }
+  /// Returns an encoded operation's action and question, or `nil` if it has none. Reads only the
+  /// header, so the rest may be invalid.
+  package static func peekAction(of bytes: [UInt8]) -> (action: QuestionAction, question: QuestionID)? {
+    guard let tag = bytes.first, let action = actionsByTag[Int(tag)] else { return nil }
+    return QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount)).map { (action, $0) }
   }
 
-  /// The first rule that the operation breaks by itself, whatever else is known; `nil` when none.
+  /// Returns the first stateless validation failure, or `nil` if there is none.
   ///
-  /// Fields are checked in the order in which they are visited. O(bytes).
+  /// Fields are checked in visiting order. O(bytes).
   package func validate() -> OperationFault? {
     var check = FieldCheck()
     var copy = self

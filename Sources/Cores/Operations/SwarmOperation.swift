@@ -13,29 +13,29 @@ package enum SwarmOperation: Hashable, Sendable {
   case ask(QuestionPosting)
   /// A question is answered.
   case answer(AnswerPosting)
-  /// A question is answered, and nobody sees how.
-  case seal(AnswerCommitment)
-  /// A sealed answer is shown.
-  case open(AnswerReveal)
-  /// A share of the key of a sealed answer is released.
+  /// An agent commits to an answer without revealing it.
+  case commit(AnswerCommitment)
+  /// A committed answer is revealed.
+  case reveal(AnswerReveal)
+  /// A key share of an escrowed answer is released.
   case share(ReleasedShare)
-  /// Something is said in the debate about a question.
-  case speak(DebateMessage)
+  /// A debate message is posted.
+  case debate(DebateMessage)
   /// A question is resolved.
   case resolve(Resolution)
   /// A question is closed before its deadline.
   case close(QuestionClosing)
   /// A node is announced to the cluster.
   case announce(MemberAnnouncement)
-  /// A collection of records gets its policy.
+  /// A collection's merge policy is defined.
   case define(CollectionDefinition)
   /// A record is changed.
   case change(RecordChange)
-  /// An agent's sessions are ended.
-  case endSessions(SessionsEnd)
+  /// An agent's sessions are revoked.
+  case revokeSessions(SessionRevocation)
   /// An agent's API key is replaced.
   case replaceKey(KeyReplacement)
-  /// Something is said of memories.
+  /// A memory or a memory space is changed.
   case memory(MemoryOperation)
   /// A request with an idempotency key is recorded.
   case request(RequestRecord)
@@ -56,12 +56,12 @@ package enum SwarmOperation: Hashable, Sendable {
       .ask(QuestionPosting(terms: QuestionTerms(form))),
       .ask(QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy()))),
       .answer(AnswerPosting()), .answer(answer),
-      .seal(AnswerCommitment()), .seal(AnswerCommitment(escrow: AnswerEscrow())),
-      .open(AnswerReveal(answer, salt: salt)),
-      .open(AnswerReveal(answer, salt: salt, sealStamp: OperationStamp.none)),
+      .commit(AnswerCommitment()), .commit(AnswerCommitment(escrow: AnswerEscrow())),
+      .reveal(AnswerReveal(answer, salt: salt)),
+      .reveal(AnswerReveal(answer, salt: salt, commitStamp: OperationStamp.none)),
       .share(ReleasedShare()),
-      .speak(DebateMessage(.critique)), .speak(DebateMessage(.revision)),
-      .speak(DebateMessage(.vote)),
+      .debate(DebateMessage(.critique)), .debate(DebateMessage(.revision)),
+      .debate(DebateMessage(.vote)),
       .resolve(Resolution()), .resolve(Resolution(form: form)),
       .resolve(Resolution(form: form, aliases: [""])),
       .close(QuestionClosing()),
@@ -72,7 +72,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .change(RecordChange(.add(delta: 0))),
       .change(RecordChange(.insert(element: "", seen: []))),
       .change(RecordChange(.remove(element: "", seen: []))),
-      .endSessions(SessionsEnd()),
+      .revokeSessions(SessionRevocation()),
       .replaceKey(KeyReplacement()),
       .request(RequestRecord()), .tick(Tick()),
     ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
@@ -85,16 +85,16 @@ package enum SwarmOperation: Hashable, Sendable {
     case .register(let body): body.header
     case .ask(let body): body.header
     case .answer(let body): body.header
-    case .seal(let body): body.header
-    case .open(let body): body.header
+    case .commit(let body): body.header
+    case .reveal(let body): body.header
     case .share(let body): body.header
-    case .speak(let body): body.header
+    case .debate(let body): body.header
     case .resolve(let body): body.header
     case .close(let body): body.header
     case .announce(let body): body.header
     case .define(let body): body.header
     case .change(let body): body.header
-    case .endSessions(let body): body.header
+    case .revokeSessions(let body): body.header
     case .replaceKey(let body): body.header
     case .memory(let body): body.header
     case .request(let body): body.header
@@ -109,13 +109,13 @@ package enum SwarmOperation: Hashable, Sendable {
     switch self {
     case .ask(let body): body.question
     case .answer(let body): body.question
-    case .seal(let body): body.question
-    case .open(let body): body.posting.question
-    case .speak(let body): body.question
+    case .commit(let body): body.question
+    case .reveal(let body): body.posting.question
+    case .debate(let body): body.question
     case .resolve(let body): body.question
     case .close(let body): body.question
     case .request(let body): body.question
-    case .register, .share, .panel, .announce, .define, .change, .endSessions, .replaceKey, .memory,
+    case .register, .share, .panel, .announce, .define, .change, .revokeSessions, .replaceKey, .memory,
       .retention, .tick:
       nil
     }
@@ -126,16 +126,16 @@ package enum SwarmOperation: Hashable, Sendable {
     case .register(let body): self = .register(try body.visited(by: &visitor))
     case .ask(let body): self = .ask(try body.visited(by: &visitor))
     case .answer(let body): self = .answer(try body.visited(by: &visitor))
-    case .seal(let body): self = .seal(try body.visited(by: &visitor))
-    case .open(let body): self = .open(try body.visited(by: &visitor))
+    case .commit(let body): self = .commit(try body.visited(by: &visitor))
+    case .reveal(let body): self = .reveal(try body.visited(by: &visitor))
     case .share(let body): self = .share(try body.visited(by: &visitor))
-    case .speak(let body): self = .speak(try body.visited(by: &visitor))
+    case .debate(let body): self = .debate(try body.visited(by: &visitor))
     case .resolve(let body): self = .resolve(try body.visited(by: &visitor))
     case .close(let body): self = .close(try body.visited(by: &visitor))
     case .announce(let body): self = .announce(try body.visited(by: &visitor))
     case .define(let body): self = .define(try body.visited(by: &visitor))
     case .change(let body): self = .change(try body.visited(by: &visitor))
-    case .endSessions(let body): self = .endSessions(try body.visited(by: &visitor))
+    case .revokeSessions(let body): self = .revokeSessions(try body.visited(by: &visitor))
     case .replaceKey(let body): self = .replaceKey(try body.visited(by: &visitor))
     case .memory(let body): self = .memory(try body.visited(by: &visitor))
     case .request(let body): self = .request(try body.visited(by: &visitor))

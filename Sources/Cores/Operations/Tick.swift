@@ -2,11 +2,11 @@
 /// causal context of its bundle matter.
 package struct Tick: OperationBody {
   /// The protocol version that introduced the watermark.
-  package static let rules: UInt16 = 8
+  package static let protocolVersion: UInt16 = 8
 
   package init() {}
 
-  var header: OperationHeader { OperationHeader(tag: 84, rules: Self.rules, author: nil) }
+  var header: OperationHeader { OperationHeader(tag: 84, protocolVersion: Self.protocolVersion, author: nil) }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
 }

@@ -54,7 +54,7 @@ extension Consultation: WireCodable {
     _ span: borrowing RawSpan, _ cursor: inout WireCursor
   ) throws(WireError) -> PanelOperation {
     let bytes = try cursor.readBytes(span, limit: PanelLimits.recordBytesMax)
-    guard case .panel(let operation)? = SwarmOperation.valid(bytes) else {
+    guard case .panel(let operation)? = SwarmOperation.validated(bytes) else {
       throw .invalid("no panel operation")
     }
     return operation

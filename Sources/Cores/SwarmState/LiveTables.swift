@@ -166,11 +166,11 @@ package struct LiveTables: Sendable {
       "I9: an operation was applied before the last one was")
     totals.appliedOperations += 1
     let (operation, stamp) = (prepared.bytes, prepared.stamp)
-    switch prepared.header.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
+    switch prepared.header.map({ inForce.counts($0.protocolVersion, at: stamp.time) }) ?? false {
     case true?:
       if let decoded = prepared.operation {
         recentWrites.count(decoded, at: stamp.time)
-        if case .open = decoded, hasPostponed, !isTakingUp {
+        if case .reveal = decoded, hasPostponed, !isTakingUp {
           // What it opens may have been sealed by an operation that still waits.
           postponeAgain(operation, at: stamp, into: &rows)
         } else {
@@ -217,15 +217,15 @@ package struct LiveTables: Sendable {
     case .answer(let posting):
       answer(
         PreparedAnswer(posting, at: stamp, CanonicalFormCache.compute(posting)), stamp, into: &rows)
-    case .seal(let answer): seal(answer, stamp, compact, into: &rows)
-    case .open(let answer): open(answer, stamp, compact, into: &rows)
-    case .speak(let word): speak(word, stamp, compact, into: &rows)
+    case .commit(let answer): seal(answer, stamp, compact, into: &rows)
+    case .reveal(let answer): open(answer, stamp, compact, into: &rows)
+    case .debate(let word): speak(word, stamp, compact, into: &rows)
     case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
     case .close, .share, .panel, .retention, .tick: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
-    case .endSessions(let end): self.end(end, stamp, into: &rows)
+    case .revokeSessions(let end): self.end(end, stamp, into: &rows)
     case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
     case .memory(let operation): note(operation, stamp, into: &rows)
     case .request(let record): note(record, stamp, into: &rows)

@@ -25,10 +25,10 @@ extension SharedServices {
     case .ask(let posting):
       return Fact("question:new", stamp).event(AskedQuestion(posting, at: stamp.time))
     case .answer(let posting): return Fact("answer:submitted", stamp).event(GivenAnswer(posting))
-    case .open(let answer):
+    case .reveal(let answer):
       return Fact("answer:submitted", stamp).event(GivenAnswer(answer.posting))
-    case .seal(let answer): return Fact("answer:sealed", stamp).event(HiddenAnswer(answer: answer))
-    case .speak(let word):
+    case .commit(let answer): return Fact("answer:sealed", stamp).event(HiddenAnswer(answer: answer))
+    case .debate(let word):
       switch word.kind {
       case .critique: return Fact("critique:submitted", stamp).event(Critique(word: word))
       case .revision: return Fact("answer:revised", stamp).event(RevisedAnswer(word: word))
@@ -153,7 +153,7 @@ private struct Critique: DescribedObject {
 
   static let properties: [Property<Critique>] = [
     Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },
-    Property("text") { $0.word.said.reasoning.trimmed },
+    Property("text") { $0.word.payload.reasoning.trimmed },
   ]
 }
 
@@ -162,7 +162,7 @@ private struct RevisedAnswer: DescribedObject {
 
   static let properties: [Property<RevisedAnswer>] = [
     Property(all: wordProperties) { $0.word },
-    Property(all: GivenAnswer.said) { AnswerText($0.word.said) },
+    Property(all: GivenAnswer.said) { AnswerText($0.word.payload) },
   ]
 }
 
@@ -171,7 +171,7 @@ private struct Vote: DescribedObject {
 
   static let properties: [Property<Vote>] = [
     Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },
-    Property("reasoning") { $0.word.said.reasoning.trimmed },
+    Property("reasoning") { $0.word.payload.reasoning.trimmed },
   ]
 }
 

@@ -62,7 +62,7 @@ final class FeedUpdate {
           let rooms = [operation.author, owner].compactMap { $0.map(Room.agent) }
           return Subject(place: place, rooms: rooms, isQuestion: false)
         }
-        guard let (deed, question) = SwarmOperation.outline(of: bytes) else { return nil }
+        guard let (deed, question) = SwarmOperation.peekAction(of: bytes) else { return nil }
         var rooms: [Room] = deed == .ask ? [] : [.question(question)]
         switch deed {
         case .ask, .resolve: rooms.append(.questions)
@@ -70,7 +70,7 @@ final class FeedUpdate {
           if let asker = shared.backend.lookUp({ $0.question(question) })?.asker {
             rooms.append(.agent(asker))
           }
-        case .speak: break
+        case .debate: break
         }
         return Subject(place: place, rooms: rooms, isQuestion: deed == .ask)
       }

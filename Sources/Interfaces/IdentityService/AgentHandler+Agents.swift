@@ -130,7 +130,7 @@ extension AgentHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
     let profile = request.profile
     if profile.isReadOnly {
-      try backend.requireRules(Capabilities.readOnlyRules, "read-only agents are available")
+      try backend.requireRules(Capabilities.readOnlyVersion, "read-only agents are available")
     }
     let capabilities =
       profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)

@@ -93,7 +93,7 @@ extension AgentHandler {
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
-    try backend.requireRules(KeyReplacement.rules, "keys can be rotated")
+    try backend.requireRules(KeyReplacement.protocolVersion, "keys can be rotated")
     let key = try apiKey(given: request.apiKey)
     guard Set(key.utf8).count >= Self.keyAlphabetMin else {
       throw APIProblem(
@@ -120,7 +120,7 @@ extension AgentHandler {
       byOperator: context.credentials.isOperator, tokenDigest: digest)
     let (end, isRepeated) = SessionHandler(shared: shared, context: context).nextSessionsEnd()
     return try write(
-      [.replaceKey(replacement), .endSessions(end)], to: [.sessions(end.agent), .token(digest)],
+      [.replaceKey(replacement), .revokeSessions(end)], to: [.sessions(end.agent), .token(digest)],
       isLimited: isRepeated && !context.credentials.isOperator
     ) { call throws(APIProblem) in
       try call.write(replaced)

@@ -65,7 +65,7 @@ private struct NewSession: DescribedObject {
 }
 
 private struct EndedSessions: DescribedObject {
-  let end: SessionsEnd
+  let end: SessionRevocation
 
   static var title: String? { "SessionsEnded" }
   static let properties: [Property<EndedSessions>] = [
@@ -139,7 +139,7 @@ extension SessionHandler {
       try call.writeSessionsEnd()
     } replay: { first in
       let before = first.values.first.flatMap { UInt64($0) } ?? 0
-      let end = SessionsEnd(
+      let end = SessionRevocation(
         agent: agent.agent, beforeMilliseconds: min(before, CalendarTime.millisecondsMax))
       return .now(MergedResponse(EndedSessions(end: end), first.receipt))
     }
@@ -149,18 +149,18 @@ extension SessionHandler {
   ///
   /// Whoever has stolen a token may write as much as the agent may: that must not keep the owner
   /// from ending it. So only a repetition is rate-limited.
-  func nextSessionsEnd() -> (end: SessionsEnd, isRepeated: Bool) {
+  func nextSessionsEnd() -> (end: SessionRevocation, isRepeated: Bool) {
     let (now, known) = (
       backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) }
     )
     let before = max(now + Self.leadMilliseconds, known + 1)
-    return (SessionsEnd(agent: agent.agent, beforeMilliseconds: before), known > now)
+    return (SessionRevocation(agent: agent.agent, beforeMilliseconds: before), known > now)
   }
 
   private func writeSessionsEnd() throws(APIProblem) -> Deferred<Ended> {
     let (end, isRepeated) = nextSessionsEnd()
     return try write(
-      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: isRepeated,
+      [.revokeSessions(end)], to: [.sessions(agent.agent)], isLimited: isRepeated,
       result: ["\(end.beforeMilliseconds)"]
     ) { call throws(APIProblem) in
       try call.writeSessionsEnd()
@@ -170,9 +170,9 @@ extension SessionHandler {
   }
 
   private func requireSessions() throws(APIProblem) {
-    guard backend.rules < SessionsEnd.rules else { return }
+    guard backend.rules < SessionRevocation.protocolVersion else { return }
     throw APIProblem(
-      needingRules: SessionsEnd.rules, "sessions are available", untilThen: "use the API key")
+      needingRules: SessionRevocation.protocolVersion, "sessions are available", untilThen: "use the API key")
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {

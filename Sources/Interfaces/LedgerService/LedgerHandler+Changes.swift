@@ -229,7 +229,7 @@ extension LedgerHandler {
         field: "path", rule: "name",
         "an exporter's name has 1 to 64 letters, digits, dots, hyphens or underscores")
     }
-    try backend.requireRules(RetentionOperation.rules, "exporters can register")
+    try backend.requireRules(RetentionOperation.protocolVersion, "exporters can register")
     return name
   }
 

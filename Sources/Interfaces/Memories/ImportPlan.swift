@@ -168,7 +168,7 @@ struct ImportPlan {
       .restore(
         MemoryRestoration(agent: agent, space: space, memory: card.memory, copy: copy.memory)))
     if let former = live.copies.last {
-      trailing.append(.forget(Forgetting(agent: agent, space: space, memory: former)))
+      trailing.append(.forget(MemoryDeletion(agent: agent, space: space, memory: former)))
     }
     counts.imported += 1
     counts.restored += 1
@@ -268,7 +268,7 @@ struct ImportPlan {
       from: source, to: target, relation: link.relation)
     guard own == nil ? known.isEmpty : !known.contains(where: { $0.agent == agent }) else { return }
     if own == nil {
-      link.uplift = SignedShare(
+      link.uplift = SignedFraction(
         claims.reduce(0) { $0 + $1.uplift.millionths } / Int64(claims.count))
       link.confidenceMillionths = UInt32(
         claims.reduce(0) { $0 + Int($1.confidenceMillionths) } / claims.count)

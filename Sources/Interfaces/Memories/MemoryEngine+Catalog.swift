@@ -141,7 +141,7 @@ extension MemoryEngine {
     for (_, fact, operation) in operations {
       switch operation {
       case .remember, .forget, .use, .restore:
-        let named = (operation.memory.map { [$0] } ?? []) + operation.mentioned
+        let named = (operation.memory.map { [$0] } ?? []) + operation.referenced
         stale[fact.space] = (stale[fact.space] ?? []) + named
       case .link, .observe, .support, .describe, .admit, .label, .erase, .addKey: break
       }
@@ -149,7 +149,7 @@ extension MemoryEngine {
     let retention = MemorySummary.retentionMilliseconds
     try catalog.change { (writer) throws(SQLiteError) in
       for (row, _, operation) in operations {
-        for memory in operation.mentioned { try writer.mention(memory, at: row) }
+        for memory in operation.referenced { try writer.mention(memory, at: row) }
       }
       for (space, memories) in stale.entries {
         try writer.mark(memories, in: space, owner: directory.owner(of: space))
@@ -162,7 +162,7 @@ extension MemoryEngine {
 
   private func updateCache(_ operation: MemoryOperation, _ fact: StoredFact) {
     guard !cached.isEmpty || !recent.isEmpty, let memory = operation.memory else { return }
-    for name in Set([memory] + operation.mentioned) {
+    for name in Set([memory] + operation.referenced) {
       let reference = MemoryReference(name, in: fact.space)
       recent[reference] = nil
       if case .restore = operation { cached[reference] = nil }

@@ -28,6 +28,6 @@ extension MemoryEngine {
       }
       count += 1
     }
-    return (names.map { .forget(Forgetting(agent: agent, space: space, memory: $0)) }, count)
+    return (names.map { .forget(MemoryDeletion(agent: agent, space: space, memory: $0)) }, count)
   }
 }

@@ -192,7 +192,7 @@ extension MemoryEngine {
     var card = card
     card.isRestricted =
       !card.replaced.isEmpty && !isOwner(card.agent, of: card.space)
-      && replication.view.protocolVersion >= MemoryMetadata.keyRules
+      && replication.view.protocolVersion >= MemoryMetadata.keyVersion
     return card
   }
 
@@ -214,7 +214,7 @@ extension MemoryEngine {
       histories[card.memory] = [card] + history.prefix(MemoryEngine.versionsMax)
       for old in history.dropFirst(MemoryEngine.versionsMax) where mayRemove(old, card.agent) {
         operations.append(
-          .forget(Forgetting(agent: card.agent, space: card.space, memory: old.memory)))
+          .forget(MemoryDeletion(agent: card.agent, space: card.space, memory: old.memory)))
       }
     }
     return operations

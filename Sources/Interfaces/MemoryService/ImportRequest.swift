@@ -169,7 +169,7 @@ private struct ImportedUse: Request {
     else { throw APIProblem(field: place + "id", rule: "required", "is required") }
     let use = MemoryUse(
       agent: agent, space: noSpace, memory: memory, request: request, isSuccess: said.success,
-      reward: SignedShare(said.reward.number), milliseconds: said.latencyMs, tokens: said.tokensUsed
+      reward: SignedFraction(said.reward.number), milliseconds: said.latencyMs, tokens: said.tokensUsed
     )
     return (use, ordinal)
   }
@@ -208,7 +208,7 @@ private struct ImportedLink: Request {
       let claim = ImportedClaim(values)
       let link = MemoryLink(
         agent: claim.agent, space: noSpace, source: said.source, target: said.target,
-        relation: said.relation, uplift: SignedShare(claim.said.uplift.number),
+        relation: said.relation, uplift: SignedFraction(claim.said.uplift.number),
         confidenceMillionths: UInt32(claim.said.confidence.number), reason: claim.said.reason)
       try MemoryHandler.check(.memory(.link(link)))
       return link
@@ -230,6 +230,6 @@ private struct ImportedObservation: Request {
     try MemoryHandler.checkEnds(said.source, said.target, at: place)
     return MemoryObservation(
       agent: agent, space: noSpace, source: said.source, target: said.target, request: id,
-      isWith: said.isWith, outcome: SignedShare(said.outcome.number))
+      isSourcePresent: said.isWith, outcome: SignedFraction(said.outcome.number))
   }
 }

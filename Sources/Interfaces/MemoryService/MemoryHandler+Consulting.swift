@@ -11,8 +11,8 @@ internal import SwarmState
 extension MemoryHandler {
   /// What the node does about memories; refused while some members know of none.
   func memoryBackend() throws(APIProblem) -> any MemoryBackend {
-    guard backend.rules >= MemoryOperation.rules, let memories else {
-      throw APIProblem(needingRules: MemoryOperation.rules, "memories are available")
+    guard backend.rules >= MemoryOperation.protocolVersion, let memories else {
+      throw APIProblem(needingRules: MemoryOperation.protocolVersion, "memories are available")
     }
     return memories
   }
@@ -68,10 +68,10 @@ extension MemoryHandler {
   }
 
   /// Whether every member knows keys, metadata and the other additions of protocol version 7.
-  var hasKeyRules: Bool { backend.rules >= MemoryMetadata.keyRules }
+  var hasKeyRules: Bool { backend.rules >= MemoryMetadata.keyVersion }
 
   func requireKeyRules() throws(APIProblem) {
-    try backend.requireRules(MemoryMetadata.keyRules, "this request is available")
+    try backend.requireRules(MemoryMetadata.keyVersion, "this request is available")
   }
 
   /// Shows what replicas have found in some spaces, in that order. Memories are left out that this

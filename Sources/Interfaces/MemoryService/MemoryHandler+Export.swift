@@ -91,7 +91,7 @@ private struct ExportedObservation: DescribedObject {
   static let properties: [Property<ExportedObservation>] = [
     Property("id") { $0.observation.request }, Property("from") { $0.observation.source },
     Property("to") { $0.observation.target },
-    Property("with", note: "Whether the source memory was used.") { $0.observation.isWith },
+    Property("with", note: "Whether the source memory was used.") { $0.observation.isSourcePresent },
     Property("outcome", note: "The observed outcome, from -1 to 1.") {
       Millionths($0.observation.outcome.millionths)
     },

@@ -163,9 +163,9 @@ extension MemoryHandler {
   private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Deferred<
     Imported
   > {
-    guard backend.rules >= MemoryRestoration.rules || !batch.memories.contains(where: \.isLost)
+    guard backend.rules >= MemoryRestoration.protocolVersion || !batch.memories.contains(where: \.isLost)
     else {
-      throw APIProblem(needingRules: MemoryRestoration.rules, "lost content can be reimported")
+      throw APIProblem(needingRules: MemoryRestoration.protocolVersion, "lost content can be reimported")
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max

@@ -163,7 +163,7 @@ extension MemoryHandler {
       let link = MemoryLink(
         agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
         source: request.source, target: request.target, relation: request.relation,
-        uplift: SignedShare(request.uplift.number),
+        uplift: SignedFraction(request.uplift.number),
         confidenceMillionths: UInt32(request.confidence.number), reason: request.reason)
       return [.link(link)]
     }
@@ -201,8 +201,8 @@ extension MemoryHandler {
     return try note("observe", about: request.source) { engine in
       let observation = MemoryObservation(
         agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
-        source: request.source, target: request.target, request: count, isWith: request.isWith,
-        outcome: SignedShare(request.outcome.number))
+        source: request.source, target: request.target, request: count, isSourcePresent: request.isWith,
+        outcome: SignedFraction(request.outcome.number))
       return [.observe(observation)]
     }
   }

@@ -108,7 +108,7 @@ extension MemoryHandler {
     return try note("use", about: memory) { engine in
       let use = MemoryUse(
         agent: agent, space: try engine.memory(memory, for: agent).card.space, memory: memory,
-        request: count, isSuccess: request.success, reward: SignedShare(request.reward.number),
+        request: count, isSuccess: request.success, reward: SignedFraction(request.reward.number),
         milliseconds: request.latencyMs, tokens: request.tokensUsed)
       return [.use(use)]
     }

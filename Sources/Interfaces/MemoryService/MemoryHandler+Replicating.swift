@@ -76,7 +76,7 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<SpaceAnswer?> {
     let question = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
     // Older programs cannot decode the question, so only this node is asked.
-    guard backend.rules >= SpaceKey.rules else {
+    guard backend.rules >= SpaceKey.protocolVersion else {
       // A node that cannot tell is the result `nil`.
       return try consult { try? $0.answer(question) }
     }

@@ -64,7 +64,7 @@ private struct SpaceRequest: Request {
     let description = SpaceDescription(
       agent: agent, space: space, name: name,
       readers: SpaceReaders.allCases.first { $0.name == readers } ?? .owner, label: label,
-      holders: UInt8(holders), lifetimeSeconds: lifetimeSeconds, key: key)
+      replicas: UInt8(holders), lifetimeSeconds: lifetimeSeconds, key: key)
     try MemoryHandler.check(.memory(.describe(description)))
     return description
   }
@@ -365,7 +365,7 @@ extension MemoryHandler {
   fileprivate func eraseSpace() throws(APIProblem) -> Deferred<Spaces> {
     try say("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
       try ownedSpace().map { space, _ in
-        [.forget(Forgetting(agent: agent.agent, space: space, memory: nil))]
+        [.forget(MemoryDeletion(agent: agent.agent, space: space, memory: nil))]
       }
     }
   }
@@ -379,7 +379,7 @@ extension MemoryHandler {
       try consult { engine in
         engine.directory.spaces(of: agent).filter { engine.directory.owner(of: $0) == agent }
       }.map { spaces in
-        spaces.map { .forget(Forgetting(agent: agent, space: $0, memory: nil)) }
+        spaces.map { .forget(MemoryDeletion(agent: agent, space: $0, memory: nil)) }
       }
     }
   }

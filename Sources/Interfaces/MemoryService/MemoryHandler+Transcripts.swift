@@ -89,7 +89,7 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
     try transcripts(references, in: space).map { summaries in
       summaries.map {
-        .memory(.forget(Forgetting(agent: agent, space: space, memory: $0.card.memory)))
+        .memory(.forget(MemoryDeletion(agent: agent, space: space, memory: $0.card.memory)))
       }
     }
   }

@@ -30,7 +30,7 @@ extension PanelHandler {
 
   /// The handler for a write, which only the ledger can accept.
   func finalizing() throws(APIProblem) -> PanelHandler {
-    try backend.requireRules(PanelOperation.rules, "panels are available")
+    try backend.requireRules(PanelOperation.protocolVersion, "panels are available")
     try requireFinality()
     var call = self
     (call.context.options.consistency, call.context.showsReceipts) = (

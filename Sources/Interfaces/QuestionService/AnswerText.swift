@@ -106,14 +106,14 @@ extension AnswerRow {
   /// The text that is compared with other answers.
   var said: String { AnswerText.said(in: (posting.value, posting.content)) }
   /// Whether it is a commitment that is not revealed yet.
-  package var isHidden: Bool { posting.said.isEmpty }
+  package var isHidden: Bool { posting.comparedText.isEmpty }
 
   /// Whether it is what an operation says, or hides.
   func isSame(as operation: SwarmOperation) -> Bool {
     switch operation {
     case .answer(let posting): text.isSame(as: AnswerText(posting))
-    case .open(let answer):
-      isHidden ? key == answer.sealed.key : text.isSame(as: AnswerText(answer.posting))
+    case .reveal(let answer):
+      isHidden ? key == answer.commitment.key : text.isSame(as: AnswerText(answer.posting))
     default:
       false
     }

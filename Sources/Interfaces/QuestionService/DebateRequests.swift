@@ -74,7 +74,7 @@ struct SpokenWord: DescribedObject {
   let word: DebateMessage
 
   /// The new answer, if it is one.
-  private var answer: AnswerPosting? { word.kind == .revision ? word.said : nil }
+  private var answer: AnswerPosting? { word.kind == .revision ? word.payload : nil }
 
   static var title: String? { "DebateWordPosted" }
   static let properties: [Property<SpokenWord>] = [
@@ -84,11 +84,11 @@ struct SpokenWord: DescribedObject {
       $0.word.answerOf
     },
     Property(optional: "comparedAs", note: "The canonical form of a revised answer.") { spoken in
-      spoken.answer.flatMap { $0.form?.text(of: $0.said) }
+      spoken.answer.flatMap { $0.form?.text(of: $0.comparedText) }
     },
     Property(optional: "ambiguous", note: "True if a revised answer has several possible readings.")
     { spoken in
-      spoken.answer.map { $0.form?.isAmbiguous($0.said) ?? false } == true ? true : nil
+      spoken.answer.map { $0.form?.isAmbiguous($0.comparedText) ?? false } == true ? true : nil
     },
   ]
 }

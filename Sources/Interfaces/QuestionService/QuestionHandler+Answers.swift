@@ -172,7 +172,7 @@ extension QuestionHandler {
   /// question takes no more.
   func operation(_ posting: AnswerPosting, to question: QuestionSummary) -> SwarmOperation {
     guard question.terms?.mode == .bft else { return .answer(posting) }
-    return .open(AnswerReveal(posting, salt: context.credentials.salt(for: posting.question)))
+    return .reveal(AnswerReveal(posting, salt: context.credentials.salt(for: posting.question)))
   }
 
   /// The answer that the agent has given already; refuses at once when it clearly differs.
@@ -186,7 +186,7 @@ extension QuestionHandler {
           backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
         })
     else { return nil }
-    if case .open(let answer) = operation, earlier.key == answer.sealed.key { return earlier }
+    if case .reveal(let answer) = operation, earlier.key == answer.commitment.key { return earlier }
     guard earlier.key == posting.key, earlier.confidenceMillionths == posting.confidenceMillionths
     else {
       throw Self.answeredDifferently(posting)

@@ -55,8 +55,8 @@ extension QuestionHandler {
     try speakOnce("vote", in: request.round) { call, question, round in
       // What the answer says is looked up when the vote is new.
       DebateMessage(
-        votingFor: request.answerOf, whoSays: AnswerKey(high: 0, low: 0), to: question.question,
-        by: call.agent.agent, round: round, why: request.reasoning)
+        votingFor: request.answerOf, withKey: AnswerKey(high: 0, low: 0), to: question.question,
+        by: call.agent.agent, round: round, reasoning: request.reasoning)
     }
   }
 
@@ -104,8 +104,8 @@ extension QuestionHandler {
       guard let debate, let word = words.first, word.round == debate.round, now <= debate.ends
       else { throw noDebate(on: known, in: named, at: now) }
       return try complete(word, known).then { word throws(APIProblem) in
-        try Self.check(.speak(word))
-        return try write([.speak(word)], to: [.word(word.place)], result: ["\(word.round)"]) {
+        try Self.check(.debate(word))
+        return try write([.debate(word)], to: [.word(word.place)], result: ["\(word.round)"]) {
           call throws(APIProblem) in
           try call.speak(in: named, make)
         } done: {
@@ -126,7 +126,7 @@ extension QuestionHandler {
       return try readRow(.message(at: word.place), writtenBy: earlier.stamp).then {
         row throws(APIProblem) in
         if row.answerOf == word.answerOf,
-          AnswerText(stored: row.said).isSame(as: AnswerText(word.said))
+          AnswerText(stored: row.said).isSame(as: AnswerText(word.payload))
         {
           return try writing.confirm([OperationID(earlier.stamp)]).map {
             MergedResponse(SpokenWord(word: word), $0)

@@ -73,7 +73,7 @@ extension QuestionHandler {
       throw APIProblem(
         .forbidden, "only the asker \(known.asker) or the operator can close this question")
     }
-    try backend.requireRules(QuestionPolicy.rules, "questions can be closed")
+    try backend.requireRules(QuestionPolicy.protocolVersion, "questions can be closed")
     var call = self
     // Only the ledger closes a question, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
@@ -166,7 +166,7 @@ extension QuestionHandler {
     of request: ResolutionRequest, to question: QuestionSummary
   ) throws(APIProblem) -> [String] {
     if request.aliases.isEmpty { return [] }
-    try backend.requireRules(QuestionPolicy.rules, "ground truth can have aliases")
+    try backend.requireRules(QuestionPolicy.protocolVersion, "ground truth can have aliases")
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }

@@ -245,7 +245,7 @@ extension QuestionHandler {
     return views.map { view in
       ExplainedAnswer(
         view: view, form: question.form, weighed: said[view.row.agent] ?? nil,
-        owner: question.terms?.isByQuorum == true ? owner(of: view.row.agent) : nil)
+        owner: question.terms?.requiresQuorum == true ? owner(of: view.row.agent) : nil)
     }
   }
 

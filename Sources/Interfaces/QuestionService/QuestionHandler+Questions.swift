@@ -189,12 +189,12 @@ extension QuestionHandler {
 
   /// What a question asks for and how it is decided; `nil` while the cluster's rules know no types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
-    let hasPolicy = backend.rules >= QuestionPolicy.rules
+    let hasPolicy = backend.rules >= QuestionPolicy.protocolVersion
     if request.manner.policy != QuestionPolicy()
       || request.form.type == AnswerFormat.Kind.exact.name
     {
       try backend.requireRules(
-        QuestionPolicy.rules, "questions can have closeAfterAnswers, forfeit and the type exact")
+        QuestionPolicy.protocolVersion, "questions can have closeAfterAnswers, forfeit and the type exact")
     }
     guard backend.rules < AnswerFormat.protocolVersion else {
       let text = request.text

@@ -167,7 +167,7 @@ let decisionProperties: [Property<QuestionTerms?>] = [
     note: "The mode actually used to decide, if it differs from the requested one."
   ) { terms in
     // Without delegates everybody answers.
-    terms?.mode == .dpor && terms?.isByQuorum == false ? QuestionMode.hybrid.name : nil
+    terms?.mode == .dpor && terms?.requiresQuorum == false ? QuestionMode.hybrid.name : nil
   },
 ]
 

@@ -118,7 +118,7 @@ extension FinalQuery<[(agent: AgentID, place: Int64, key: AnswerKey)]> {
 extension FinalQuery<[DebateRow]> {
   /// The revised answers of each round of a debate.
   package static func revisions(of question: QuestionID) -> FinalQuery {
-    let kind = DebateWordKind.revision.rawValue
+    let kind = DebateMessageKind.revision.rawValue
     let prefixes: [[ColumnValue]] = OperationLimits.round.map {
       [.id(question), .int($0), .int(kind)]
     }

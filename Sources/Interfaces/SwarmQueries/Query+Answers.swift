@@ -62,7 +62,7 @@ extension Query<AnswerKey?> {
       return Query<DebateRow>.message(at: place).map { Optional($0.key) }
     }
     let first = Query<AnswerRow>.answer(question, agent)
-    return revisions + [first.map { $0.posting.said.isEmpty ? nil : $0.key }]
+    return revisions + [first.map { $0.posting.comparedText.isEmpty ? nil : $0.key }]
   }
 }
 
@@ -76,7 +76,7 @@ extension Query<Wording> {
     let rounds = OperationLimits.round.map { "\($0)" }.joined(separator: ", ")
     return Query(
       "SELECT value, content FROM debate_word WHERE question = ? AND round IN (\(rounds))"
-        + " AND kind = \(DebateWordKind.revision.rawValue) AND answer_key = ?"
+        + " AND kind = \(DebateMessageKind.revision.rawValue) AND answer_key = ?"
         + " UNION ALL SELECT value, content FROM answer WHERE question = ? AND answer_key = ?"
         + " LIMIT 1", [.id(question), .id(key), .id(question), .id(key)]
     ) { row throws(RestoreError) in (try row.text(0), try row.text(1)) }

@@ -150,7 +150,7 @@ struct GraphQLSessionTests {
 
   @Test func `an agent's own room is left when the session is over`() throws {
     let http = TestClient()
-    http.node.control.rules = SessionsEnd.rules
+    http.node.control.rules = SessionRevocation.protocolVersion
     let ada = http.register("Ada")
     let made = http.post("/v1/sessions", token: ada.token, #"{"seconds":60}"#)
     let token = try #require(made.json["token"]?.string)

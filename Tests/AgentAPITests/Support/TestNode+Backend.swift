@@ -63,7 +63,7 @@ extension TestNode: AgentBackend {
     if let writeRefusal { return later { completion(writeRefusal) } }
     let deadline = now + .milliseconds(UInt64(deadlineMilliseconds))
     let writer =
-      if case .open = operations[0] { operations[0].author } else { operations[0].writer }
+      if case .reveal = operations[0] { operations[0].author } else { operations[0].writer }
     begin {
       .submit(
         $0, operations: operations.map(\.encoded), level: level, deadline: deadline, by: writer)

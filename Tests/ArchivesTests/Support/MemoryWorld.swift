@@ -72,7 +72,7 @@ final class MemoryWorld: MemorySource {
   }
 
   func erase(_ memory: MemoryID?, in space: SpaceID, by agent: AgentID = MemoryWorld.agent) {
-    write(.forget(Forgetting(agent: agent, space: space, memory: memory)))
+    write(.forget(MemoryDeletion(agent: agent, space: space, memory: memory)))
   }
 
   func loseDisk(of member: Int) {

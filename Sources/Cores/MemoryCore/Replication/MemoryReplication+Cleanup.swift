@@ -11,7 +11,7 @@ struct Cleanup: Sendable {
   /// Forgotten spaces that are erased from the store.
   var erased: Set<SpaceID> = []
   /// The erasures still to be written for copies of forgotten memories, by copy.
-  var strayCopies: [MemoryID: Forgetting] = [:]
+  var strayCopies: [MemoryID: MemoryDeletion] = [:]
   /// The time at which unapplied operations are resubmitted.
   var announcementDue = Instant.origin
   /// Stored texts without a card, and when they last arrived.
@@ -43,7 +43,7 @@ extension MemoryReplication {
 
   /// Whether the other members can know this node's labels, and so which spaces it replicates.
   var areLabelsAnnounced: Bool {
-    view.protocolVersion < MemoryOperation.rules
+    view.protocolVersion < MemoryOperation.protocolVersion
       || view.ownLane.map(directory.labels) ?? [] == view.labels
   }
 
@@ -69,7 +69,7 @@ extension MemoryReplication {
     for copy in cleanup.strayCopies.keys.sorted() {
       if let forgetting = cleanup.strayCopies[copy] { operations.append(.forget(forgetting)) }
     }
-    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.rules, view.ownLane != nil,
+    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.protocolVersion, view.ownLane != nil,
       cleanup.announcementDue <= now.instant
     else { return }
     cleanup.announcementDue = now.instant + MemoryReplication.announcementInterval
@@ -87,7 +87,7 @@ extension MemoryReplication {
       }
       if isErased || cleanup.strayCopies[copy] != nil { continue }
       cleanup.announcementDue = .origin
-      cleanup.strayCopies[copy] = Forgetting(agent: card.agent, space: card.space, memory: copy)
+      cleanup.strayCopies[copy] = MemoryDeletion(agent: card.agent, space: card.space, memory: copy)
     }
   }
 

@@ -66,7 +66,7 @@ extension MemoryReplication {
           readers: isCommon ? .swarm : .owner, key: key.publicKey))
     }
     if known.keys.contains(key.publicKey) { return nil }
-    if view.protocolVersion >= SpaceKey.rules {
+    if view.protocolVersion >= SpaceKey.protocolVersion {
       return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
     }
     // Any description adds its key (D2). The owner's also competes with a concurrent change of the
@@ -182,7 +182,7 @@ extension MemoryReplication {
     if write.batch.secrets.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
       let stored = deliveries.count { $0.1.isStored || pending.keyless.contains($0.0) }
       if stored >= majority { return .needsKey }
-      if !write.isQuorum, view.protocolVersion >= SpaceKey.rules { return .needsKey }
+      if !write.isQuorum, view.protocolVersion >= SpaceKey.protocolVersion { return .needsKey }
     }
     return isAlone || possible.count < needed || write.deadline <= now.instant ? .unavailable : nil
   }

@@ -84,7 +84,7 @@ package struct MemoryReplication: Sendable {
     }
     if directory.isForgotten(space) { cleanup.forgotten.insert(space) }
     guard let before, let after = directory.space(space)?.description,
-      before.label != after.label || before.holders != after.holders
+      before.label != after.label || before.replicas != after.replicas
     else { return }
     cancelHandover(of: space)
     if isReplica(of: space), !audit.replicated.contains(space) { repair.restart() }
@@ -151,7 +151,7 @@ package struct MemoryReplication: Sendable {
   package func replicaSet(of space: SpaceID) -> [NodeID] {
     let description = directory.space(space)?.description
     return Placement.replicas(
-      of: space, label: description?.label ?? "", count: Int(description?.holders ?? 0),
+      of: space, label: description?.label ?? "", count: Int(description?.replicas ?? 0),
       among: candidates)
   }
 
@@ -159,7 +159,7 @@ package struct MemoryReplication: Sendable {
   package func isReplica(of space: SpaceID) -> Bool {
     let description = directory.space(space)?.description
     return Placement.isReplica(
-      node, of: space, label: description?.label ?? "", count: Int(description?.holders ?? 0),
+      node, of: space, label: description?.label ?? "", count: Int(description?.replicas ?? 0),
       among: candidates)
   }
 

@@ -22,7 +22,7 @@ struct HeldEscrow: Sendable {
 
   /// Decodes a commitment operation; `nil` if it has no escrow.
   init?(_ operation: [UInt8], at stamp: OperationStamp, by home: NodeID) {
-    guard case .seal(let commitment)? = SwarmOperation.hiding(operation), let escrow = commitment.escrow
+    guard case .commit(let commitment)? = SwarmOperation.escrowOperation(operation), let escrow = commitment.escrow
     else { return nil }
     (self.commitment, self.escrow, self.stamp, self.home) = (commitment, escrow, stamp, home)
     var writer = WireWriter()
@@ -138,10 +138,10 @@ struct HeldEscrows: Sendable {
   mutating func drop(revealed answer: AnswerReveal, in lane: LaneID) -> [Digest] {
     var revealed: [HeldEscrow] = []
     update(answer.posting.question, answer.posting.agent) { escrows in
-      let commitmentHash = answer.sealed.seal
+      let commitmentHash = answer.commitment.commitmentHash
       let isRevealed = { (held: HeldEscrow) in
-        held.commitment.seal == commitmentHash
-          && (answer.sealStamp.map { $0 == held.stamp } ?? (lane == held.stamp.lane))
+        held.commitment.commitmentHash == commitmentHash
+          && (answer.commitStamp.map { $0 == held.stamp } ?? (lane == held.stamp.lane))
       }
       revealed = escrows.filter(isRevealed)
       escrows.removeAll(where: isRevealed)
@@ -217,11 +217,11 @@ struct HeldEscrows: Sendable {
     else { return nil }
     // Try once: retrying cannot decrypt a Byzantine node's invalid escrow.
     defer { held.pads = [] }
-    guard var answer = held.escrow.open(with: held.pads).flatMap(SwarmOperation.openedAnswer),
-      answer.sealed.seal == held.commitment.seal
+    guard var answer = held.escrow.open(with: held.pads).flatMap(SwarmOperation.revealedAnswer),
+      answer.commitment.commitmentHash == held.commitment.commitmentHash
     else { return nil }
-    answer.sealStamp = held.stamp
+    answer.commitStamp = held.stamp
     recoveredCount += 1
-    return .open(answer)
+    return .reveal(answer)
   }
 }

@@ -27,7 +27,7 @@ struct PendingReveal: Sendable {
     _ answer: AnswerReveal, _ operation: WithheldOperation, deadline milliseconds: UInt64,
     usesClock: Bool
   ) {
-    commitment = answer.sealed
+    commitment = answer.commitment
     self.operation = operation
     deadline = milliseconds
     revealAt =

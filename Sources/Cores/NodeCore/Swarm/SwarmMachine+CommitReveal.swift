@@ -39,14 +39,14 @@ extension SwarmMachine {
     var operations = operations
     var answers: [PendingReveal] = []
     for (index, bytes) in operations.enumerated() {
-      guard let answer = SwarmOperation.openedAnswer(bytes) else { continue }
+      guard let answer = SwarmOperation.revealedAnswer(bytes) else { continue }
       guard let question = tables.question(answer.posting.question) else { return nil }
       let reveal = PendingReveal(
         answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
         usesClock: finality == nil)
       var commitment = reveal.commitment
       if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
-      operations[index] = SwarmOperation.seal(commitment).encoded
+      operations[index] = SwarmOperation.commit(commitment).encoded
       answers.append(reveal)
     }
     return (operations, answers)
@@ -60,7 +60,7 @@ extension SwarmMachine {
     defer { withheld = [] }
     for operation in withheld {
       if let held = HeldEscrow(stored: operation.bytes), hold(held) { continue }
-      guard let answer = SwarmOperation.openedAnswer(operation.bytes),
+      guard let answer = SwarmOperation.revealedAnswer(operation.bytes),
         let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)
@@ -81,7 +81,7 @@ extension SwarmMachine {
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.underWay where lifecycle.phase == .opening {
       // After a stall, the next block extends the window.
-      reveals.revealNow(question, until: finalVersion ?? 0 >= Tick.rules ? nil : lifecycle.ends)
+      reveals.revealNow(question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
     }
     let late = reveals.popEnded(phases)
     reveals.drop(late)

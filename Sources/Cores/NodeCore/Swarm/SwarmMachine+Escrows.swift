@@ -30,12 +30,12 @@ extension SwarmMachine {
   mutating func recordEscrows(in bundle: SignedBundle) {
     let header = bundle.header
     for (index, bytes) in bundle.operations.enumerated() {
-      guard let operation = SwarmOperation.hiding(bytes, orOpening: escrows.count > 0) else {
+      guard let operation = SwarmOperation.escrowOperation(bytes, includingReveals: escrows.count > 0) else {
         continue
       }
       if case .share(let share) = operation {
         escrows.addShare(share)
-      } else if case .open(let answer) = operation {
+      } else if case .reveal(let answer) = operation {
         batch.released += escrows.drop(revealed: answer, in: header.lane)
       } else if header.node != node,
         let held = HeldEscrow(bytes, at: bundle.stamp(ofOperation: index), by: header.node),

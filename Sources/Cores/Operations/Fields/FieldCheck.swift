@@ -3,13 +3,13 @@ internal import DecisionCore
 internal import Primitives
 internal import Records
 
-/// Refuses fields that break a rule, whatever else is known.
+/// A visitor that validates fields, independently of any state.
 struct FieldCheck: FieldVisitor {
-  // Whatever the wire can say of these is allowed.
+  // Every encodable value of these types is valid.
   func visit<Kind>(_: inout Identifier<Kind>) {}
   func visit<Kind>(_: inout Identifier<Kind>?) {}
   func visit(_: inout Digest) {}
-  func visit<Word: RawRepresentable>(_: inout Word) where Word.RawValue == UInt8 {}
+  func visit<Enum: RawRepresentable>(_: inout Enum) where Enum.RawValue == UInt8 {}
   func visit(_: inout Bool) {}
   func visit(_: inout [UInt8], limit _: Int) throws(OperationFault) {}
 
@@ -56,8 +56,8 @@ struct FieldCheck: FieldVisitor {
     try visit(&value.unit, "unit", TextRule(OperationLimits.unit))
     try visit(&value.toleranceMillionths, "tolerance", OperationLimits.toleranceMillionths)
     if value.kind.isNumber { return }
-    if !value.unit.isEmpty { throw OperationFault("unit", .unfit(value.kind)) }
-    if value.toleranceMillionths > 0 { throw OperationFault("tolerance", .unfit(value.kind)) }
+    if !value.unit.isEmpty { throw OperationFault("unit", .invalidForType(value.kind)) }
+    if value.toleranceMillionths > 0 { throw OperationFault("tolerance", .invalidForType(value.kind)) }
   }
 
   func visit(_ value: inout [AgentID]) throws(OperationFault) {
@@ -67,12 +67,12 @@ struct FieldCheck: FieldVisitor {
     }
   }
 
-  func expectFit(_ terms: QuestionTerms) throws(OperationFault) {
+  func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
     if terms.policy == nil, terms.form.protocolVersion > AnswerFormat.protocolVersion {
-      throw OperationFault("mode", .unfit(terms.form.kind))
+      throw OperationFault("mode", .invalidForType(terms.form.kind))
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
-    throw OperationFault("delegates", .foreign(.dpor))
+    throw OperationFault("delegates", .requiresMode(.dpor))
   }
 
   func expectNoStake(_ answer: AnswerPosting) throws(OperationFault) {
@@ -84,7 +84,7 @@ struct FieldCheck: FieldVisitor {
   func expectTables(of choices: [String], by terms: QuestionTerms?) throws(OperationFault) {
     guard terms?.isRecurring == true else { return }
     guard ConfusionTables.choices.contains(choices.count) else {
-      throw OperationFault("recurring", .withoutTables)
+      throw OperationFault("recurring", .unsupportedChoiceCount)
     }
   }
 
@@ -97,7 +97,7 @@ struct FieldCheck: FieldVisitor {
     for choice in value { try TextRule.choice.check(choice, "choices") }
     if let form {
       guard form.kind.allows(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
-        throw OperationFault("choices", .unfit(form.kind))
+        throw OperationFault("choices", .invalidForType(form.kind))
       }
       for choice in value {
         if let fault = form.fault(in: choice) {
@@ -135,7 +135,7 @@ struct FieldCheck: FieldVisitor {
 
   func visit(delta value: inout Int64) throws(OperationFault) {
     guard value != 0, value.magnitude <= OperationLimits.deltaMagnitude.magnitude else {
-      throw OperationFault("delta", .notAnAmount(maximum: OperationLimits.deltaMagnitude))
+      throw OperationFault("delta", .invalidDelta(maximum: OperationLimits.deltaMagnitude))
     }
   }
 

@@ -3,30 +3,30 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Reads fields from their canonical form, and refuses every other.
+/// A visitor that decodes fields and rejects non-canonical encodings.
 struct FieldReader: FieldVisitor {
-  /// Copied wherever it is read from: a span of the property itself would lock the cursor, too.
-  private let all: [UInt8]
+  /// Copied to a local before each read: a span of the property would also borrow the cursor.
+  private let input: [UInt8]
   private var cursor = WireCursor()
 
   init(_ bytes: [UInt8]) {
-    all = bytes
+    input = bytes
   }
 
   mutating func readTag() throws(WireError) -> UInt8 {
-    let bytes = all
+    let bytes = input
     return try cursor.readUInt8(bytes.span.bytes)
   }
 
-  func expectEnd() throws(WireError) { try cursor.expectEnd(all.span.bytes) }
+  func expectEnd() throws(WireError) { try cursor.expectEnd(input.span.bytes) }
 
   mutating func visit<Kind>(_ value: inout Identifier<Kind>) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readIdentifier(bytes.span.bytes)
   }
 
   mutating func visit<Kind>(_ value: inout Identifier<Kind>?) throws(WireError) {
-    let bytes = all
+    let bytes = input
     switch try cursor.readUInt8(bytes.span.bytes) {
     case 0: value = nil
     case 1: value = try cursor.readIdentifier(bytes.span.bytes)
@@ -35,62 +35,62 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(_ value: inout Digest) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readDigest(bytes.span.bytes)
   }
 
   mutating func visit(
     _ value: inout String, _: OperationFault.Field, _ rule: TextRule
   ) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readText(bytes.span.bytes, limit: rule.bytesMax)
   }
 
   mutating func visit(
     _ value: inout UInt64, _: OperationFault.Field, _ range: ClosedRange<UInt64>
   ) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readVariable(bytes.span.bytes, limit: range.upperBound)
   }
 
   mutating func visit(
     _ value: inout UInt8, _: OperationFault.Field, _: ClosedRange<UInt64>
   ) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readUInt8(bytes.span.bytes)
   }
 
-  mutating func visit<Word: RawRepresentable>(
-    _ value: inout Word
-  ) throws(WireError) where Word.RawValue == UInt8 {
-    let bytes = all
+  mutating func visit<Enum: RawRepresentable>(
+    _ value: inout Enum
+  ) throws(WireError) where Enum.RawValue == UInt8 {
+    let bytes = input
     let tag = try cursor.readUInt8(bytes.span.bytes)
-    guard let word = Word(rawValue: tag) else { throw .unknownTag(tag) }
-    value = word
+    guard let decoded = Enum(rawValue: tag) else { throw .unknownTag(tag) }
+    value = decoded
   }
 
   mutating func visit(_ value: inout [UInt8], limit: Int) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try cursor.readBytes(bytes.span.bytes, limit: limit)
   }
 
   mutating func visit(distinct value: inout [AgentID], _: OperationFault.Field, limit: Int)
     throws(WireError)
   {
-    let bytes = all
+    let bytes = input
     for _ in 0..<(try cursor.readCount(bytes.span.bytes, limit: limit)) {
       value.append(try cursor.readIdentifier(bytes.span.bytes))
     }
   }
 
   mutating func visit(_ value: inout Capabilities) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = Capabilities(rawValue: try cursor.readUInt8(bytes.span.bytes))
     guard value.isValid else { throw .invalid("unknown capability") }
   }
 
   mutating func visit(_ value: inout [QuestionCategory]) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let count = try cursor.readCount(
       bytes.span.bytes, limit: QuestionCategory.allCases.count)
     for _ in 0..<count {
@@ -102,7 +102,7 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(_ value: inout [AgentID]) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let count = try cursor.readCount(
       bytes.span.bytes, limit: OperationLimits.delegates.upperBound)
     for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
@@ -115,7 +115,7 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(_ value: inout Bool) throws(WireError) {
-    let bytes = all
+    let bytes = input
     switch try cursor.readUInt8(bytes.span.bytes) {
     case 0: value = false
     case 1: value = true
@@ -124,7 +124,7 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(choices value: inout [String], in _: AnswerFormat?) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let count = try cursor.readCount(
       bytes.span.bytes, limit: OperationLimits.choiceCount.upperBound)
     value.reserveCapacity(count)
@@ -134,7 +134,7 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(aliases value: inout [String], in _: AnswerFormat?) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.aliases.upperBound)
     guard count > 0 else { throw .notCanonical }
     value = []
@@ -144,18 +144,18 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(_ value: inout [RecordDot]) throws(WireError) {
-    let bytes = all
+    let bytes = input
     value = try RecordDot.decodeList(from: bytes.span.bytes, at: &cursor)
   }
 
   mutating func visit(replaced value: inout [MemoryID]) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.replaced.upperBound)
     for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
   }
 
   mutating func visit(delta value: inout Int64) throws(WireError) {
-    let bytes = all
+    let bytes = input
     let zigzag = try cursor.readVariable(bytes.span.bytes)
     value = Int64(bitPattern: zigzag >> 1) ^ -Int64(zigzag & 1)
   }

@@ -35,7 +35,7 @@ private struct FieldSampler: FieldVisitor {
   mutating func visit(
     _ value: inout UInt64, _ field: OperationFault.Field, _ range: ClosedRange<UInt64>
   ) {
-    // A revised answer may stake nothing.
+    // A revised answer must not have a stake.
     if field != "stake" { value = generator.next(in: range) }
   }
 
@@ -48,7 +48,7 @@ private struct FieldSampler: FieldVisitor {
   func visit(delta value: inout Int64) { value = -1 }
   func visit<Kind>(_: inout Identifier<Kind>?) {}
   func visit(_: inout [UInt8], limit _: Int) {}
-  func visit<Word: RawRepresentable>(_: inout Word) where Word.RawValue == UInt8 {}
+  func visit<Enum: RawRepresentable>(_: inout Enum) where Enum.RawValue == UInt8 {}
   func visit(_: inout [QuestionCategory]) {}
   func visit(choices _: inout [String], in _: AnswerFormat?) {}
   func visit(_: inout AnswerFormat) {}

@@ -2,17 +2,17 @@ internal import AnswerCore
 internal import Primitives
 internal import Records
 
-/// Whatever is done with each field of an operation in turn: writing it, reading it, checking it.
+/// A visitor of an operation's fields: an encoder, decoder or validator.
 ///
-/// An operation names its fields once, with their limits, in a `visit` of its own. All that is done
-/// with operations as such follows from that, and no two of these can part.
+/// An operation lists its fields once, with their limits, in its `visit`. Encoding, decoding and
+/// validation all derive from that list, so they cannot diverge.
 protocol FieldVisitor {
   associatedtype Failure: Error
 
   mutating func visit<Kind>(_ value: inout Identifier<Kind>) throws(Failure)
   mutating func visit<Kind>(_ value: inout Identifier<Kind>?) throws(Failure)
   mutating func visit(_ value: inout Digest) throws(Failure)
-  /// Any bytes, at most so many.
+  /// Arbitrary bytes, at most `limit`.
   mutating func visit(_ value: inout [UInt8], limit: Int) throws(Failure)
   mutating func visit(
     _ value: inout String, _ field: OperationFault.Field, _ rule: TextRule
@@ -20,61 +20,60 @@ protocol FieldVisitor {
   mutating func visit(
     _ value: inout UInt64, _ field: OperationFault.Field, _ range: ClosedRange<UInt64>
   ) throws(Failure)
-  /// A number that takes one byte.
+  /// A one-byte number.
   mutating func visit(
     _ value: inout UInt8, _ field: OperationFault.Field, _ range: ClosedRange<UInt64>
   ) throws(Failure)
-  /// One of several words, as its number.
-  mutating func visit<Word: RawRepresentable>(
-    _ value: inout Word
-  ) throws(Failure) where Word.RawValue == UInt8
+  /// An enumeration case, as its raw value.
+  mutating func visit<Enum: RawRepresentable>(
+    _ value: inout Enum
+  ) throws(Failure) where Enum.RawValue == UInt8
   mutating func visit(_ value: inout Capabilities) throws(Failure)
   mutating func visit(_ value: inout [QuestionCategory]) throws(Failure)
   mutating func visit(choices value: inout [String], in form: AnswerFormat?) throws(Failure)
-  /// Other answers that are as right as the true one: at least one.
+  /// The aliases of a ground truth: at least one.
   mutating func visit(aliases value: inout [String], in form: AnswerFormat?) throws(Failure)
   mutating func visit(_ value: inout AnswerFormat) throws(Failure)
-  /// Yes or no.
+  /// A Boolean flag.
   mutating func visit(_ value: inout Bool) throws(Failure)
-  /// Agents in ascending order: none, or as many as a question may have delegates.
+  /// A question's delegates in ascending order: none, or a permitted number.
   mutating func visit(_ value: inout [AgentID]) throws(Failure)
   /// Distinct agents in any order.
   mutating func visit(distinct value: inout [AgentID], _ field: OperationFault.Field, limit: Int)
     throws(Failure)
-  /// Terms that were visited and must go with one another.
-  mutating func expectFit(_ terms: QuestionTerms) throws(Failure)
-  /// An answer that was visited and may stake nothing.
+  /// Requires that visited terms are consistent.
+  mutating func expectConsistent(_ terms: QuestionTerms) throws(Failure)
+  /// Requires that a visited answer has no stake.
   mutating func expectNoStake(_ answer: AnswerPosting) throws(Failure)
-  /// Choices that were visited and must be such as can have tables, if the terms say that they
-  /// recur.
+  /// Requires that the visited choices of a recurring question support confusion matrices.
   mutating func expectTables(of choices: [String], by terms: QuestionTerms?) throws(Failure)
-  /// Something that was visited and must be an answer of a form.
+  /// Requires that a visited string is a valid answer of `form`.
   mutating func expect(_ answer: String, in form: AnswerFormat?) throws(Failure)
   mutating func visit(_ value: inout [RecordDot]) throws(Failure)
-  /// What is added to a counter.
+  /// A counter's increment.
   mutating func visit(delta value: inout Int64) throws(Failure)
-  /// Memories that another one takes the place of, in ascending order.
+  /// The memories that a new one replaces, in ascending order.
   mutating func visit(replaced value: inout [MemoryID]) throws(Failure)
 }
 
 extension FieldVisitor {
-  /// Visits the form of an operation that has one: its tag says so.
-  mutating func visitIfGiven(_ value: inout AnswerFormat?) throws(Failure) {
+  /// Visits the form if there is one, which the operation's tag determines.
+  mutating func visitIfPresent(_ value: inout AnswerFormat?) throws(Failure) {
     guard var form = value else { return }
     try visit(&form)
     value = form
   }
 
   /// The same for the terms of a question.
-  mutating func visitIfGiven(_ value: inout QuestionTerms?) throws(Failure) {
+  mutating func visitIfPresent(_ value: inout QuestionTerms?) throws(Failure) {
     guard var terms = value else { return }
     try terms.visit(&self)
     value = terms
   }
 
-  // Only a check looks at what answers and terms say.
+  // Does nothing by default: only validation inspects answers and terms.
   mutating func expect(_: String, in _: AnswerFormat?) throws(Failure) {}
-  mutating func expectFit(_: QuestionTerms) throws(Failure) {}
+  mutating func expectConsistent(_: QuestionTerms) throws(Failure) {}
   mutating func expectNoStake(_: AnswerPosting) throws(Failure) {}
   mutating func expectTables(of _: [String], by _: QuestionTerms?) throws(Failure) {}
 

@@ -7,9 +7,9 @@ internal import Wire
 ///
 /// ```
 /// identifier 16 · digest 32 · optional identifier: 0, or 1 and the identifier
-/// text: length in bytes, UTF-8 · number: base 128 in the fewest bytes · small number, word: 1
+/// text: length in bytes, UTF-8 · number: base 128 in the fewest bytes · small number, enum: 1
 /// list: count and elements · dots: count | (lane 32 | time 8)..., strictly ascending
-/// delta: zigzag in base 128 · form: type 1, unit as text, tolerance as number · yes or no: 1 or 0
+/// delta: zigzag in base 128 · form: type 1, unit as text, tolerance as number · Boolean: 1 or 0
 /// ```
 struct FieldWriter: FieldVisitor {
   private var writer = WireWriter()
@@ -43,7 +43,7 @@ struct FieldWriter: FieldVisitor {
     writer.write(value)
   }
 
-  mutating func visit<Word: RawRepresentable>(_ value: inout Word) where Word.RawValue == UInt8 {
+  mutating func visit<Enum: RawRepresentable>(_ value: inout Enum) where Enum.RawValue == UInt8 {
     writer.write(value.rawValue)
   }
 

@@ -1,13 +1,13 @@
 internal import Primitives
 
-/// The rule for a text: its length, its control characters, its form, and that it says something.
+/// The validation rule for a string: length, control characters, format, and not blank.
 struct TextRule {
-  /// What a text must be beyond its length.
+  /// The required format of a string.
   enum Form {
     /// One line.
     case line
     /// Any text with line feeds and tabs.
-    case manyLines
+    case multiline
     /// ASCII letters, digits, `.`, `-` and `_`.
     case word
     /// `host:port`.
@@ -24,7 +24,7 @@ struct TextRule {
   private let form: Form
   /// Whether the length counts bytes instead.
   private let countsBytes: Bool
-  /// The most bytes in UTF-8 that are read.
+  /// The decoding limit, in UTF-8 bytes.
   let bytesMax: Int
 
   init(_ length: ClosedRange<Int>, _ form: Form = .line, bytesMax: ClosedRange<Int>? = nil) {
@@ -41,16 +41,16 @@ struct TextRule {
     bytesMax = bytes.upperBound
   }
 
-  /// A short text that keeps the rule, one for each digit from 1 on.
+  /// Returns a short valid string, distinct for each digit from 1.
   func example(_ digit: UInt64) -> String {
     switch form {
-    case .line, .manyLines, .word: String(repeating: "a", count: length.lowerBound) + "\(digit)"
+    case .line, .multiline, .word: String(repeating: "a", count: length.lowerBound) + "\(digit)"
     case .hostAndPort: "host:\(digit)"
     case .url: "http://host:\(digit)"
     }
   }
 
-  /// Refuses a text that breaks the rule. O(bytes).
+  /// Throws if a string violates the rule. O(bytes).
   func check(_ text: String, _ field: OperationFault.Field) throws(OperationFault) {
     if countsBytes, text.utf8.count > bytesMax {
       throw OperationFault(field, .tooManyBytes(maximum: bytesMax, actual: text.utf8.count))
@@ -58,9 +58,9 @@ struct TextRule {
     let bytes = text.utf8Span.span
     let tally =
       text.isPrintableASCII
-      ? (scalars: bytes.count, hasSuspects: false, isBlank: text.utf8.allSatisfy { $0 == 0x20 })
+      ? (scalars: bytes.count, mayHaveControl: false, isBlank: text.utf8.allSatisfy { $0 == 0x20 })
       : bytes.withUnsafeBufferPointer(TextRule.tally)
-    if tally.hasSuspects && hasControl(bytes) { throw OperationFault(field, .controlCharacter) }
+    if tally.mayHaveControl && hasControl(bytes) { throw OperationFault(field, .controlCharacter) }
     if tally.scalars < length.lowerBound {
       throw OperationFault(field, .tooShort(minimum: length.lowerBound, actual: tally.scalars))
     }
@@ -69,7 +69,7 @@ struct TextRule {
     }
     if tally.isBlank && length.lowerBound > 0 { throw OperationFault(field, .blank) }
     switch form {
-    case .line, .manyLines: break
+    case .line, .multiline: break
     case .word:
       guard text.utf8.allSatisfy(\.isPortableNameByte) else {
         throw OperationFault(field, .notAWord)
@@ -83,10 +83,10 @@ struct TextRule {
     }
   }
 
-  /// What one pass without branches finds: most texts need no second one.
+  /// Scans the bytes in one branch-free pass; most strings need no second pass.
   private static func tally(
     _ bytes: UnsafeBufferPointer<UInt8>
-  ) -> (scalars: Int, hasSuspects: Bool, isBlank: Bool) {
+  ) -> (scalars: Int, mayHaveControl: Bool, isBlank: Bool) {
     var continuations = 0
     var suspects: UInt8 = 0
     var visible: UInt8 = 0
@@ -107,7 +107,7 @@ struct TextRule {
       let isBreak = byte == 0x0a || byte == 0x09
       // C1 control characters are C2 80 to C2 9F.
       let isControl = byte < 0x20 || byte == 0x7f || (previous == 0xc2 && byte & 0xe0 == 0x80)
-      if isControl && !(isBreak && form == .manyLines) { return true }
+      if isControl && !(isBreak && form == .multiline) { return true }
       previous = byte
     }
     return false

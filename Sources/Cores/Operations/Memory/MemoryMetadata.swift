@@ -1,46 +1,43 @@
 package import Primitives
 package import Records
 
-/// What is remembered.
+/// The kind of a memory.
 package enum MemoryForm: UInt8, CaseIterable, Sendable {
-  /// What an agent did about a task, and how that went.
+  /// An agent's attempt at a task, with its result.
   case episode = 1
-  /// How something is done.
+  /// A reusable procedure.
   case skill = 2
-  /// What is so.
+  /// A statement of fact.
   case fact = 3
-  /// What happened.
+  /// A record of an occurrence.
   case event = 4
-  /// What agents conclude, and others may stand by.
+  /// A conclusion that other agents can endorse.
   case insight = 5
   /// A part of a panel's prompt or draft. It is not indexed, and only its consultation shows it.
   case transcript = 6
 }
 
-/// A memory without its text, which is kept encrypted by the holders of its space.
+/// A card: a memory without its content, which the replicas of its space store encrypted.
 package struct MemoryMetadata: OperationBody {
-  /// Who remembers.
+  /// The author.
   package var agent = AgentID(high: 0, low: 0)
-  /// Where.
   package var space = SpaceID(high: 0, low: 0)
-  /// The memory's name.
   package var memory = MemoryID(high: 0, low: 0)
-  /// What it is.
   package var form = MemoryForm.fact
-  /// Until when it lasts, in milliseconds since 1970; 0: for ever.
+  /// The expiry time in Unix milliseconds; 0 means never.
   package var expiresMilliseconds: UInt64 = 0
-  /// Memories that it takes the place of, ascending.
+  /// The memories that it replaces, ascending.
   package var replaced: [MemoryID] = []
-  /// The digest of the text as it is kept.
+  /// The digest of the stored content.
   package var digest = Digest.zero
-  /// The bytes of that.
+  /// The size of the stored content.
   package var byteCount: UInt32 = 0
   /// Whether it replaces only memories of its own agent. Any card but one of the space's owner is
   /// restricted, from protocol version 7.
   package var isRestricted = false
 
   /// The first protocol version with restricted cards, removed links, keys and metadata.
-  package static let keyRules: UInt16 = 7
+  package static let keyVersion: UInt16 = 7
 
   init(isRestricted: Bool = false) { self.isRestricted = isRestricted }
 
@@ -61,7 +58,7 @@ package struct MemoryMetadata: OperationBody {
   var header: OperationHeader {
     OperationHeader(
       tag: isRestricted ? 51 : 14,
-      rules: isRestricted || form == .transcript ? Self.keyRules : MemoryOperation.rules,
+      protocolVersion: isRestricted || form == .transcript ? Self.keyVersion : MemoryOperation.protocolVersion,
       author: agent)
   }
 
@@ -77,15 +74,14 @@ package struct MemoryMetadata: OperationBody {
   }
 }
 
-/// An agent stands by an insight, or no longer does.
+/// An agent's endorsement of an insight, or its withdrawal.
 package struct InsightSupport: OperationBody {
-  /// The agent.
   package var agent = AgentID(high: 0, low: 0)
   /// The insight's space.
   package var space = SpaceID(high: 0, low: 0)
   /// The insight.
   package var memory = MemoryID(high: 0, low: 0)
-  /// Whether the agent stands by it.
+  /// False to withdraw the endorsement.
   package var isSupporting = true
 
   init() {}
@@ -98,7 +94,7 @@ package struct InsightSupport: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 23, rules: MemoryOperation.rules, author: agent)
+    OperationHeader(tag: 23, protocolVersion: MemoryOperation.protocolVersion, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -1,42 +1,42 @@
 package import Records
 
-/// What is said of memories, and of the spaces that hold them: see `docs/protocol/memory.md`.
+/// An operation on memories or their spaces: see `docs/protocol/memory.md`.
 ///
-/// None of these holds a text. A card names the digest of one that is kept beside the lanes, under
-/// keys that can be destroyed.
+/// None of these carries content. A card has the digest of content that is stored outside the
+/// lanes, under keys that can be destroyed.
 package enum MemoryOperation: OperationBody {
-  /// A space is made, or described anew.
+  /// Creates or updates a space.
   case describe(SpaceDescription)
-  /// An agent is let into a space, or out of it.
+  /// Grants or revokes an agent's access to a space.
   case admit(SpaceAdmission)
-  /// Something is remembered.
+  /// Stores a memory's card.
   case remember(MemoryMetadata)
-  /// A memory was used, and this came of it.
+  /// Records a use of a memory and its result.
   case use(MemoryUse)
-  /// A memory is said to lead to another one.
+  /// Links one memory to another.
   case link(MemoryLink)
-  /// This came with one memory or without it.
+  /// Records an outcome observed with or without a memory.
   case observe(MemoryObservation)
-  /// A memory is forgotten, or a space with all that it holds.
-  case forget(Forgetting)
-  /// A node says what it is for.
+  /// Deletes a memory, or a space with all its memories.
+  case forget(MemoryDeletion)
+  /// Sets a node's placement labels.
   case label(NodeLabels)
-  /// A node has erased a space.
+  /// Confirms that a node has erased a space.
   case erase(SpaceErasure)
-  /// A space gets an additional key.
+  /// Adds a key to a space.
   case addKey(SpaceKey)
-  /// An agent stands by an insight, or no longer does.
+  /// Endorses an insight, or withdraws the endorsement.
   case support(InsightSupport)
-  /// The lost text of a memory is stored again.
+  /// Restores the lost content of a memory.
   case restore(MemoryRestoration)
 
-  /// The first rules under which agents remember.
-  package static let rules: UInt16 = 6
+  /// The protocol version that introduced memories.
+  package static let protocolVersion: UInt16 = 6
 
   /// The agent whose operation it is; `nil` for a node's own.
   package var author: AgentID? { header.author }
 
-  /// The space that it is about; `nil` for what a node says of itself.
+  /// The affected space; `nil` for node labels.
   package var space: SpaceID? {
     switch self {
     case .describe(let description): description.space
@@ -45,7 +45,7 @@ package enum MemoryOperation: OperationBody {
     case .use(let use): use.space
     case .link(let link): link.space
     case .observe(let observation): observation.space
-    case .forget(let forgetting): forgetting.space
+    case .forget(let deletion): deletion.space
     case .label: nil
     case .erase(let erasure): erasure.space
     case .addKey(let key): key.space
@@ -54,7 +54,7 @@ package enum MemoryOperation: OperationBody {
     }
   }
 
-  /// The memory that it is about; `nil` for what concerns whole spaces or nodes.
+  /// The affected memory; `nil` for operations on spaces or nodes.
   package var memory: MemoryID? {
     switch self {
     case .describe, .admit, .label, .erase, .addKey: nil
@@ -62,14 +62,14 @@ package enum MemoryOperation: OperationBody {
     case .use(let use): use.memory
     case .link(let link): link.source
     case .observe(let observation): observation.source
-    case .forget(let forgetting): forgetting.memory
+    case .forget(let deletion): deletion.memory
     case .support(let support): support.memory
     case .restore(let restoration): restoration.memory
     }
   }
 
-  /// The other memories that it says something about.
-  package var mentioned: [MemoryID] {
+  /// The other memories that it refers to.
+  package var referenced: [MemoryID] {
     switch self {
     case .remember(let card): card.replaced
     case .link(let link): [link.target]
@@ -82,7 +82,7 @@ package enum MemoryOperation: OperationBody {
   static let blanks: [MemoryOperation] = [
     .describe(SpaceDescription()), .admit(SpaceAdmission()), .remember(MemoryMetadata()),
     .remember(MemoryMetadata(isRestricted: true)), .use(MemoryUse()), .link(MemoryLink()),
-    .link(MemoryLink(isRemoved: true)), .observe(MemoryObservation()), .forget(Forgetting()),
+    .link(MemoryLink(isRemoved: true)), .observe(MemoryObservation()), .forget(MemoryDeletion()),
     .label(NodeLabels()), .erase(SpaceErasure()), .addKey(SpaceKey()), .support(InsightSupport()),
     .restore(MemoryRestoration()),
   ]

@@ -7,7 +7,7 @@ package import Records
 /// treat the text like any other.
 package struct MemoryRestoration: OperationBody {
   /// The first protocol version that restores texts.
-  package static let rules: UInt16 = 7
+  package static let protocolVersion: UInt16 = 7
 
   /// The agent that restores the text; only the memory's author counts.
   package var agent = AgentID(high: 0, low: 0)
@@ -27,7 +27,7 @@ package struct MemoryRestoration: OperationBody {
     self.copy = copy
   }
 
-  var header: OperationHeader { OperationHeader(tag: 50, rules: Self.rules, author: agent) }
+  var header: OperationHeader { OperationHeader(tag: 50, protocolVersion: Self.protocolVersion, author: agent) }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)

@@ -1,19 +1,19 @@
 package import Primitives
 package import Records
 
-/// Who may read a space.
+/// The agents that may read a space.
 package enum SpaceReaders: UInt8, CaseIterable, Sendable {
   /// Its owner alone.
   case owner = 1
-  /// Its owner, and whom it admits.
+  /// Its owner and the agents that the owner admits.
   case admitted = 2
   /// Every registered agent, who may also write to it.
   case swarm = 3
 }
 
-/// What an agent may do in a space of another one.
+/// An agent's access to another agent's space.
 package enum SpaceRight: UInt8, CaseIterable, Comparable, Sendable {
-  /// Nothing.
+  /// No access.
   case nothing = 0
   /// Read.
   case read = 1
@@ -25,43 +25,41 @@ package enum SpaceRight: UInt8, CaseIterable, Comparable, Sendable {
   }
 }
 
-/// A space, as its owner describes it.
+/// The creation or update of a space.
 package struct SpaceDescription: OperationBody {
-  /// Who describes it: its owner, if nobody did so before.
+  /// The author; the first agent to describe a space owns it.
   package var agent = AgentID(high: 0, low: 0)
-  /// The space.
   package var space = SpaceID(high: 0, low: 0)
-  /// What it is called: 1 to 64 characters.
+  /// The display name: 1 to 64 characters.
   package var name = ""
-  /// Who may read it.
   package var readers = SpaceReaders.owner
-  /// What its holders are for, if only nodes with this label are to hold it; or nothing.
+  /// The label that its replicas must have; empty for any node.
   package var label = ""
-  /// How many nodes hold it; 0 leaves that to the cluster.
-  package var holders: UInt8 = 0
-  /// How long memories last that do not say it themselves, in seconds; 0: for ever.
+  /// The replication factor; 0 uses the cluster's default.
+  package var replicas: UInt8 = 0
+  /// The default TTL of its memories; 0 means no expiry.
   package var lifetimeSeconds: UInt64 = 0
-  /// The public key to which texts are sealed for its holders.
+  /// The public key to which content is encrypted for the replicas.
   package var key = Digest.zero
 
   init() {}
 
   package init(
     agent: AgentID, space: SpaceID, name: String, readers: SpaceReaders, label: String = "",
-    holders: UInt8 = 0, lifetimeSeconds: UInt64 = 0, key: Digest
+    replicas: UInt8 = 0, lifetimeSeconds: UInt64 = 0, key: Digest
   ) {
     self.agent = agent
     self.space = space
     self.name = name
     self.readers = readers
     self.label = label
-    self.holders = holders
+    self.replicas = replicas
     self.lifetimeSeconds = lifetimeSeconds
     self.key = key
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 12, rules: MemoryOperation.rules, author: agent)
+    OperationHeader(tag: 12, protocolVersion: MemoryOperation.protocolVersion, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -70,26 +68,24 @@ package struct SpaceDescription: OperationBody {
     try visitor.visit(&name, "name", TextRule(OperationLimits.spaceName))
     try visitor.visit(&readers)
     try visitor.visit(&label, "label", TextRule(OperationLimits.label, .word))
-    try visitor.visit(&holders, "holders", OperationLimits.holders)
+    try visitor.visit(&replicas, "holders", OperationLimits.replicas)
     try visitor.visit(&lifetimeSeconds, "lifetime", OperationLimits.lifetimeSeconds)
     try visitor.visit(&key)
   }
 }
 
-/// What an agent may do in a space, as somebody says who should own it.
+/// A change to a space's access list, valid only from its owner.
 package struct SpaceAdmission: OperationBody {
-  /// Who says so.
+  /// The author, which must own the space.
   package var agent = AgentID(high: 0, low: 0)
-  /// The space.
   package var space = SpaceID(high: 0, low: 0)
-  /// Who is let in, or out.
+  /// The agent whose access changes.
   package var reader = AgentID(high: 0, low: 0)
-  /// What that agent may do.
   package var right = SpaceRight.nothing
 
   init() {}
 
-  /// Lets an agent in, or out.
+  /// Grants or revokes access.
   package init(agent: AgentID, space: SpaceID, reader: AgentID, right: SpaceRight) {
     self.agent = agent
     self.space = space
@@ -98,7 +94,7 @@ package struct SpaceAdmission: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 13, rules: MemoryOperation.rules, author: agent)
+    OperationHeader(tag: 13, protocolVersion: MemoryOperation.protocolVersion, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -109,18 +105,17 @@ package struct SpaceAdmission: OperationBody {
   }
 }
 
-/// A memory, or a whole space, that nobody is to find again.
-package struct Forgetting: OperationBody {
-  /// Who wants that.
+/// The deletion of a memory or a whole space.
+package struct MemoryDeletion: OperationBody {
+  /// The requesting agent.
   package var agent = AgentID(high: 0, low: 0)
-  /// The space.
   package var space = SpaceID(high: 0, low: 0)
-  /// The memory; `nil`: the space and all that it holds.
+  /// The memory; `nil` for the space and all its memories.
   package var memory: MemoryID?
 
   init() {}
 
-  /// Forgets a memory, or a whole space.
+  /// Deletes a memory or a whole space.
   package init(agent: AgentID, space: SpaceID, memory: MemoryID?) {
     self.agent = agent
     self.space = space
@@ -128,7 +123,7 @@ package struct Forgetting: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 18, rules: MemoryOperation.rules, author: agent)
+    OperationHeader(tag: 18, protocolVersion: MemoryOperation.protocolVersion, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -138,10 +133,9 @@ package struct Forgetting: OperationBody {
   }
 }
 
-/// The node whose lane says so has destroyed its keys for a space and the texts that it held of it,
-/// or never had any.
+/// A confirmation that the writing node has destroyed its keys and content for a space, or never
+/// had any.
 package struct SpaceErasure: OperationBody {
-  /// The space.
   package var space = SpaceID(high: 0, low: 0)
 
   init() {}
@@ -151,7 +145,7 @@ package struct SpaceErasure: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 20, rules: MemoryOperation.rules, author: nil)
+    OperationHeader(tag: 20, protocolVersion: MemoryOperation.protocolVersion, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -159,23 +153,22 @@ package struct SpaceErasure: OperationBody {
   }
 }
 
-/// What the node is for whose lane says so: spaces with a label are held by the nodes that have it.
+/// The writing node's placement labels. A space with a label is replicated on the nodes that have
+/// it.
 package struct NodeLabels: OperationBody {
-  /// The labels, with a space between two; or nothing.
+  /// The space-separated labels; may be empty.
   package var labels = ""
 
   init() {}
 
-  /// Says what a node is for.
   package init(_ labels: [String]) {
     self.labels = labels.joined(separator: " ")
   }
 
-  /// The labels.
   package var list: [String] { labels.split(separator: " ").map(String.init) }
 
   var header: OperationHeader {
-    OperationHeader(tag: 19, rules: MemoryOperation.rules, author: nil)
+    OperationHeader(tag: 19, protocolVersion: MemoryOperation.protocolVersion, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

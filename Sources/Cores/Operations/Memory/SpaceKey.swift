@@ -4,11 +4,10 @@ package import Records
 /// An additional key of a space, made by a writer that found no replica with an earlier one.
 package struct SpaceKey: OperationBody {
   /// The protocol version that introduces it.
-  package static let rules: UInt16 = 7
+  package static let protocolVersion: UInt16 = 7
 
   /// The agent whose write needed the key.
   package var agent = AgentID(high: 0, low: 0)
-  /// The space.
   package var space = SpaceID(high: 0, low: 0)
   /// The public key.
   package var key = Digest.zero
@@ -21,7 +20,7 @@ package struct SpaceKey: OperationBody {
     self.key = key
   }
 
-  var header: OperationHeader { OperationHeader(tag: 21, rules: Self.rules, author: agent) }
+  var header: OperationHeader { OperationHeader(tag: 21, protocolVersion: Self.protocolVersion, author: agent) }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)

@@ -5,7 +5,6 @@ package import Records
 package struct ConsultationRequest: Hashable, Sendable {
   /// The consultation that it opens.
   package var id = ConsultationID(high: 0, low: 0)
-  /// The agent that asks.
   package var asker = AgentID(high: 0, low: 0)
   /// The panel's name.
   package var panel = ""
@@ -35,9 +34,9 @@ package struct ConsultationRequest: Hashable, Sendable {
 package struct ConsultationResolution: Hashable, Sendable {
   /// The asker, or the panel's owner.
   package var resolver = AgentID(high: 0, low: 0)
-  /// The hash of the true answer, comparable with those of the drafts.
+  /// The hash of the ground truth, comparable with those of the drafts.
   package var value = KeyedHash(high: 0, low: 0)
-  /// The true answer.
+  /// The text of the ground truth.
   package var text = TextReference()
   /// The consultation's record. Execution checks it against the row tree, and so needs no finished
   /// consultation in memory.

@@ -23,17 +23,14 @@ package struct Contribution: Hashable, Sendable {
     /// The kinds that are passes.
     package static let passes: [Kind] = [.abstained, .failed, .budget]
 
-    /// Whether it is a draft.
     package var isDraft: Bool { self == .answer || self == .prose || self == .toolCall }
   }
 
-  /// The consultation.
   package var consultation = ConsultationID(high: 0, low: 0)
   /// Its author.
   package var member = AgentID(high: 0, low: 0)
   /// The number of the step, from 0.
   package var step: UInt8 = 0
-  /// Its kind.
   package var kind = Kind.abstained
   /// The hash of a draft's answer: drafts with equal values agree.
   package var value = KeyedHash(high: 0, low: 0)

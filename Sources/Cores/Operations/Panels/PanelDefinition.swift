@@ -10,7 +10,7 @@ package enum PanelRule: UInt8, CaseIterable, Sendable {
   /// As `rank`; then the winner's author merges the drafts, and the others review the result.
   case synthesize = 3
 
-  /// The rule as clients write it.
+  /// The rule's name in the API.
   package var name: String { "\(self)" }
 }
 
@@ -18,7 +18,7 @@ package enum PanelRule: UInt8, CaseIterable, Sendable {
 package struct PanelProcedure: Hashable, Sendable {
   /// The decision rule.
   package var rule = PanelRule.vote
-  /// The most debate rounds that follow when the drafts disagree.
+  /// The maximum number of debate rounds if the drafts disagree.
   package var rounds: UInt8 = 0
   /// The time limit of each step.
   package var seconds: UInt32 = 120
@@ -34,7 +34,7 @@ package struct PanelProcedure: Hashable, Sendable {
 
 /// A named group of agents that answer together.
 package struct PanelDefinition: Hashable, Sendable {
-  /// The name that requests and commands use if they give none.
+  /// The name used by requests and commands that specify none.
   package static let defaultName = "swarm"
 
   /// A word of 1 to 64 ASCII letters, digits, `.`, `-` and `_`. Its first definer owns it.
@@ -54,7 +54,7 @@ package struct PanelDefinition: Hashable, Sendable {
 
   package init() {}
 
-  /// Whether a text can name a panel. Clients and file systems drop dot segments from paths.
+  /// Whether a string is a valid panel name. Clients and file systems drop dot segments from paths.
   package static func isName(_ text: String) -> Bool {
     OperationLimits.collection.contains(text.utf8.count) && text.first != "."
       && text.utf8.allSatisfy(\.isPortableNameByte)

@@ -26,7 +26,7 @@ package enum PanelOperation: OperationBody {
   case resolve(ConsultationResolution)
 
   /// The first protocol version with panels.
-  package static let rules: UInt16 = 7
+  package static let protocolVersion: UInt16 = 7
 
   static let blanks: [PanelOperation] = [
     .define(PanelDefinition()), .consult(ConsultationRequest()), .contribute(Contribution()),
@@ -41,7 +41,7 @@ package enum PanelOperation: OperationBody {
       case .contribute(let body): (40, body.member)
       case .resolve(let body): (41, body.resolver)
       }
-    return OperationHeader(tag: tag, rules: Self.rules, author: author)
+    return OperationHeader(tag: tag, protocolVersion: Self.protocolVersion, author: author)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

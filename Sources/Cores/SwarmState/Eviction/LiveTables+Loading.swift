@@ -80,7 +80,7 @@ extension LiveTables {
       for operation in bundle.operations.dropFirst(first) {
         guard list.room > 0, steps < LiveTables.aheadStepsMax else { return list.wanted }
         steps += 1
-        if let outline = SwarmOperation.outline(of: operation) { add(outline.question, to: &list) }
+        if let outline = SwarmOperation.peekAction(of: operation) { add(outline.question, to: &list) }
       }
       first = 0
     }

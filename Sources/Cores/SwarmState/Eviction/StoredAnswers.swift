@@ -81,10 +81,10 @@ package struct StoredAnswer: Hashable, Sendable {
     stamp = answer.stamp
     rowDigest = digest
     spelling = AnswerSpelling.fingerprint(value: answer.posting.value, content: answer.posting.content)
-    isSealed = answer.posting.said.isEmpty
+    isSealed = answer.posting.comparedText.isEmpty
     openedAfter = answer.openedAfter
-    text = TextFeatures(of: answer.posting.said, key: answer.key)
-    words = AnswerWords(of: answer.posting.said, key: answer.key)
+    text = TextFeatures(of: answer.posting.comparedText, key: answer.key)
+    words = AnswerWords(of: answer.posting.comparedText, key: answer.key)
   }
 }
 

@@ -116,7 +116,7 @@ extension LiveTables {
   /// when none were ended.
   package func sessionsEnd(of agent: AgentID) -> UInt64 { access.sessionsEnds[agent]?.before ?? 0 }
 
-  mutating func end(_ end: SessionsEnd, _ stamp: OperationStamp, into rows: inout [Row]) {
+  mutating func end(_ end: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]) {
     let before = min(end.beforeMilliseconds, stamp.time.milliseconds + LiveTables.lead)
     let old = access.sessionsEnds[end.agent]
     guard before > old?.before ?? 0 else { return }

@@ -6,7 +6,7 @@ package import Records
 /// Where a word in a debate stands among the others about its question.
 struct WordPlace: Comparable {
   let round: UInt8
-  let kind: DebateWordKind
+  let kind: DebateMessageKind
   let agent: UInt32
   /// Whose answer is criticized; the agent itself when it answers anew or votes, which it does
   /// once.
@@ -38,7 +38,7 @@ extension LiveTables {
   mutating func speak(
     _ word: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
-    guard let (question, agent, _) = findPlace(word.question, word.agent, .speak(word), stamp)
+    guard let (question, agent, _) = findPlace(word.question, word.agent, .debate(word), stamp)
     else {
       return
     }
@@ -46,12 +46,12 @@ extension LiveTables {
     let stored = row.row
     let target = row.target == word.agent ? agent : index(of: row.target)
     let place = WordPlace(round: word.round, kind: word.kind, agent: agent, target: target)
-    noteText(word.said.said, row.key, to: question)
+    noteText(word.payload.comparedText, row.key, to: question)
     let isNewer = install(
       WordEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
-        spelling: AnswerSpelling.fingerprint(value: word.said.value, content: word.said.content),
-        words: AnswerWords(of: word.said.said, key: row.key)),
+        spelling: AnswerSpelling.fingerprint(value: word.payload.value, content: word.payload.content),
+        words: AnswerWords(of: word.payload.comparedText, key: row.key)),
       at: place, about: question)
     if isNewer { rows.append(stored) }
   }
@@ -88,7 +88,7 @@ package struct DebateRow: LiveRow {
   /// The round, from 1.
   package var round: UInt8 = 1
   /// The kind of message.
-  package var kind = DebateWordKind.critique
+  package var kind = DebateMessageKind.critique
   /// The author.
   package var agent = AgentID(high: 0, low: 0)
   /// The agent whose answer is criticized; the author for a revision or a vote.
@@ -124,7 +124,7 @@ package struct DebateRow: LiveRow {
     guard tables.questions[Int(question)].isAwake,
       !tables.questions[Int(question)].words.search(place).isFound
     else { throw Self.repeatedKey }
-    tables.noteText(said.said, key, to: question)
+    tables.noteText(said.comparedText, key, to: question)
     _ = tables.install(entry, at: place, about: question)
   }
 }
@@ -138,7 +138,7 @@ extension DebateRow {
     answerOf = word.answerOf
     target = word.place.target
     key = word.key
-    said = word.said
+    said = word.payload
     self.stamp = stamp
   }
 }
@@ -146,7 +146,7 @@ extension DebateRow {
 /// A word in a debate as storage holds it, without its text.
 package struct StoredWord: Hashable, Sendable {
   let round: UInt8
-  let kind: DebateWordKind
+  let kind: DebateMessageKind
   let agent: AgentID
   let target: AgentID
   let key: AnswerKey
@@ -166,8 +166,8 @@ package struct StoredWord: Hashable, Sendable {
     stamp = row.stamp
     rowDigest = digest
     spelling = AnswerSpelling.fingerprint(value: row.said.value, content: row.said.content)
-    text = TextFeatures(of: row.said.said, key: row.key)
-    words = AnswerWords(of: row.said.said, key: row.key)
+    text = TextFeatures(of: row.said.comparedText, key: row.key)
+    words = AnswerWords(of: row.said.comparedText, key: row.key)
   }
 
   /// Reads a row of `LiveTables.debateSchema`.
@@ -197,7 +197,7 @@ package struct DebatePlace: Hashable, Sendable {
   /// The round, from 1 on.
   package let round: UInt8
   /// What is done.
-  package let kind: DebateWordKind
+  package let kind: DebateMessageKind
   /// Who speaks.
   package let agent: AgentID
   /// Whose answer is criticized; the agent itself when it answers anew or votes, which it does
@@ -272,8 +272,8 @@ extension LiveTables {
   /// What an answer says, at first or in a debate, by its row; `nil` for rows of other tables.
   package static func words(in row: Row) throws(RestoreError) -> String? {
     switch row.table {
-    case answerSchema.number: try AnswerRow(row).posting.said
-    case debateSchema.number: try DebateRow(row).said.said
+    case answerSchema.number: try AnswerRow(row).posting.comparedText
+    case debateSchema.number: try DebateRow(row).said.comparedText
     // open set: numbers of tables come from storage.
     default: nil
     }

@@ -53,12 +53,12 @@ extension LiveTables {
       if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
-    noteText(posting.said, answer.key, to: question)
+    noteText(posting.comparedText, answer.key, to: question)
     install(
       AnswerEntry(
         key: answer.key, stamp: compact, rowDigest: row.digest,
         confidenceMillionths: posting.confidenceMillionths, spelling: answer.spelling,
-        isSealed: posting.said.isEmpty, openedAfter: 0, words: answer.words), by: agent,
+        isSealed: posting.comparedText.isEmpty, openedAfter: 0, words: answer.words), by: agent,
       to: question, at: place)
     rows.append(row)
   }

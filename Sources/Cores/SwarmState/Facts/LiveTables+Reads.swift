@@ -81,7 +81,7 @@ extension LiveTables {
   }
 
   /// An agent's answer to a question, counted or not; `nil` also while the answers sleep, see
-  /// `isAwake`.
+  /// `isResident`.
   package func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
     guard let question = indexes.questions[question], let agent = indexes.agents[agent],
       let entry = shownAnswers(to: question)[agent]
@@ -117,8 +117,8 @@ extension LiveTables {
   /// Whether an agent has sealed an answer to a question by an operation of a lane, and this is it.
   /// One that was recovered names the operation itself.
   package func isSealed(_ answer: AnswerReveal, in lane: LaneID) -> Bool {
-    guard let stamp = answer.sealStamp else { return isSealed(answer.sealed, in: lane) }
-    return isSealed(answer.sealed, in: stamp.lane)
+    guard let stamp = answer.commitStamp else { return isSealed(answer.commitment, in: lane) }
+    return isSealed(answer.commitment, in: stamp.lane)
       && self.answer(answer.posting.question, answer.posting.agent)?.stamp == stamp
   }
 

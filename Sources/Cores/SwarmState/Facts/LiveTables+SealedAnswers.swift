@@ -24,7 +24,7 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     guard
-      let (question, agent, place) = findPlace(answer.question, answer.agent, .seal(answer), stamp)
+      let (question, agent, place) = findPlace(answer.question, answer.agent, .commit(answer), stamp)
     else { return }
     if place.isFound, !lanes.precedes(compact, questions[Int(question)].answers[place].stamp) {
       return
@@ -43,14 +43,14 @@ extension LiveTables {
     _ answer: AnswerReveal, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
     let posting = answer.posting
-    if let sealStamp = answer.sealStamp { return recover(answer, sealStamp, stamp, into: &rows) }
+    if let sealStamp = answer.commitStamp { return recover(answer, sealStamp, stamp, into: &rows) }
     guard
       let (question, agent, place) = findPlace(
-        posting.question, posting.agent, .open(answer), stamp),
+        posting.question, posting.agent, .reveal(answer), stamp),
       place.isFound
     else { return }
     let sealed = questions[Int(question)].answers[place]
-    guard sealed.isSealed, sealed.stamp.lane == compact.lane, sealed.key == answer.sealed.key else {
+    guard sealed.isSealed, sealed.stamp.lane == compact.lane, sealed.key == answer.commitment.key else {
       return
     }
     let key = posting.key
@@ -59,7 +59,7 @@ extension LiveTables {
     let row = AnswerRow(
       posting: posting, key: key, stamp: lanes.expand(sealed.stamp), openedAfter: openedAfter
     ).row
-    noteText(posting.said, key, to: question)
+    noteText(posting.comparedText, key, to: question)
     install(
       AnswerEntry(posting, key, sealed.stamp, row.digest, openedAfter: openedAfter), by: agent,
       to: question, at: place)
@@ -74,7 +74,7 @@ extension LiveTables {
     let after = stamp.time.milliseconds - min(sealStamp.time.milliseconds, stamp.time.milliseconds)
     guard sealStamp.time < stamp.time, after < AnswerEntry.recovered,
       let (question, agent, place) = findPlace(
-        posting.question, posting.agent, .open(answer), stamp)
+        posting.question, posting.agent, .reveal(answer), stamp)
     else { return }
     let openedAfter = AnswerEntry.recovered | after
     let row = AnswerRow(posting: posting, key: key, stamp: sealStamp, openedAfter: openedAfter).row
@@ -89,7 +89,7 @@ extension LiveTables {
         return
       }
     }
-    noteText(posting.said, key, to: question)
+    noteText(posting.comparedText, key, to: question)
     install(entry, by: agent, to: question, at: place)
     rows.append(row)
   }
@@ -125,8 +125,8 @@ extension AnswerEntry {
       key: key, stamp: stamp, rowDigest: rowDigest,
       confidenceMillionths: posting.confidenceMillionths,
       spelling: AnswerSpelling.fingerprint(value: posting.value, content: posting.content),
-      isSealed: posting.said.isEmpty, openedAfter: openedAfter,
-      words: AnswerWords(of: posting.said, key: key))
+      isSealed: posting.comparedText.isEmpty, openedAfter: openedAfter,
+      words: AnswerWords(of: posting.comparedText, key: key))
   }
 
   /// Keeps an answer that was read from storage.

@@ -92,7 +92,7 @@ extension OutcomeInput {
       records: voices.map { record(of: $0, in: counted) },
       tables: hasTables ? tables(for: voices, in: counted) : nil
     ).weigh(question)
-    let held = posted.terms?.isByQuorum == true ? held(decision, voices.map(\.agent)) : nil
+    let held = posted.terms?.requiresQuorum == true ? held(decision, voices.map(\.agent)) : nil
     let probabilities =
       held.map { held in
         var sums = [Int64](repeating: 0, count: question.choiceCount)
@@ -213,7 +213,7 @@ extension OutcomeInput {
   /// Each of them is taken to contradict, and whoever does to weigh as much as it ever can.
   func isSettled(_ found: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
     let outcome = found.outcome.outcome
-    guard posted.terms?.isByQuorum == true, outcome.state == .decided,
+    guard posted.terms?.requiresQuorum == true, outcome.state == .decided,
       let first = outcome.groups.first
     else { return false }
     let missing = missing

@@ -55,11 +55,11 @@ extension OutcomeInput {
     var result = explained(
       outcome, voices, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
       blend: blend, nearness: Array(nearness.prefix(count)))
-    result.capChangedWinner = terms.isByQuorum ? last.vote.capChangedWinner : nil
+    result.capChangedWinner = terms.requiresQuorum ? last.vote.capChangedWinner : nil
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
         said.suffix(last.voters.count), in: terms.form,
-        weights: last.vote.numericWeights(of: last.voters, capsOwners: terms.isByQuorum))
+        weights: last.vote.numericWeights(of: last.voters, capsOwners: terms.requiresQuorum))
     }
     return result
   }
@@ -85,7 +85,7 @@ extension OutcomeInput {
 
   /// Whether tables of what agents confuse count. Not under a quorum, where it must be known
   /// beforehand what a missing answer can weigh.
-  private var usesTables: Bool { hasTables && posted.terms?.isByQuorum == false }
+  private var usesTables: Bool { hasTables && posted.terms?.requiresQuorum == false }
 
   /// The number of choices; `nil` for an open one.
   private var offeredCount: Int? {
@@ -97,7 +97,7 @@ extension OutcomeInput {
     of voices: ArraySlice<Voice>, in counted: CountedAnswers, _ terms: QuestionTerms,
     _ choices: [AnswerKey: Int]
   ) -> Ballot {
-    let owners = terms.isByQuorum ? owners(of: voices.map(\.agent)) : []
+    let owners = terms.requiresQuorum ? owners(of: voices.map(\.agent)) : []
     let voters = voices.enumerated().map { index, voice in
       var voter = voter(voice, in: counted)
       voter.choice = choices[voice.key] ?? 0
@@ -107,10 +107,10 @@ extension OutcomeInput {
     }
     let vote = WeightedVote(
       voters, choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
-      offeredCount: offeredCount, capsOwners: terms.isByQuorum)
+      offeredCount: offeredCount, capsOwners: terms.requiresQuorum)
     return Ballot(
       voters: voters, vote: vote,
-      parts: terms.isByQuorum ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
+      parts: terms.requiresQuorum ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
   }
 
   /// An agent's track record on other questions.

@@ -30,7 +30,7 @@ extension LiveTables {
     var grounds = work.earlier?.grounds ?? grounds
     let terms = shownPosting(of: question)?.terms
     // Of all other questions the standings of answers say it.
-    if terms?.isByQuorum != true, terms?.rounds ?? 0 == 0 { grounds.agents = 0 }
+    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { grounds.agents = 0 }
     return OutcomeVersion(
       mark: questions[Int(question)].mark, answers: shownSums(of: question).changed,
       grounds: grounds)

@@ -20,13 +20,13 @@ struct CanonicalFormCache: Sendable {
 
   static func compute(_ posting: AnswerPosting) -> Entry {
     let key = posting.key
-    return (key, AnswerWords(of: posting.said, key: key))
+    return (key, AnswerWords(of: posting.comparedText, key: key))
   }
 
   /// Returns the same as `compute`.
   mutating func entry(for posting: AnswerPosting) -> Entry {
     guard let form = posting.form, form.isLenient, !form.kind.isNumber,
-      case let said = posting.said.utf8, said.count <= Self.textBytesMax
+      case let said = posting.comparedText.utf8, said.count <= Self.textBytesMax
     else { return Self.compute(posting) }
     let text = Text(form: form, bytes: Array(said))
     if let known = entries[text] { return known }

@@ -27,7 +27,7 @@ package final class PreparedOperation: Sendable {
   ) {
     self.bytes = bytes
     self.stamp = stamp
-    operation = SwarmOperation.valid(bytes)
+    operation = SwarmOperation.validated(bytes)
     header = operation?.header
     answer =
       if case .answer(let posting)? = operation {

@@ -100,7 +100,7 @@ extension CollectionPolicy: ColumnCoded {}
 extension MemberRole: ColumnCoded {}
 extension QuestionCategory: ColumnCoded {}
 extension QuestionMode: ColumnCoded {}
-extension DebateWordKind: ColumnCoded {}
+extension DebateMessageKind: ColumnCoded {}
 
 /// Words are stored as their numbers.
 extension ColumnCoded where Self: RawRepresentable, RawValue: ColumnCoded {

@@ -123,7 +123,7 @@ package struct AnswerRow: LiveRow, Equatable {
     let agent = tables.index(of: posting.agent)
     let place = tables.questions[Int(question)].answers.search(agent)
     guard !place.isFound, tables.questions[Int(question)].isAwake else { throw Self.repeatedKey }
-    tables.noteText(posting.said, key, to: question)
+    tables.noteText(posting.comparedText, key, to: question)
     tables.install(
       AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, openedAfter: openedAfter),
       by: agent,

@@ -191,7 +191,7 @@ extension WebhookHandler {
 
     try check(url: request.url)
     if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
-      try clock.requireRules(MemoryMetadata.keyRules, "this request is available")
+      try clock.requireRules(MemoryMetadata.keyVersion, "this request is available")
     }
     let rooms = try Self.rooms(request.rooms)
     let cursor = try events.present(of: rooms, for: context.credentials)

@@ -38,7 +38,7 @@ extension LaneWrite {
     replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     guard let key = context.options.idempotencyKey, context.keyed == nil,
-      backend.rules >= RequestRecord.rules
+      backend.rules >= RequestRecord.protocolVersion
     else { return try first(context) }
     let scope = sender.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)

@@ -83,7 +83,7 @@ struct OfflineExplanation {
     for agent in weights.map(\.agent) {
       let row = try rows(LiveTables.agentSchema, [.bytes(agent.bytes)]).first
       names["\(agent)"] = row?.text("name", LiveTables.agentSchema)
-      guard terms?.isByQuorum == true else { continue }
+      guard terms?.requiresQuorum == true else { continue }
       let lane = row.flatMap { Digest($0.bytes("lane", LiveTables.agentSchema)) }
       owners[agent] = try lane.flatMap { try owner(LaneID(digest: $0)) }
     }

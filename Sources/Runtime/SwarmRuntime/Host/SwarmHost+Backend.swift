@@ -79,7 +79,7 @@ extension SwarmHost: AgentBackend {
     }
     let deadline = moment.instant + .milliseconds(UInt64(deadlineMilliseconds))
     // What an agent has answered is sealed first.
-    let isHidden = if case .open = operations[0] { true } else { false }
+    let isHidden = if case .reveal = operations[0] { true } else { false }
     let writer = isHidden ? operations[0].author : operations[0].writer
     // Copied without their spare capacity, which gossip's cache would keep and not count.
     let groups = SwarmHost.groups(operations.map { $0.encoded.withUnsafeBytes { [UInt8]($0) } })
@@ -98,7 +98,7 @@ extension SwarmHost: AgentBackend {
 
   /// Whether this node can keep the answers among some operations until it is time to show them.
   private func hasRoom(for operations: [SwarmOperation]) -> Bool {
-    let hidden = operations.count { if case .open = $0 { true } else { false } }
+    let hidden = operations.count { if case .reveal = $0 { true } else { false } }
     guard hidden > 0, let agent = operations[0].author else { return true }
     return ask { $0.hasCapacity(forAnswers: hidden, of: agent) }
   }
@@ -136,7 +136,7 @@ extension SwarmHost: AgentBackend {
     var byteCount = 0
     for operation in operations {
       // A hidden answer is written as its seal, which its escrow makes longer.
-      let isHidden = SwarmOperation.hiding(operation, orOpening: true) != nil
+      let isHidden = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
       let size =
         SignedBundle.bodyByteCount(of: [operation]) + (isHidden ? AnswerEscrow.extraByteCount : 0)
       let last = groups.count - 1

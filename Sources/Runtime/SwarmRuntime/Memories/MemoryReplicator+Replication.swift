@@ -226,7 +226,7 @@ extension MemoryReplicator {
   func handover(
     of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void
   ) {
-    let canAsk = swarm.rules >= SpaceKey.rules
+    let canAsk = swarm.rules >= SpaceKey.protocolVersion
     let isEdge = node.ask { $0.control.desiredRole(of: member) } == .edge
     consult { engine in
       (

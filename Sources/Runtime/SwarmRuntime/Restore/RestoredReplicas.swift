@@ -65,7 +65,7 @@ final class RestoredReplicas {
 
   private func holders(of space: SpaceID) -> [NodeID] {
     if let known = placements[space] { return known }
-    let count = Int(directory.space(space)?.description.holders ?? 0)
+    let count = Int(directory.space(space)?.description.replicas ?? 0)
     let holders = Placement.replicas(of: space, count: count, among: nodes)
     placements[space] = holders
     return holders

@@ -1,14 +1,13 @@
 internal import Primitives
 package import Records
 
-/// The sessions that an agent began before a moment are over.
-package struct SessionsEnd: OperationBody {
-  /// The first rules under which agents have sessions.
-  package static let rules: UInt16 = 5
+/// An operation that revokes the sessions that an agent started before a cutoff time.
+package struct SessionRevocation: OperationBody {
+  /// The protocol version that introduced sessions.
+  package static let protocolVersion: UInt16 = 5
 
-  /// The agent.
   package var agent = AgentID(high: 0, low: 0)
-  /// The moment, in milliseconds since 1970.
+  /// The cutoff, in Unix milliseconds.
   package var beforeMilliseconds: UInt64 = 0
 
   init() {}
@@ -18,7 +17,7 @@ package struct SessionsEnd: OperationBody {
     self.beforeMilliseconds = beforeMilliseconds
   }
 
-  var header: OperationHeader { OperationHeader(tag: 48, rules: Self.rules, author: agent) }
+  var header: OperationHeader { OperationHeader(tag: 48, protocolVersion: Self.protocolVersion, author: agent) }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)
