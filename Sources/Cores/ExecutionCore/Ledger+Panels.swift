@@ -67,7 +67,7 @@ extension Ledger {
     guard allowed == .accepted else { return allowed }
     if let existing = summary.panels.panels[panel.name] {
       guard existing.owner == panel.owner else { return .notAllowed }
-    } else if !summary.panels.hasRoom(forPanelOf: panel.owner) {
+    } else if !summary.panels.hasCapacity(forPanelOf: panel.owner) {
       return .limitReached
     }
     summary.updatePanels { $0.define(panel) }

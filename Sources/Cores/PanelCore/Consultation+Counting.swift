@@ -7,7 +7,7 @@ extension Consultation {
   /// Each member's latest draft, in panel order. A synthesis is not among them.
   package var drafts: [Contribution] { drafts(before: steps.count) }
 
-  /// The same when a step began.
+  /// Returns each member's latest draft as of the start of a step.
   package func drafts(before step: Int) -> [Contribution] {
     let earlier = steps.prefix(step).filter { $0.phase != .synthesizing }
     return panel.members.compactMap { member in
@@ -17,7 +17,7 @@ extension Consultation {
 
   /// The drafts that a member is shown in a step, in that order.
   ///
-  /// The order starts behind the member itself, so that over all ballots each draft is once in each
+  /// The order starts after the member itself, so that over all ballots each draft is once in each
   /// position, which cancels a model's position bias. A debate shows one draft for each rival
   /// answer, so that no member can follow the majority.
   package func candidates(for member: AgentID, in step: Int) -> [Contribution] {
@@ -30,8 +30,8 @@ extension Consultation {
       var seen: Set = [drafts[own].value]
       return others.filter { seen.insert($0.value).inserted }
     case .reviewing:
-      guard let synthesis, let place = steps[step].members.firstIndex(of: member) else { return [] }
-      return place.isMultiple(of: 2) ? [leader.draft, synthesis] : [synthesis, leader.draft]
+      guard let synthesis, let index = steps[step].members.firstIndex(of: member) else { return [] }
+      return index.isMultiple(of: 2) ? [leader.draft, synthesis] : [synthesis, leader.draft]
     }
   }
 
@@ -91,9 +91,9 @@ extension Consultation {
 
   /// The synthesis, if more than half of the reviews score it at least as high as the best draft.
   var approvedSynthesis: Contribution? {
-    let verdicts = step.contributions.enumerated().compactMap { place, ballot -> Bool? in
+    let verdicts = step.contributions.enumerated().compactMap { index, ballot -> Bool? in
       guard let ballot, ballot.kind == .ballot else { return nil }
-      return ballot.scores[1 - place % 2] >= ballot.scores[place % 2]
+      return ballot.scores[1 - index % 2] >= ballot.scores[index % 2]
     }
     return 2 * verdicts.count { $0 } > verdicts.count ? synthesis : nil
   }

@@ -25,7 +25,6 @@ package struct Consultation: Hashable, Sendable {
 
   /// One phase, or one round of the debate.
   package struct Step: Hashable, Sendable {
-    /// Its phase.
     package let phase: Phase
     /// The time of the block that began it, in Unix milliseconds.
     package fileprivate(set) var start: UInt64
@@ -85,9 +84,9 @@ package struct Consultation: Hashable, Sendable {
   /// The time at which the current step ends at the latest.
   package var deadline: UInt64 { step.start + UInt64(request.procedure.seconds) * 1_000 }
 
-  /// Moves the current step, and so its deadline.
-  package mutating func postponeStep(byMilliseconds pause: UInt64) {
-    steps[steps.count - 1].start += pause
+  /// Postpones the current step and its deadline.
+  package mutating func postponeStep(byMilliseconds delay: UInt64) {
+    steps[steps.count - 1].start += delay
   }
 
   /// All contributions, by step and in panel order.
@@ -109,7 +108,7 @@ package struct Consultation: Hashable, Sendable {
     guard step[contribution.member] == nil else { return .repeated }
     if Contribution.Kind.passes.contains(contribution.kind) { return nil }
     let isDraft = contribution.kind.isDraft && contribution.text.partCount > 0
-    let fits =
+    let isWellFormed =
       switch step.phase {
       case .drafting, .debating: isDraft
       case .synthesizing: isDraft && contribution.kind != .toolCall
@@ -119,7 +118,7 @@ package struct Consultation: Hashable, Sendable {
           && contribution.scores.count
             == candidates(for: contribution.member, in: steps.count - 1).count
       }
-    return fits ? nil : .malformed
+    return isWellFormed ? nil : .malformed
   }
 
   /// Records a contribution that has no refusal.
@@ -154,7 +153,8 @@ package struct Consultation: Hashable, Sendable {
     agent == request.asker || agent == panel.owner
   }
 
-  /// Records the ground truth; returns `false` unless it is decided, unresolved and the resolver's.
+  /// Records the ground truth. Returns `false` unless the consultation is decided, unresolved and
+  /// controlled by the resolver.
   package mutating func resolve(_ truth: ConsultationResolution) -> Bool {
     guard winner != nil, resolution == nil, isControlled(by: truth.resolver) else { return false }
     resolution = truth

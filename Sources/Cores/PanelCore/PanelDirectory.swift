@@ -48,8 +48,8 @@ package struct PanelDirectory: Sendable {
     panels.lazy.map(\.value).filter { $0.admits(agent) }
   }
 
-  /// Whether an agent may take another name. O(panels).
-  package func hasRoom(forPanelOf owner: AgentID) -> Bool {
+  /// Whether an agent may define another panel. O(panels).
+  package func hasCapacity(forPanelOf owner: AgentID) -> Bool {
     panels.count < PanelLimits.panelsMax
       && panels.count(where: { $0.value.owner == owner }) < PanelLimits.panelsPerOwnerMax
   }

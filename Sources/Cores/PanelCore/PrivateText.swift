@@ -8,7 +8,6 @@ package struct PrivateText: Hashable, Sendable {
   /// The bytes of a text that one memory holds; the rest of its 96 KiB is for the encryption.
   private static let partBytesMax = 95 << 10
 
-  /// The salt.
   package let salt: KeyedHash
   /// The text: a JSON object.
   package let bytes: [UInt8]
@@ -22,7 +21,7 @@ package struct PrivateText: Hashable, Sendable {
     reference.partCount = UInt8(clamping: count)
   }
 
-  /// Joins stored parts; `nil` unless they are the text that is referred to.
+  /// Joins stored parts; `nil` unless they match `reference`.
   package init?(parts: [[UInt8]], of reference: TextReference) {
     let all = parts.flatMap(\.self)
     guard let salt = KeyedHash(all.prefix(KeyedHash.byteCount)) else { return nil }

@@ -166,7 +166,7 @@ extension PanelHandler {
     _ panel: PanelDefinition, in wanted: SpaceID?
   ) throws(APIProblem) -> Deferred<Defined> {
     let current = try directory.panels[panel.name].map(owned)
-    guard current != nil || directory.hasRoom(forPanelOf: panel.owner) else {
+    guard current != nil || directory.hasCapacity(forPanelOf: panel.owner) else {
       throw APIProblem(
         .limitReached,
         "an agent can name \(PanelLimits.panelsPerOwnerMax) panels, and a swarm"
