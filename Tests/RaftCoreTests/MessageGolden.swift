@@ -1,5 +1,5 @@
-extension `Control log messages on the wire` {
-  /// The exact bytes of `messages`: a promise to nodes of other versions.
+extension MessageTests {
+  /// The exact encodings of `messages`, which nodes of other versions depend on.
   static let golden: [String] = [
     "01840ceaca16dd22d2872ea1287f7ad41105ac0204",
     "02840ceaca16dd22d2872ea1287f7ad4110501",

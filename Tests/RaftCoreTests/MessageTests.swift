@@ -4,13 +4,13 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `Control log messages on the wire` {
+@Suite struct MessageTests {
   static let head = RaftSnapshot(
-    index: 300, term: 4, configuration: Name.configuration(voters: [0, 1], learners: [2]),
+    index: 300, term: 4, configuration: Fixture.configuration(voters: [0, 1], learners: [2]),
     bytes: [1, 2, 3]
   ).metadata
 
-  /// One of each kind, and some at their edges.
+  /// One message of each kind, plus edge cases.
   static let bodies: [RaftMessage.Body] = [
     .preVote(lastIndex: 300, lastTerm: 4),
     .preVoteResponse(isGranted: true),
@@ -20,7 +20,7 @@ import Wire
       .init(
         previousIndex: 300, previousTerm: 4, commit: 299,
         entries: [
-          Name.entry(301, term: 4, "ab"),
+          Fixture.entry(301, term: 4, "ab"),
           RaftEntry(term: 5, index: 302, kind: .empty, payload: []),
         ])),
     .append(.init(previousIndex: 0, previousTerm: 0, commit: 0, entries: [])),
@@ -28,7 +28,7 @@ import Wire
     .appendRejected(previousIndex: 300, hintIndex: 200, hintTerm: 3),
     .heartbeat(
       .init(
-        commit: 299, lag: 3, round: 77, intervalMilliseconds: 15, ranks: [Name.id(2), Name.id(1)])),
+        commit: 299, lag: 3, round: 77, intervalMilliseconds: 15, ranks: [Fixture.id(2), Fixture.id(1)])),
     .heartbeatResponse(round: 77, isBehind: true),
     .probe,
     .timeoutNow,
@@ -40,16 +40,16 @@ import Wire
   ]
 
   static let messages = bodies.map {
-    RaftMessage(from: Name.id(0), to: Name.id(1), term: 5, body: $0)
+    RaftMessage(from: Fixture.id(0), to: Fixture.id(1), term: 5, body: $0)
   }
 
-  @Test(arguments: messages) func `every message comes back as it was`(
+  @Test(arguments: messages) func `every message round-trips`(
     message: RaftMessage
   ) throws {
     #expect(try RaftMessage(decoding: message.encoded) == message)
   }
 
-  @Test(arguments: messages) func `no beginning of a message is one`(message: RaftMessage) {
+  @Test(arguments: messages) func `truncated messages and trailing bytes are rejected`(message: RaftMessage) {
     let bytes = message.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try RaftMessage(decoding: Array(bytes[..<count])) }
@@ -57,7 +57,7 @@ import Wire
     #expect(throws: WireError.trailingBytes) { try RaftMessage(decoding: bytes + [0]) }
   }
 
-  @Test(arguments: messages) func `a changed byte is refused or is another message`(
+  @Test(arguments: messages) func `a mutated message is rejected or decodes differently`(
     message: RaftMessage
   ) {
     var random = Xoshiro256(seed: 9, purpose: "mutations")
@@ -65,28 +65,28 @@ import Wire
     for index in bytes.indices {
       var changed = bytes
       changed[index] ^= UInt8(random.next(in: 1...255))
-      // Refused, or another message: one form for each.
+      // Rejection is acceptable; anything that decodes must be canonical.
       if let other = try? RaftMessage(decoding: changed) {
         #expect(other != message && other.encoded == changed, "byte \(index)")
       }
     }
   }
 
-  @Test func `what travels unordered fits a datagram`() {
-    let ranks = (0..<RaftLimits.ranksMax).map { Name.id($0) }
+  @Test func `unordered messages fit in a datagram`() {
+    let ranks = (0..<RaftLimits.ranksMax).map { Fixture.id($0) }
     let largest = RaftMessage.Heartbeat(
       commit: RaftLimits.numberMax, lag: RaftLimits.numberMax, round: RaftLimits.numberMax,
       intervalMilliseconds: .max,
       ranks: ranks)
     let message = RaftMessage(
-      from: Name.id(0), to: Name.id(1), term: RaftLimits.numberMax, body: .heartbeat(largest))
+      from: Fixture.id(0), to: Fixture.id(1), term: RaftLimits.numberMax, body: .heartbeat(largest))
     #expect(message.encoded.count <= RaftLimits.datagramBytesMax)
     for message in Self.messages where message.prefersDatagram {
       #expect(message.encoded.count <= RaftLimits.datagramBytesMax)
     }
   }
 
-  @Test func `what is sent fits a frame`() {
+  @Test func `the largest append and snapshot chunk fit in a frame`() {
     let settings = RaftSettings(seed: 1)
     let payload = [UInt8](repeating: 1, count: RaftEntry.payloadBytesMax)
     let count = settings.entriesBytesPerMessageMax / (payload.count + RaftEntry.overheadBytes)
@@ -99,12 +99,12 @@ import Wire
     for body: RaftMessage.Body in [
       .append(append), .snapshotChunk(index: 1, entryTerm: 1, chunk: 0, bytes: chunk),
     ] {
-      let message = RaftMessage(from: Name.id(0), to: Name.id(1), term: 1 << 62, body: body)
+      let message = RaftMessage(from: Fixture.id(0), to: Fixture.id(1), term: 1 << 62, body: body)
       #expect(message.encoded.count <= RaftLimits.messageBytesMax)
     }
   }
 
-  @Test(arguments: [UInt64(1) << 62 + 1, .max]) func `numbers beyond 2^62 are refused`(
+  @Test(arguments: [UInt64(1) << 62 + 1, .max]) func `numbers beyond 2^62 are rejected`(
     number: UInt64
   ) {
     let entry = RaftEntry(term: number, index: 1, kind: .empty, payload: [])
@@ -123,29 +123,29 @@ import Wire
       .snapshotPull(index: number, entryTerm: 1, chunk: 1),
     ]
     for body in bodies {
-      let message = RaftMessage(from: Name.id(0), to: Name.id(1), term: 5, body: body)
+      let message = RaftMessage(from: Fixture.id(0), to: Fixture.id(1), term: 5, body: body)
       #expect(throws: WireError.self) { try RaftMessage(decoding: message.encoded) }
     }
-    let message = RaftMessage(from: Name.id(0), to: Name.id(1), term: number, body: .probe)
+    let message = RaftMessage(from: Fixture.id(0), to: Fixture.id(1), term: number, body: .probe)
     #expect(throws: WireError.overLimit) { try RaftMessage(decoding: message.encoded) }
   }
 
-  @Test func `entries with a gap or falling terms are refused`() {
+  @Test func `entries with an index gap or decreasing terms are rejected`() {
     for entries in [
-      [Name.entry(3, term: 1)], [Name.entry(2, term: 1), Name.entry(4, term: 1)],
-      [Name.entry(2, term: 3), Name.entry(3, term: 2)], [Name.entry(2, term: 0)],
+      [Fixture.entry(3, term: 1)], [Fixture.entry(2, term: 1), Fixture.entry(4, term: 1)],
+      [Fixture.entry(2, term: 3), Fixture.entry(3, term: 2)], [Fixture.entry(2, term: 0)],
     ] {
       let append = RaftMessage.Append(
         previousIndex: 1, previousTerm: 1, commit: 0, entries: entries)
       let message = RaftMessage(
-        from: Name.id(0), to: Name.id(1), term: 5, body: .append(append))
+        from: Fixture.id(0), to: Fixture.id(1), term: 5, body: .append(append))
       #expect(throws: WireError.self) { try RaftMessage(decoding: message.encoded) }
     }
   }
 
-  @Test func `nameless members, odd flags and unknown tags are refused`() {
+  @Test func `zero member IDs, non-canonical flags and unknown tags are rejected`() {
     var bytes = RaftMessage(
-      from: Name.id(0), to: Name.id(1), term: 5, body: .voteResponse(isGranted: true)
+      from: Fixture.id(0), to: Fixture.id(1), term: 5, body: .voteResponse(isGranted: true)
     ).encoded
     bytes[bytes.count - 1] = 2
     #expect(throws: WireError.notCanonical) { try RaftMessage(decoding: bytes) }
@@ -153,14 +153,14 @@ import Wire
     bytes[0] = 77
     #expect(throws: WireError.unknownTag(77)) { try RaftMessage(decoding: bytes) }
     bytes[0] = 4
-    for place in 1...8 { bytes[place] = 0 }
+    for index in 1...8 { bytes[index] = 0 }
     #expect(throws: WireError.self) { try RaftMessage(decoding: bytes) }
   }
 
-  @Test func `the bytes of each kind are these`() {
-    let names = zip(Self.messages, Self.golden)
+  @Test func `each message kind matches its golden bytes`() {
+    let pairs = zip(Self.messages, Self.golden)
     #expect(Self.messages.count == Self.golden.count)
-    for (message, golden) in names {
+    for (message, golden) in pairs {
       #expect(Hexadecimal.text(message.encoded) == golden, "\(message.body)")
     }
   }

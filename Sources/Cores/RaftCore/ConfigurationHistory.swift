@@ -1,24 +1,24 @@
 internal import Records
 
-/// The configurations that the log names, by the index of the entry that names each.
+/// The configurations in the log, by entry index.
 ///
-/// A configuration is in force from the moment its entry is appended and until the entry is
-/// truncated: what is in force is always the last one.
+/// A configuration takes effect when its entry is appended and is rolled back if the entry is
+/// truncated, so the last one is always active.
 struct ConfigurationHistory: Sendable {
-  /// Ascending in index; the first is that of the snapshot, or of the beginning.
+  /// Ascending by index; the first is the snapshot's or the bootstrap configuration.
   private(set) var entries: [(index: UInt64, configuration: RaftConfiguration)]
 
   init(index: UInt64, _ configuration: RaftConfiguration) {
     entries = [(index, configuration)]
   }
 
-  /// The one in force.
+  /// The active configuration.
   var current: RaftConfiguration { entries[entries.count - 1].configuration }
 
-  /// The entry that names the one in force.
+  /// The log index of the active configuration.
   var currentIndex: UInt64 { entries[entries.count - 1].index }
 
-  /// The one that was in force as of an entry; `nil` when that is forgotten.
+  /// Returns the configuration that was active at `index`; `nil` if it was compacted.
   func configuration(at index: UInt64) -> RaftConfiguration? {
     entries.last { $0.index <= index }?.configuration
   }
@@ -28,14 +28,14 @@ struct ConfigurationHistory: Sendable {
     entries.append((index, configuration))
   }
 
-  /// Rolls back what truncated entries brought; true when another one is in force now.
+  /// Rolls back the configurations after `index`. Returns whether the active one changed.
   mutating func truncate(after index: UInt64) -> Bool {
     let before = entries.count
     while entries.count > 1, currentIndex > index { entries.removeLast() }
     return entries.count < before
   }
 
-  /// Forgets those that were over before an entry.
+  /// Drops the configurations that were superseded at or before `index`.
   mutating func compact(through index: UInt64) {
     while entries.count > 1, entries[1].index <= index { entries.removeFirst() }
   }

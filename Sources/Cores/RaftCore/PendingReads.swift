@@ -1,12 +1,13 @@
 internal import Primitives
 internal import Records
 
-/// Reads that wait: for the end of the turn, for a leader's answer, for a round, for an index.
+/// Linearizable reads that await the end of the loop iteration, the leader's response, a heartbeat
+/// round or the application of their read index.
 struct PendingReads: Sendable {
-  /// A reader at another member, or a ticket of this one.
+  /// The origin of a read: this node or a peer.
   private enum Reader: Sendable {
-    case own(ticket: UInt64)
-    case other(RaftID, context: UInt64)
+    case local(requestID: UInt64)
+    case remote(RaftID, context: UInt64)
   }
 
   private struct Round: Sendable {
@@ -15,194 +16,197 @@ struct PendingReads: Sendable {
     let readers: [Reader]
   }
 
-  private struct Asked: Sendable {
+  private struct Forwarded: Sendable {
     let context: UInt64
-    let tickets: [UInt64]
+    let requestIDs: [UInt64]
     let deadline: Instant
   }
 
-  private struct Known: Sendable {
+  private struct Confirmed: Sendable {
     let index: UInt64
-    let tickets: [UInt64]
+    let requestIDs: [UInt64]
     let deadline: Instant
   }
 
-  /// Forwarded reads of one member that may wait at a leader.
+  /// The maximum number of forwarded reads that a leader queues per member.
   private static let perMemberMax = 64
 
-  private var gathered: [Reader] = []
+  private var queued: [Reader] = []
   private var rounds: [Round] = []
-  private var asked: [Asked] = []
-  private var known: [Known] = []
-  /// Never used twice, not even by an earlier life of the process: hence it begins anywhere.
+  private var forwarded: [Forwarded] = []
+  private var awaitingApply: [Confirmed] = []
+  /// Starts at a random value, so that no context is reused, even across restarts.
   private var nextContext: UInt64
-  /// Own tickets that wait, wherever.
+  /// The number of pending local reads in all stages.
   private(set) var count = 0
 
   init(firstContext: UInt64) {
     nextContext = firstContext
   }
 
-  /// When the first of them has waited too long.
-  var deadline: Instant? { earlier(asked.first?.deadline, known.first?.deadline) }
+  /// The time at which the oldest read times out.
+  var deadline: Instant? { earlier(forwarded.first?.deadline, awaitingApply.first?.deadline) }
 
-  /// Whether something waits for the end of the turn.
-  var isGathering: Bool { !gathered.isEmpty }
+  /// Whether any read awaits the end of the loop iteration.
+  var hasQueued: Bool { !queued.isEmpty }
 
-  /// Takes an own read.
-  mutating func gather(_ ticket: UInt64) {
-    gathered.append(.own(ticket: ticket))
+  /// Queues a local read.
+  mutating func enqueue(_ requestID: UInt64) {
+    queued.append(.local(requestID: requestID))
     count += 1
   }
 
-  /// Takes a read of another member; one that has too many waiting must ask again.
-  mutating func gather(_ context: UInt64, from reader: RaftID, _ settings: RaftSettings) {
+  /// Queues a peer's read. Drops it if the peer has too many pending; the peer must retry.
+  mutating func enqueue(_ context: UInt64, from reader: RaftID, _ settings: RaftSettings) {
     var waiting = 0
-    for other in gathered {
-      if case .other(reader, _) = other { waiting += 1 }
+    for other in queued {
+      if case .remote(reader, _) = other { waiting += 1 }
     }
     for round in rounds {
       for other in round.readers {
-        if case .other(reader, _) = other { waiting += 1 }
+        if case .remote(reader, _) = other { waiting += 1 }
       }
     }
     guard waiting < PendingReads.perMemberMax else { return }
-    gathered.append(.other(reader, context: context))
+    queued.append(.remote(reader, context: context))
   }
 
-  /// Ties what was gathered to a round that begins now.
+  /// Assigns the queued reads to a new heartbeat round.
   mutating func begin(round: UInt64, index: UInt64) {
     if let last = rounds.last {
       precondition(round > last.number, "R9: round \(round) after \(last.number)")
     }
-    rounds.append(Round(number: round, index: index, readers: gathered))
-    gathered = []
+    rounds.append(Round(number: round, index: index, readers: queued))
+    queued = []
   }
 
-  /// Ties what was gathered to a question for the leader; `nil` when there is none to put.
-  mutating func ask(until deadline: Instant) -> UInt64? {
-    var tickets: [UInt64] = []
-    for reader in gathered {
-      if case .own(let ticket) = reader { tickets.append(ticket) }
+  /// Batches the queued local reads into one read index request and returns its context; `nil` if
+  /// there are none.
+  mutating func forward(until deadline: Instant) -> UInt64? {
+    var requestIDs: [UInt64] = []
+    for reader in queued {
+      if case .local(let requestID) = reader { requestIDs.append(requestID) }
     }
-    gathered = []
-    guard !tickets.isEmpty else { return nil }
+    queued = []
+    guard !requestIDs.isEmpty else { return nil }
     let context = nextContext
     nextContext += 1
-    asked.append(Asked(context: context, tickets: tickets, deadline: deadline))
+    forwarded.append(Forwarded(context: context, requestIDs: requestIDs, deadline: deadline))
     return context
   }
 
-  /// Takes the leader's answer.
+  /// Records the read index from the leader's response.
   mutating func confirm(context: UInt64, index: UInt64) {
-    guard let place = asked.firstIndex(where: { $0.context == context }) else { return }
-    let answer = asked.remove(at: place)
-    known.append(Known(index: index, tickets: answer.tickets, deadline: answer.deadline))
+    guard let offset = forwarded.firstIndex(where: { $0.context == context }) else { return }
+    let request = forwarded.remove(at: offset)
+    awaitingApply.append(Confirmed(index: index, requestIDs: request.requestIDs, deadline: request.deadline))
   }
 
-  /// Releases what a quorum has confirmed: own tickets wait on for the index, others are told.
+  /// Completes the rounds that a quorum has confirmed. Local reads then wait for their index to be
+  /// applied; peers get a response.
   mutating func confirm(
     rounds confirmed: UInt64, until deadline: Instant,
-    tell: (_ reader: RaftID, _ context: UInt64, _ index: UInt64) -> Void
+    respond: (_ reader: RaftID, _ context: UInt64, _ index: UInt64) -> Void
   ) {
     var done = 0
     for round in rounds {
       guard round.number <= confirmed else { break }
       done += 1
-      var tickets: [UInt64] = []
+      var requestIDs: [UInt64] = []
       for reader in round.readers {
         switch reader {
-        case .own(let ticket): tickets.append(ticket)
-        case .other(let id, let context): tell(id, context, round.index)
+        case .local(let requestID): requestIDs.append(requestID)
+        case .remote(let id, let context): respond(id, context, round.index)
         }
       }
-      if !tickets.isEmpty {
-        known.append(Known(index: round.index, tickets: tickets, deadline: deadline))
+      if !requestIDs.isEmpty {
+        awaitingApply.append(Confirmed(index: round.index, requestIDs: requestIDs, deadline: deadline))
       }
     }
     rounds.removeFirst(done)
   }
 
-  /// Answers what is applied.
+  /// Completes the reads whose index is applied.
   mutating func release(through applied: UInt64, into effects: inout RaftEffects) {
-    guard !known.isEmpty else { return }
-    for entry in known where entry.index <= applied {
-      count -= entry.tickets.count
-      for ticket in entry.tickets {
-        effects.answers.append(.init(ticket: ticket, outcome: .readable(index: entry.index)))
+    guard !awaitingApply.isEmpty else { return }
+    for entry in awaitingApply where entry.index <= applied {
+      count -= entry.requestIDs.count
+      for requestID in entry.requestIDs {
+        effects.responses.append(.init(requestID: requestID, outcome: .readable(index: entry.index)))
       }
     }
-    known.removeAll { $0.index <= applied }
+    awaitingApply.removeAll { $0.index <= applied }
   }
 
-  /// Fails what has waited too long.
+  /// Fails the reads that have timed out.
   mutating func expire(at now: Instant, leader: RaftID?, into effects: inout RaftEffects) {
-    while let first = asked.first, first.deadline <= now {
-      fail(asked.removeFirst().tickets, leader, into: &effects)
+    while let first = forwarded.first, first.deadline <= now {
+      fail(forwarded.removeFirst().requestIDs, leader, into: &effects)
     }
-    while let first = known.first, first.deadline <= now {
-      fail(known.removeFirst().tickets, leader, into: &effects)
+    while let first = awaitingApply.first, first.deadline <= now {
+      fail(awaitingApply.removeFirst().requestIDs, leader, into: &effects)
     }
   }
 
-  /// Fails what only a leader that is gone would have answered.
-  mutating func loseLeader(newLeader: RaftID?, into effects: inout RaftEffects) {
-    for question in asked { fail(question.tickets, newLeader, into: &effects) }
-    asked.removeAll()
+  /// Fails the reads that were forwarded to a lost leader.
+  mutating func failForwarded(newLeader: RaftID?, into effects: inout RaftEffects) {
+    for request in forwarded { fail(request.requestIDs, newLeader, into: &effects) }
+    forwarded.removeAll()
   }
 
-  /// Fails what this member was to confirm as a leader; others notice by themselves.
-  mutating func loseOffice(leader: RaftID?, into effects: inout RaftEffects) {
-    for reader in rounds.flatMap(\.readers) + gathered {
-      if case .own(let ticket) = reader { fail([ticket], leader, into: &effects) }
+  /// Fails the local reads that are queued or await a heartbeat round. Peers fail their own.
+  mutating func failUnconfirmed(leader: RaftID?, into effects: inout RaftEffects) {
+    for reader in rounds.flatMap(\.readers) + queued {
+      if case .local(let requestID) = reader { fail([requestID], leader, into: &effects) }
     }
     rounds.removeAll()
-    gathered.removeAll()
+    queued.removeAll()
   }
 
   private mutating func fail(
-    _ tickets: [UInt64], _ leader: RaftID?, into effects: inout RaftEffects
+    _ requestIDs: [UInt64], _ leader: RaftID?, into effects: inout RaftEffects
   ) {
-    count -= tickets.count
-    for ticket in tickets {
-      effects.answers.append(.init(ticket: ticket, outcome: .readFailed(leader: leader)))
+    count -= requestIDs.count
+    for requestID in requestIDs {
+      effects.responses.append(.init(requestID: requestID, outcome: .readFailed(leader: leader)))
     }
   }
 
-  /// The tickets that wait, counted one by one: what `count` must be.
+  /// The recomputed number of pending local reads, which must equal `count`.
   var recount: Int {
-    var total = asked.reduce(0) { $0 + $1.tickets.count }
-    total += known.reduce(0) { $0 + $1.tickets.count }
-    for reader in gathered {
-      if case .own = reader { total += 1 }
+    var total = forwarded.reduce(0) { $0 + $1.requestIDs.count }
+    total += awaitingApply.reduce(0) { $0 + $1.requestIDs.count }
+    for reader in queued {
+      if case .local = reader { total += 1 }
     }
     for reader in rounds.lazy.flatMap(\.readers) {
-      if case .own = reader { total += 1 }
+      if case .local = reader { total += 1 }
     }
     return total
   }
 }
 
 extension Raft {
-  /// Takes a read; every member can, with a leader's help.
-  mutating func read(_ ticket: UInt64, at now: Instant, into effects: inout RaftEffects) {
+  /// Starts a linearizable read. Any member that knows the leader can serve one.
+  mutating func read(_ requestID: UInt64, at now: Instant, into effects: inout RaftEffects) {
     guard leader != nil else {
-      effects.answers.append(.init(ticket: ticket, outcome: .readFailed(leader: nil)))
+      effects.responses.append(.init(requestID: requestID, outcome: .readFailed(leader: nil)))
       return
     }
     guard reads.count < settings.pendingReadsMax else {
-      effects.answers.append(.init(ticket: ticket, outcome: .dropped))
+      effects.responses.append(.init(requestID: requestID, outcome: .dropped))
       return
     }
-    reads.gather(ticket)
+    reads.enqueue(requestID)
   }
 
-  /// Begins a round for the turn's reads, or asks the leader; answers what can be answered.
-  mutating func settleReads(at now: Instant, into effects: inout RaftEffects) {
+  /// Starts a heartbeat round for the queued reads or forwards them to the leader, then completes
+  /// the reads that are ready.
+  mutating func processReads(at now: Instant, into effects: inout RaftEffects) {
     let deadline = now + readTimeout
     if role == .leader {
-      if reads.isGathering, commit >= termStart {
-        // The round's number is the next one: it goes out at the end of this very turn.
+      if reads.hasQueued, commit >= termStart {
+        // Use the next round, which is sent at the end of this loop iteration.
         isRoundDue = true
         reads.begin(round: round + 1, index: commit)
       }
@@ -214,13 +218,13 @@ extension Raft {
             from: id, to: reader, term: term,
             body: .readIndexResponse(context: context, index: index)))
       }
-    } else if reads.isGathering {
+    } else if reads.hasQueued {
       if let leader {
-        if let context = reads.ask(until: deadline) {
+        if let context = reads.forward(until: deadline) {
           send(.readIndex(context: context), to: leader, into: &effects)
         }
       } else {
-        reads.loseOffice(leader: nil, into: &effects)
+        reads.failUnconfirmed(leader: nil, into: &effects)
       }
     }
     reads.release(through: applied, into: &effects)

@@ -3,21 +3,21 @@ internal import Records
 internal import Wire
 
 extension Raft {
-  /// Begins a change of members, or says why not.
-  mutating func begin(
-    _ change: RaftChange, _ ticket: UInt64, at now: Instant, into effects: inout RaftEffects
+  /// Starts a membership change, or reports why it is rejected.
+  mutating func proposeChange(
+    _ change: RaftChange, _ requestID: UInt64, at now: Instant, into effects: inout RaftEffects
   ) {
     guard role == .leader else {
-      effects.answers.append(.init(ticket: ticket, outcome: .refused(leader: leader)))
+      effects.responses.append(.init(requestID: requestID, outcome: .notLeader(leader: leader)))
       return
     }
     let current = configuration
-    // One change at a time, and none before this leader's term has committed something: otherwise
-    // two leaders could each count on a quorum that the other does not know of.
+    // One change at a time, and none before an entry of this term is committed: otherwise two
+    // leaders could rely on disjoint quorums.
     guard commit >= termStart, configurationIndex <= commit, !current.isJoint, transfer == nil,
       change.target != current, log.lastIndex < RaftLimits.numberMax
     else {
-      effects.answers.append(.init(ticket: ticket, outcome: .busy))
+      effects.responses.append(.init(requestID: requestID, outcome: .busy))
       return
     }
     let target = change.target
@@ -28,7 +28,7 @@ extension Raft {
       let leaving = current.voters.filter { target.member($0) == nil }
       let members = target.members + leaving.compactMap { current.member($0) }
       guard members.count <= RaftConfiguration.membersMax else {
-        effects.answers.append(.init(ticket: ticket, outcome: .dropped))
+        effects.responses.append(.init(requestID: requestID, outcome: .dropped))
         return
       }
       next = RaftConfiguration(
@@ -36,11 +36,11 @@ extension Raft {
         learners: target.learners)
     }
     append(next, at: now, into: &effects)
-    effects.answers.append(
-      .init(ticket: ticket, outcome: .placed(term: term, index: log.lastIndex)))
+    effects.responses.append(
+      .init(requestID: requestID, outcome: .appended(term: term, index: log.lastIndex)))
   }
 
-  /// Ends a joint configuration that is committed.
+  /// Leaves a joint configuration once it is committed.
   mutating func leaveJoint(at now: Instant, into effects: inout RaftEffects) {
     let current = configuration
     guard current.isJoint, commit >= configurationIndex, commit >= termStart,
@@ -57,50 +57,51 @@ extension Raft {
   private mutating func append(
     _ configuration: RaftConfiguration, at now: Instant, into effects: inout RaftEffects
   ) {
-    appendOwn(.configuration, configuration.encoded, at: now, into: &effects)
-    adopt(configuration, log.lastIndex, into: &effects)
-    followConfiguration(at: now)
+    appendAsLeader(.configuration, configuration.encoded, at: now, into: &effects)
+    activate(configuration, log.lastIndex, into: &effects)
+    updateProgress(at: now)
   }
 
-  /// Puts a configuration in force, whose entry was just appended.
-  mutating func adopt(
+  /// Activates a configuration whose entry was just appended.
+  mutating func activate(
     _ configuration: RaftConfiguration, _ index: UInt64, into effects: inout RaftEffects
   ) {
     configurations.append(configuration, at: index)
     effects.notices.append(.configuration(index: index))
   }
 
-  /// The configurations that entries name, with their places; `nil` when one names none.
-  func configurationsNamed(
+  /// Returns the configurations in `entries` with their indexes; `nil` if one is invalid.
+  func decodeConfigurations(
     in entries: ArraySlice<RaftEntry>
   ) -> [(UInt64, RaftConfiguration)]? {
-    var named: [(UInt64, RaftConfiguration)] = []
+    var decoded: [(UInt64, RaftConfiguration)] = []
     for entry in entries where entry.kind == .configuration {
-      // Why it does not decode does not matter: a leader has decoded what it appends.
+      // The cause is irrelevant: a correct leader appends only decodable configurations.
       guard let configuration = try? RaftConfiguration(decoding: entry.payload),
         !configuration.voters.isEmpty
       else { return nil }
-      named.append((entry.index, configuration))
+      decoded.append((entry.index, configuration))
     }
-    return named
+    return decoded
   }
 
-  /// Keeps progress of everybody in the configuration in force; who left stays until it is told.
-  mutating func followConfiguration(at now: Instant) {
+  /// Tracks progress for every member of the active configuration. A removed member is tracked
+  /// until it has been sent the commit of its removal.
+  mutating func updateProgress(at now: Instant) {
     let current = configuration
-    for place in progress.indices {
-      progress[place].isLeaving = current.member(progress[place].id) == nil
+    for index in progress.indices {
+      progress[index].isLeaving = current.member(progress[index].id) == nil
     }
-    for member in current.members where member.id != id && place(of: member.id) == nil {
-      let place = progress.firstIndex { $0.id > member.id } ?? progress.count
+    for member in current.members where member.id != id && progressIndex(of: member.id) == nil {
+      let index = progress.firstIndex { $0.id > member.id } ?? progress.count
       progress.insert(
-        RaftProgress(id: member.id, next: log.lastIndex + 1, at: now), at: place)
+        RaftProgress(id: member.id, next: log.lastIndex + 1, at: now), at: index)
     }
   }
 
-  /// Ends what a committed change has ended: sending to who left, and leading when it is this node
-  /// that no longer votes. The commit was told just before.
-  mutating func retire(at now: Instant, into effects: inout RaftEffects) {
+  /// Completes a committed change: stops replicating to removed members, and steps down if this
+  /// node is no longer a voter. The caller has just sent the commit index.
+  mutating func finishRemovals(at now: Instant, into effects: inout RaftEffects) {
     guard configurationIndex <= commit else { return }
     progress.removeAll(where: \.isLeaving)
     guard !configuration.isVoter(id) else { return }

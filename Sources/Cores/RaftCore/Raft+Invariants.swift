@@ -1,13 +1,13 @@
 internal import Records
 
 extension Raft {
-  /// The first numbered invariant that does not hold; for the simulator, after every step. Costs
-  /// nothing per entry.
+  /// The first violated invariant, if any. The simulator checks it after every step; the cost is
+  /// independent of the log's length.
   package var brokenInvariant: String? {
     if applied > commit || commit > log.lastIndex {
       return "R8: applied \(applied), commit \(commit), last \(log.lastIndex)"
     }
-    if disk.persistedIndex > log.lastIndex || disk.handedIndex > log.lastIndex {
+    if disk.persistedIndex > log.lastIndex || disk.submittedIndex > log.lastIndex {
       return "R8: durable \(disk.persistedIndex) of \(log.lastIndex)"
     }
     if disk.term > term || log.lastTerm > term {
@@ -60,7 +60,7 @@ extension Raft {
         return "R8: \(peer.id) is to fetch a snapshot that is not kept"
       }
     }
-    for member in configuration.members where member.id != id && place(of: member.id) == nil {
+    for member in configuration.members where member.id != id && progressIndex(of: member.id) == nil {
       return "R6: no progress of \(member.id)"
     }
     return nil

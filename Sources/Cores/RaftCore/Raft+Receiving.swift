@@ -2,59 +2,59 @@ internal import Primitives
 internal import Records
 
 extension Raft {
-  /// Takes a message, after checking what every message must keep.
+  /// Checks a message's addresses and term, then dispatches it.
   mutating func receive(
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) {
     guard message.to == id, message.from != id else {
-      return refuse(message, .address, into: &effects)
+      return reportViolation(message, .address, into: &effects)
     }
-    if message.term > term, message.term - term > RaftLimits.termLeapMax {
-      return refuse(message, .termLeap, into: &effects)
+    if message.term > term, message.term - term > RaftLimits.termJumpMax {
+      return reportViolation(message, .termLeap, into: &effects)
     }
     switch message.body {
     case .preVote(let lastIndex, let lastTerm):
-      answerPreVote(message, lastIndex, lastTerm, at: now, into: &effects)
+      handlePreVote(message, lastIndex, lastTerm, at: now, into: &effects)
     case .vote(let lastIndex, let lastTerm, let isTransfer):
-      answerVote(
+      handleVote(
         message, lastIndex, lastTerm, isTransfer: isTransfer, at: now, into: &effects)
     case .preVoteResponse(let isGranted):
-      count(message, isGranted: isGranted, as: .preCandidate, at: now, into: &effects)
+      recordVote(message, isGranted: isGranted, as: .preCandidate, at: now, into: &effects)
     case .voteResponse(let isGranted):
-      count(message, isGranted: isGranted, as: .candidate, at: now, into: &effects)
+      recordVote(message, isGranted: isGranted, as: .candidate, at: now, into: &effects)
     case .append(let append):
-      guard follow(message, at: now, into: &effects) else { return }
-      take(append, message, into: &effects)
+      guard acceptLeader(message, at: now, into: &effects) else { return }
+      receive(append, message, into: &effects)
     case .heartbeat(let heartbeat):
-      guard follow(message, at: now, into: &effects) else { return }
-      take(heartbeat, from: message.from, at: now, into: &effects)
+      guard acceptLeader(message, at: now, into: &effects) else { return }
+      receive(heartbeat, from: message.from, at: now, into: &effects)
     case .snapshotOffer(let head):
-      guard follow(message, at: now, into: &effects) else { return }
-      take(head, message, at: now, into: &effects)
+      guard acceptLeader(message, at: now, into: &effects) else { return }
+      receive(head, message, at: now, into: &effects)
     case .timeoutNow:
-      guard follow(message, at: now, into: &effects), isPromotable else { return }
+      guard acceptLeader(message, at: now, into: &effects), isPromotable else { return }
       campaign(isTransfer: true, at: now, into: &effects)
     case .snapshotChunk(let index, let entryTerm, let chunk, let bytes):
-      take(chunk: chunk, of: (index, entryTerm), bytes, message, at: now, into: &effects)
+      receive(chunk: chunk, of: (index, entryTerm), bytes, message, at: now, into: &effects)
     case .readIndexResponse(let context, let index):
       guard message.term == term, message.from == leader else { return }
       reads.confirm(context: context, index: index)
     case .appendAccepted, .appendRejected, .heartbeatResponse, .probe, .readIndex, .snapshotPull:
-      takeAsLeader(message, at: now, into: &effects)
+      receiveAsLeader(message, at: now, into: &effects)
     }
   }
 
-  /// Whether a message comes from the leader of this term, which is followed from now on.
-  private mutating func follow(
+  /// Follows the sender and returns `true`, unless it is a stale or second leader.
+  private mutating func acceptLeader(
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) -> Bool {
     if message.term < term {
-      // Whoever leads a term that is over learns of it, and is freed.
+      // Send the current term to the stale leader, so that it steps down.
       send(.heartbeatResponse(round: 0, isBehind: false), to: message.from, into: &effects)
       return false
     }
     if message.term == term, role == .leader || (termLeader ?? message.from) != message.from {
-      refuse(message, .secondLeader, into: &effects)
+      reportViolation(message, .secondLeader, into: &effects)
       return false
     }
     if message.term > term || role != .follower {
@@ -63,12 +63,12 @@ extension Raft {
       setLeader(message.from, into: &effects)
     }
     termLeader = message.from
-    touchLeader(at: now)
+    recordLeaderContact(at: now)
     return true
   }
 
-  /// Takes what only a leader is told.
-  private mutating func takeAsLeader(
+  /// Handles a message that is addressed to the leader.
+  private mutating func receiveAsLeader(
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) {
     if message.term > term {
@@ -76,31 +76,31 @@ extension Raft {
       becomeFollower(inTerm: message.term, of: nil, at: now, into: &effects)
       return
     }
-    guard role == .leader, message.term == term, let place = place(of: message.from) else {
+    guard role == .leader, message.term == term, let slot = progressIndex(of: message.from) else {
       return
     }
-    progress[place].lastHeard = now
+    progress[slot].lastContact = now
     switch message.body {
     case .appendAccepted(let index, let entryTerm):
-      accepted(place, index, entryTerm, message, into: &effects)
+      handleAccepted(slot, index, entryTerm, message, into: &effects)
     case .appendRejected(let previous, let hintIndex, let hintTerm):
-      let agreement = log.lastIndex(through: hintIndex, termAtMost: hintTerm)
-      progress[place].reject(previous, agreeingUpTo: agreement)
-    case .heartbeatResponse(let answered, let isBehind):
-      guard answered <= round else {
-        return refuse(message, .acknowledgement, into: &effects)
+      let matchHint = log.lastIndex(through: hintIndex, termAtMost: hintTerm)
+      progress[slot].reject(previous, matchHint: matchHint)
+    case .heartbeatResponse(let ackedRound, let isBehind):
+      guard ackedRound <= round else {
+        return reportViolation(message, .acknowledgement, into: &effects)
       }
-      progress[place].round = max(progress[place].round, answered)
-      progress[place].isPaused = false
-      progress[place].isProbeDue =
-        isBehind || progress[place].match < log.lastIndex || progress[place].state == .probe
+      progress[slot].round = max(progress[slot].round, ackedRound)
+      progress[slot].isPaused = false
+      progress[slot].isProbeDue =
+        isBehind || progress[slot].match < log.lastIndex || progress[slot].state == .probe
     case .probe:
-      progress[place].isBeatDue = true
+      progress[slot].isHeartbeatDue = true
     case .readIndex(let context):
-      progress[place].awaited = log.lastIndex
-      reads.gather(context, from: message.from, settings)
+      progress[slot].awaitedIndex = log.lastIndex
+      reads.enqueue(context, from: message.from, settings)
     case .snapshotPull(let index, let entryTerm, let chunk):
-      pulled(place, (index, entryTerm), chunk, at: now)
+      handlePull(slot, (index, entryTerm), chunk, at: now)
     case .preVote, .preVoteResponse, .vote, .voteResponse, .append, .heartbeat, .timeoutNow,
       .readIndexResponse, .snapshotOffer, .snapshotChunk:
       preconditionFailure("not for leaders: \(message.body)")
@@ -111,49 +111,49 @@ extension Raft {
     effects.sends.append(RaftMessage(from: id, to: peer, term: term, body: body))
   }
 
-  func refuse(
-    _ message: RaftMessage, _ breach: RaftBreach, into effects: inout RaftEffects
+  func reportViolation(
+    _ message: RaftMessage, _ violation: RaftViolation, into effects: inout RaftEffects
   ) {
-    effects.notices.append(.breach(breach, from: message.from))
+    effects.notices.append(.breach(violation, from: message.from))
   }
 
   // MARK: As a follower
 
-  private mutating func take(
+  private mutating func receive(
     _ heartbeat: RaftMessage.Heartbeat, from sender: RaftID, at now: Instant,
     into effects: inout RaftEffects
   ) {
     heartbeatInterval = .milliseconds(UInt64(heartbeat.intervalMilliseconds))
     if ranks != heartbeat.ranks {
       ranks = heartbeat.ranks
-      armElection(at: now)
+      resetElectionTimer(at: now)
     }
-    // The decoder lets 2^62 in at most; a sum that does not fit is a lie in any case.
-    let (latest, isLie) = heartbeat.commit.addingReportingOverflow(heartbeat.lag)
-    if !isLie { leaderCommit = max(leaderCommit, latest) }
+    // The decoder accepts at most 2^62; a sum that overflows is invalid in any case.
+    let (latest, overflowed) = heartbeat.commit.addingReportingOverflow(heartbeat.lag)
+    if !overflowed { leaderCommit = max(leaderCommit, latest) }
     learnCommit(heartbeat.commit)
-    // After a restart it does not know any more how far the logs agree: the leader is to ask.
+    // A restart resets `matched`, so the leader must probe again.
     let isBehind = matched < heartbeat.commit
     send(
       .heartbeatResponse(round: heartbeat.round, isBehind: isBehind), to: sender, into: &effects)
   }
 
-  /// Takes over the leader's commit, as far as the logs are known to agree.
-  private mutating func learnCommit(_ told: UInt64) {
-    commit = max(commit, min(told, matched))
+  /// Advances the commit index to the leader's, as far as the logs are known to match.
+  private mutating func learnCommit(_ index: UInt64) {
+    commit = max(commit, min(index, matched))
   }
 
-  /// Takes entries: finds where the logs agree, and makes its own the leader's from there on.
-  private mutating func take(
+  /// Handles AppendEntries: checks the previous entry, truncates any conflict and appends.
+  private mutating func receive(
     _ append: RaftMessage.Append, _ message: RaftMessage, into effects: inout RaftEffects
   ) {
     guard isWellFormed(append, inTerm: message.term) else {
-      return refuse(message, .entries, into: &effects)
+      return reportViolation(message, .entries, into: &effects)
     }
     leaderCommit = max(leaderCommit, append.commit)
     var entries = append.entries[...]
     if append.previousIndex < commit {
-      // What is committed is as in every leader's log.
+      // Committed entries match every leader's log.
       entries = entries.dropFirst(Int(min(commit - append.previousIndex, UInt64(entries.count))))
       matched = max(matched, commit)
     } else if log.term(at: append.previousIndex) != append.previousTerm {
@@ -164,18 +164,18 @@ extension Raft {
     }
     let last = append.previousIndex + UInt64(append.entries.count)
     if let first = entries.first {
-      // Within one term a leader's log only grows; and its terms do not fall behind what is
-      // committed here, of which a message that reaches further back may say something else.
+      // A leader's log only grows within a term. Terms must also not decrease from the local
+      // committed prefix, which a message that starts inside that prefix may contradict.
       guard first.index > matched, let before = log.term(at: first.index - 1), first.term >= before
       else {
-        return refuse(message, .entries, into: &effects)
+        return reportViolation(message, .entries, into: &effects)
       }
-      guard let named = configurationsNamed(in: entries) else {
-        return refuse(message, .content, into: &effects)
+      guard let decoded = decodeConfigurations(in: entries) else {
+        return reportViolation(message, .content, into: &effects)
       }
       if first.index <= log.lastIndex { truncate(after: first.index - 1, into: &effects) }
       log.append(contentsOf: entries)
-      for (index, configuration) in named { adopt(configuration, index, into: &effects) }
+      for (index, configuration) in decoded { activate(configuration, index, into: &effects) }
     }
     matched = max(matched, last)
     isAcknowledgementDue = true

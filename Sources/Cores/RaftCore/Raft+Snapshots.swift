@@ -6,9 +6,9 @@ struct IncomingSnapshot: Sendable {
   let head: RaftSnapshotMetadata
   var chunks: [[UInt8]?]
   var received = 0
-  /// Chunks that were asked for and have not come.
+  /// The chunks that were requested and have not arrived.
   var outstanding: [UInt32] = []
-  /// When to ask again.
+  /// The time of the next retry.
   var deadline: Instant
 
   init(_ head: RaftSnapshotMetadata, deadline: Instant) {
@@ -19,15 +19,15 @@ struct IncomingSnapshot: Sendable {
 }
 
 extension Raft {
-  // MARK: Of this node's own state
+  // MARK: Local snapshots
 
-  /// How large the newest snapshot is: what it costs to make another one, and to send one.
+  /// The size of the latest snapshot, which estimates the cost of creating or sending one.
   private var snapshotBytes: Int { Int(snapshot?.metadata.byteCount ?? 0) }
 
-  /// Whether enough was applied since the last snapshot for the next one to be worth its price.
-  /// Each member adds a random part, so that they do not all make theirs at once.
+  /// Whether enough was applied since the last snapshot to justify another. Jitter keeps the
+  /// members from all snapshotting at once.
   private var isSnapshotDue: Bool {
-    let scale = 1_000 + snapshotDelay
+    let scale = 1_000 + snapshotJitter
     let entries = max(
       settings.snapshotAfterEntries, UInt64(snapshotBytes / settings.snapshotBytesPerEntry))
     let bytes = UInt64(max(settings.snapshotAfterBytes, snapshotBytes))
@@ -35,41 +35,41 @@ extension Raft {
       || UInt64(bytesSinceSnapshot) * 1_000 >= bytes * scale
   }
 
-  /// Asks the owner for a snapshot when the log has grown enough since the last one.
-  mutating func wantSnapshot(into effects: inout RaftEffects) {
-    guard snapshotUnderWay == nil, applied > snapshotIndex, !disk.isInstalling, isSnapshotDue,
+  /// Requests a snapshot from the owner when the log has grown enough since the last one.
+  mutating func requestSnapshot(into effects: inout RaftEffects) {
+    guard pendingSnapshotIndex == nil, applied > snapshotIndex, !disk.isInstalling, isSnapshotDue,
       disk.persistedIndex >= applied, let entryTerm = log.term(at: applied),
       let configuration = configurations.configuration(at: applied), !configuration.members.isEmpty
     else { return }
-    snapshotUnderWay = applied
-    effects.snapshotWanted = .init(index: applied, term: entryTerm, configuration: configuration)
+    pendingSnapshotIndex = applied
+    effects.snapshotRequest = .init(index: applied, term: entryTerm, configuration: configuration)
   }
 
-  /// Takes the owner's snapshot, and forgets the entries that nobody should need any more.
-  mutating func take(_ taken: RaftSnapshot) {
-    let index = taken.metadata.index
-    // Another leader's snapshot may have come meanwhile.
-    guard snapshotUnderWay == index else { return }
-    snapshotUnderWay = nil
-    guard index > snapshotIndex, log.term(at: index) == taken.metadata.term else { return }
-    snapshot = taken
-    snapshotDelay = random.next(in: 0...settings.snapshotDelayMax)
+  /// Stores the owner's snapshot and compacts the log.
+  mutating func receive(_ created: RaftSnapshot) {
+    let index = created.metadata.index
+    // A snapshot from a leader may have been installed in the meantime.
+    guard pendingSnapshotIndex == index else { return }
+    pendingSnapshotIndex = nil
+    guard index > snapshotIndex, log.term(at: index) == created.metadata.term else { return }
+    snapshot = created
+    snapshotJitter = random.next(in: 0...settings.snapshotJitterMax)
     bytesSinceSnapshot = 0
     if applied > index {
       for entry in log.slice(index + 1, applied) { bytesSinceSnapshot += entry.byteCount }
     }
-    disk.taken = taken
-    let kept = firstKept(behind: index)
-    if kept > log.baseIndex + 1 {
-      log.compact(through: kept - 1)
-      disk.compacted = kept - 1
+    disk.localSnapshot = created
+    let firstRetained = firstRetainedIndex(snapshotAt: index)
+    if firstRetained > log.baseIndex + 1 {
+      log.compact(through: firstRetained - 1)
+      disk.compacted = firstRetained - 1
     }
     configurations.compact(through: index)
   }
 
-  /// The first entry that stays in the log behind a snapshot: whoever lags by less than a quarter
-  /// of what the snapshot weighs is better served by entries.
-  private func firstKept(behind index: UInt64) -> UInt64 {
+  /// Returns the first index to retain after compaction. For a peer that lags by less than a
+  /// quarter of the snapshot's size, entries are cheaper.
+  private func firstRetainedIndex(snapshotAt index: UInt64) -> UInt64 {
     let countMax = max(
       settings.keepEntries, UInt64(snapshotBytes / settings.snapshotBytesPerEntry / 4))
     let bytesMax = max(settings.keepBytes, snapshotBytes / 4)
@@ -85,72 +85,72 @@ extension Raft {
 
   // MARK: As a leader
 
-  /// Offers the newest snapshot to a member that lacks what the log no longer holds.
-  mutating func offerSnapshot(_ place: Int, at now: Instant, into effects: inout RaftEffects) {
+  /// Offers the latest snapshot to a peer that needs compacted entries.
+  mutating func offerSnapshot(_ slot: Int, at now: Instant, into effects: inout RaftEffects) {
     guard let snapshot else {
       preconditionFailure("R3: the log begins at \(log.baseIndex + 1) without a snapshot")
     }
-    progress[place].fetch(snapshot, at: now)
-    send(.snapshotOffer(snapshot.metadata), to: progress[place].id, into: &effects)
+    progress[slot].becomeSnapshot(snapshot, at: now)
+    send(.snapshotOffer(snapshot.metadata), to: progress[slot].id, into: &effects)
     effects.notices.append(
-      .snapshotOffered(to: progress[place].id, index: snapshot.metadata.index))
+      .snapshotOffered(to: progress[slot].id, index: snapshot.metadata.index))
   }
 
-  /// Takes note of a wish for a chunk.
-  mutating func pulled(
-    _ place: Int, _ name: (index: UInt64, term: UInt64), _ chunk: UInt32, at now: Instant
+  /// Queues a peer's chunk request.
+  mutating func handlePull(
+    _ slot: Int, _ snapshotID: (index: UInt64, term: UInt64), _ chunk: UInt32, at now: Instant
   ) {
-    guard let offered = progress[place].snapshot else { return }
-    guard offered.metadata.index == name.index, offered.metadata.term == name.term,
+    guard let offered = progress[slot].snapshot else { return }
+    guard offered.metadata.index == snapshotID.index, offered.metadata.term == snapshotID.term,
       Int(chunk) < offered.chunks.count
     else {
-      progress[place].isOfferDue = true
+      progress[slot].isOfferDue = true
       return
     }
-    progress[place].snapshotActivity = now
-    guard progress[place].chunksDue.count < settings.pullWindow,
-      !progress[place].chunksDue.contains(chunk)
+    progress[slot].snapshotActivity = now
+    guard progress[slot].chunksDue.count < settings.pullWindow,
+      !progress[slot].chunksDue.contains(chunk)
     else { return }
-    progress[place].chunksDue.append(chunk)
+    progress[slot].chunksDue.append(chunk)
   }
 
-  /// Sends the chunks that were asked for; repeats the offer to who does not seem to know it.
-  mutating func sendChunks(_ place: Int, at now: Instant, into effects: inout RaftEffects) {
-    guard let offered = progress[place].snapshot else {
-      preconditionFailure("R3: \(progress[place].id) is to fetch nothing")
+  /// Sends the requested chunks, and repeats the offer if the peer seems to have missed it.
+  mutating func sendChunks(_ slot: Int, at now: Instant, into effects: inout RaftEffects) {
+    guard let offered = progress[slot].snapshot else {
+      preconditionFailure("R3: \(progress[slot].id) is to fetch nothing")
     }
-    let peer = progress[place].id
+    let peer = progress[slot].id
     let isIdle =
-      progress[place].isProbeDue
-      && progress[place].snapshotActivity + pullTimeout <= now
-    if progress[place].isOfferDue || isIdle {
-      progress[place].isOfferDue = false
+      progress[slot].isProbeDue
+      && progress[slot].snapshotActivity + pullTimeout <= now
+    if progress[slot].isOfferDue || isIdle {
+      progress[slot].isOfferDue = false
       send(.snapshotOffer(offered.metadata), to: peer, into: &effects)
     }
-    for chunk in progress[place].chunksDue {
+    for chunk in progress[slot].chunksDue {
       send(
         .snapshotChunk(
           index: offered.metadata.index, entryTerm: offered.metadata.term, chunk: chunk,
           bytes: offered.chunks[Int(chunk)]),
         to: peer, into: &effects)
     }
-    progress[place].chunksDue.removeAll(keepingCapacity: true)
+    progress[slot].chunksDue.removeAll(keepingCapacity: true)
   }
 
   // MARK: As a follower
 
-  /// Takes an offer: fetches the snapshot, or finds that it has what is in it.
-  mutating func take(
+  /// Handles a snapshot offer: fetches the snapshot unless the log already covers it.
+  mutating func receive(
     _ head: RaftSnapshotMetadata, _ message: RaftMessage, at now: Instant,
     into effects: inout RaftEffects
   ) {
     guard head.term <= message.term, !head.configuration.voters.isEmpty,
       head.index <= RaftLimits.numberMax
-    else { return refuse(message, .content, into: &effects) }
+    else { return reportViolation(message, .content, into: &effects) }
     if head.index <= commit || log.term(at: head.index) == head.term {
-      // Two logs with one entry in common have all before it in common.
+      // Log matching: two logs that share an entry share all earlier ones.
       commit = max(commit, head.index)
-      // What is committed is as in every leader's log; the offered entry may be compacted here.
+      // Committed entries match every leader's log; the offered entry may be compacted here.
       matched = max(matched, commit)
       isAcknowledgementDue = true
       incoming = nil
@@ -159,19 +159,19 @@ extension Raft {
     if incoming?.head != head {
       incoming = IncomingSnapshot(head, deadline: now + pullTimeout)
     }
-    pullAgain(at: now, into: &effects)
+    retryPull(at: now, into: &effects)
   }
 
-  /// Asks again for everything that was asked for and has not come.
-  mutating func pullAgain(at now: Instant, into effects: inout RaftEffects) {
+  /// Requests all outstanding chunks again.
+  mutating func retryPull(at now: Instant, into effects: inout RaftEffects) {
     incoming?.outstanding.removeAll(keepingCapacity: true)
     pull(at: now, into: &effects)
   }
 
-  /// Asks for as many chunks as the window allows; takes the snapshot when all are there.
+  /// Requests as many chunks as the window allows, and installs the snapshot once complete.
   private mutating func pull(at now: Instant, into effects: inout RaftEffects) {
     guard var fetching = incoming else { return }
-    // Held once: a copy of the chunks would be made where both are written.
+    // Keep the reference unique to avoid a copy-on-write of the chunks.
     incoming = nil
     if fetching.head.index <= commit { return }
     if fetching.received == fetching.chunks.count {
@@ -195,17 +195,17 @@ extension Raft {
     incoming = fetching
   }
 
-  /// Takes a chunk, whoever it came from: its digest speaks for it.
-  mutating func take(
-    chunk: UInt32, of name: (index: UInt64, term: UInt64), _ bytes: [UInt8],
+  /// Accepts a chunk from any sender, since its digest authenticates it.
+  mutating func receive(
+    chunk: UInt32, of snapshotID: (index: UInt64, term: UInt64), _ bytes: [UInt8],
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) {
-    guard role == .follower, let head = incoming?.head, head.index == name.index,
-      head.term == name.term,
+    guard role == .follower, let head = incoming?.head, head.index == snapshotID.index,
+      head.term == snapshotID.term,
       Int(chunk) < head.chunkDigests.count, incoming?.chunks[Int(chunk)] == nil
     else { return }
     guard head.verifies(bytes, chunk: Int(chunk)) else {
-      return refuse(message, .content, into: &effects)
+      return reportViolation(message, .content, into: &effects)
     }
     incoming?.chunks[Int(chunk)] = bytes
     incoming?.received += 1
@@ -213,24 +213,24 @@ extension Raft {
     pull(at: now, into: &effects)
   }
 
-  /// Begins anew behind a snapshot that came whole.
+  /// Replaces the log and the state with a complete snapshot.
   private mutating func install(
     _ fetched: IncomingSnapshot, into effects: inout RaftEffects
   ) {
-    let whole = RaftSnapshot(metadata: fetched.head, verified: fetched.chunks.compactMap(\.self))
-    let (index, entryTerm) = (whole.metadata.index, whole.metadata.term)
+    let complete = RaftSnapshot(metadata: fetched.head, verified: fetched.chunks.compactMap(\.self))
+    let (index, entryTerm) = (complete.metadata.index, complete.metadata.term)
     precondition(
       role == .follower && index > commit, "R3: \(role) takes snapshot \(index) over \(commit)")
     log.reset(index: index, term: entryTerm)
-    disk.install(whole)
-    configurations = ConfigurationHistory(index: index, whole.metadata.configuration)
-    snapshot = whole
-    toRestore = whole
+    disk.install(complete)
+    configurations = ConfigurationHistory(index: index, complete.metadata.configuration)
+    snapshot = complete
+    toRestore = complete
     commit = index
     applied = index
     bytesSinceSnapshot = 0
-    snapshotUnderWay = nil
-    // Whose log the rest was compared with does not matter: what is committed is in every one.
+    pendingSnapshotIndex = nil
+    // This holds for any leader: committed entries are in every leader's log.
     matched = max(matched, index)
     isAcknowledgementDue = true
     effects.notices.append(.snapshotInstalled(index: index))

@@ -1,21 +1,21 @@
 internal import Primitives
 internal import Records
 
-/// A leader's attempt to hand over its office.
+/// A leadership transfer in progress.
 struct LeadershipTransfer: Sendable {
   let to: RaftID
   let deadline: Instant
-  var isTold = false
+  var didSendTimeoutNow = false
 }
 
 extension Raft {
-  /// Begins to hand over: brings the successor up to date, then tells it to campaign. Meanwhile
-  /// nothing is proposed.
+  /// Starts a transfer: brings the successor up to date, then sends it `timeoutNow`. Proposals are
+  /// rejected in the meantime.
   mutating func transferLeadership(
     to target: RaftID?, at now: Instant, into effects: inout RaftEffects
   ) {
     guard role == .leader, let successor = target ?? bestSuccessor(at: now),
-      successor != id, configuration.voters.contains(successor), place(of: successor) != nil
+      successor != id, configuration.voters.contains(successor), progressIndex(of: successor) != nil
     else {
       effects.notices.append(.transferAborted(to: target))
       return
@@ -25,33 +25,32 @@ extension Raft {
       abortTransfer(into: &effects)
     }
     transfer = LeadershipTransfer(to: successor, deadline: now + campaignTimeout)
-    handOver(into: &effects)
+    advanceTransfer(into: &effects)
   }
 
-  /// Tells the successor to campaign, once it has everything.
-  mutating func handOver(into effects: inout RaftEffects) {
-    guard let current = transfer, !current.isTold, let place = place(of: current.to),
-      progress[place].match == log.lastIndex
+  /// Sends `timeoutNow` once the successor has caught up.
+  mutating func advanceTransfer(into effects: inout RaftEffects) {
+    guard let current = transfer, !current.didSendTimeoutNow, let slot = progressIndex(of: current.to),
+      progress[slot].match == log.lastIndex
     else { return }
-    transfer?.isTold = true
+    transfer?.didSendTimeoutNow = true
     send(.timeoutNow, to: current.to, into: &effects)
   }
 
-  /// Keeps the office.
   mutating func abortTransfer(into effects: inout RaftEffects) {
     guard let current = transfer else { return }
     transfer = nil
     effects.notices.append(.transferAborted(to: current.to))
   }
 
-  /// The voter that has most and was heard lately.
+  /// Returns the recently active voter with the highest match index.
   func bestSuccessor(at now: Instant) -> RaftID? {
     var best: RaftProgress?
     for peer in progress
     where configuration.voters.contains(peer.id)
-      && now < peer.lastHeard + electionTimeout && peer.state != .snapshot
+      && now < peer.lastContact + electionTimeout && peer.state != .snapshot
     {
-      if let known = best, known.match >= peer.match { continue }
+      if let current = best, current.match >= peer.match { continue }
       best = peer
     }
     return best?.id

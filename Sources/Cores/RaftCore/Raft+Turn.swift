@@ -2,7 +2,8 @@ internal import Primitives
 internal import Records
 
 extension Raft {
-  /// Does what a turn's events have led to, in an order in which nothing has to be done twice.
+  /// Flushes the work batched in one event loop iteration, ordered so that no step must be
+  /// repeated.
   mutating func endTurn(at now: Instant, into effects: inout RaftEffects) {
     precondition(
       effects.write == nil && effects.committed.isEmpty && effects.restored == nil,
@@ -12,18 +13,18 @@ extension Raft {
       leaveJoint(at: now, into: &effects)
     }
     emitCommitted(into: &effects)
-    settleReads(at: now, into: &effects)
-    wantSnapshot(into: &effects)
+    processReads(at: now, into: &effects)
+    requestSnapshot(into: &effects)
     if role == .leader {
       replicate(at: now, into: &effects)
       sendHeartbeats(at: now, into: &effects)
-      retire(at: now, into: &effects)
+      finishRemovals(at: now, into: &effects)
     }
     effects.write = disk.nextWrite(term: term, vote: vote, commit: commit, log: log, at: now)
-    answerWhatIsDurable(into: &effects)
+    sendDurableResponses(into: &effects)
   }
 
-  /// Emits what is newly committed; after a start, the snapshot first.
+  /// Emits the newly committed entries, preceded by any snapshot to restore.
   private mutating func emitCommitted(into effects: inout RaftEffects) {
     if let toRestore {
       effects.restored = toRestore
@@ -45,21 +46,21 @@ extension Raft {
     applied = commit
   }
 
-  /// Takes note of what is durable.
+  /// Records that the writes through `sequence` are durable.
   mutating func markPersisted(
     through sequence: UInt64, at now: Instant, into effects: inout RaftEffects
   ) {
     if let start = disk.oldestStart { timers.syncTime = min(now.since(start), Raft.syncTimeMax) }
     let before = (disk.term, disk.vote)
     disk.markPersisted(through: sequence)
-    // The wait for the result of an election begins when this member's vote can count.
+    // The election timer restarts once this member's vote is durable and can count.
     let hasVoted = leader == nil && disk.vote != nil && before != (disk.term, disk.vote)
-    settleElection(at: now, into: &effects)
-    if role != .leader, timers.election == nil || hasVoted { armElection(at: now) }
+    tallyVotes(at: now, into: &effects)
+    if role != .leader, timers.election == nil || hasVoted { resetElectionTimer(at: now) }
   }
 
-  /// Sends the vote and the acknowledgement that wait for the disk, if they need not any more.
-  private mutating func answerWhatIsDurable(into effects: inout RaftEffects) {
+  /// Sends the pending vote and append acknowledgement once they are durable.
+  private mutating func sendDurableResponses(into effects: inout RaftEffects) {
     guard disk.term == term else { return }
     if let candidate = voteDue, disk.vote == candidate {
       precondition(vote == candidate, "R1: a vote for \(candidate) in place of another")
@@ -76,24 +77,24 @@ extension Raft {
     send(.appendAccepted(index: index, entryTerm: entryTerm), to: leader, into: &effects)
   }
 
-  /// Takes note that messages to a member arrive again.
+  /// Resumes replication when a peer becomes reachable.
   mutating func connect(_ peer: RaftID, at now: Instant) {
-    if let place = place(of: peer) {
-      if progress[place].state == .snapshot {
-        progress[place].isOfferDue = true
+    if let slot = progressIndex(of: peer) {
+      if progress[slot].state == .snapshot {
+        progress[slot].isOfferDue = true
       } else {
-        progress[place].probe()
+        progress[slot].probe()
       }
     }
     if peer == leader { incoming?.deadline = now }
   }
 
-  /// Takes note that messages to a member may be lost: what was on its way does not count.
+  /// Handles a lost connection by treating in-flight messages to the peer as lost.
   mutating func disconnect(_ peer: RaftID, into effects: inout RaftEffects) {
-    if let place = place(of: peer), progress[place].state != .snapshot {
-      progress[place].probe()
-      progress[place].isPaused = true
+    if let slot = progressIndex(of: peer), progress[slot].state != .snapshot {
+      progress[slot].probe()
+      progress[slot].isPaused = true
     }
-    if peer == leader { reads.loseLeader(newLeader: leader, into: &effects) }
+    if peer == leader { reads.failForwarded(newLeader: leader, into: &effects) }
   }
 }

@@ -5,66 +5,68 @@ package import Records
 /// One Raft peer of the control log: leader election and log replication.
 ///
 /// Purpose: whatever one member emits as committed, every other emits at the same index, in the
-/// same order, whichever minority crashes, is cut off or forgets what it had not yet synced.
+/// same order, whichever minority crashes, is partitioned or loses unsynced writes.
 ///
 /// Source: Ongaro and Ousterhout, "In search of an understandable consensus algorithm" (2014), and
 /// Ongaro, "Consensus: bridging theory and practice" (2014): elections, replication, snapshots,
 /// joint consensus (4.3), read index (6.4), disk in parallel (10.2.1). The messages and the order
 /// of persisting and sending are those of etcd's raft. Deviations:
-/// - A configuration is in force once appended; all changes are joint, but of learners alone.
-/// - PreVote and CheckQuorum always; a leader without a quorum stops, and is silent about it.
-/// - Voters wait by rank, which the leader publishes, and draw lots only after a failed round.
-/// - A hint that the leader died makes a follower forget it, no more: term, vote and log decide.
-/// - A candidate leads only after its own vote is durable, and tells of its log only what is: the
-///   same name could otherwise win one term twice, or win by promises made to a longer log.
-/// - A member that is in no configuration it knows of answers and never asks.
+/// - A configuration takes effect once appended; all but learner-only changes use joint consensus.
+/// - PreVote and CheckQuorum are always on; a leader without a quorum steps down silently.
+/// - Election timeouts are staggered by a rank that the leader publishes, and fully randomized only
+///   after a failed round.
+/// - A hint that the leader died only makes a follower forget it; term, vote and log still decide.
+/// - A candidate leads only after its own vote is durable, and advertises only durable entries: the
+///   same ID could otherwise win one term twice, or win with votes granted to a longer log.
+/// - A member outside every configuration that it knows responds but never campaigns.
 ///
 /// ```
-///             waited in vain           a quorum           a quorum does, and
-///             or a hint                would              the own vote is durable
+///             election timeout         pre-vote           vote quorum, and
+///             or a hint                quorum             the self-vote is durable
 ///   follower ───────────► preCandidate ───────► candidate ───────────► leader
-///     ▲  ▲                  │   ▲ waited in vain │  │                    │
+///     ▲  ▲                  │   ▲    timeout     │  │                    │
 ///     │  │                  │   └────────────────┘  │                    │
 ///     │  └──────────────────┴───────────────────────┘                    │
 ///     │     a leader of this term, or a later term                       │
 ///     └──────────────────────────────────────────────────────────────────┘
-///           a later term, no quorum heard, or removed
-///   follower ── told by its leader to take over ──► candidate
+///           a later term, quorum lost, or removed
+///   follower ── timeoutNow from the leader ──► candidate
 /// ```
 ///
 /// Invariants:
-/// - R1: the term never falls; a vote leaves after it is durable, and there is one per term.
-/// - R2: what a member accepts, and the term it accepts it in, are durable before it says so.
-/// - R3: a leader only appends to its log; nobody removes what is committed.
+/// - R1: the term never decreases; a vote is sent only after it is durable, and there is one per
+///   term.
+/// - R2: entries, and the term in which they are accepted, are durable before they are
+///   acknowledged.
+/// - R3: a leader only appends to its log; committed entries are never truncated.
 /// - R4: a leader commits by counting only entries of its own term, on a quorum's disks.
 /// - R5: committed entries are emitted in order, each once.
-/// - R6: the last configuration in the log is in force; a leader begins a change only when the last
+/// - R6: the last configuration in the log is active; a leader begins a change only when the last
 ///   one, and an entry of its own term, are committed.
-/// - R7: who does not lead sends nothing that only a leader sends.
+/// - R7: only the leader sends leader messages.
 /// - R8: `applied <= commit <= lastIndex`, `persistedIndex <= lastIndex`; a member's `match` never
-///   falls, and is below its `next`.
-/// - R9: a read is answered by an index that was committed when it came, after a quorum has
-///   answered a round begun later, and after that index is applied.
-/// - R10: everything that waits has a bound.
+///   decreases, and is below its `next`.
+/// - R9: a read is served at an index that was committed when it arrived, after a quorum has
+///   acknowledged a later heartbeat round, and after that index is applied.
+/// - R10: every queue is bounded.
 ///
 /// Across nodes the simulator checks R1 (`votes-bind`), R2 (`said-is-durable`), R3 and R4
 /// (`leader-completeness`, `durable-commit`) and R9 (`linearizability`).
 package struct Raft: ProtocolCore {
-  /// This node's name in the log.
+  /// This node's Raft identity.
   package let member: RaftMember
-  /// The periods and bounds.
   package let settings: RaftSettings
   var random: Xoshiro256
 
-  // The promises.
+  // Persistent state.
   /// The latest term this member knows of.
   package internal(set) var term: UInt64
   var vote: RaftID?
   var log: RaftLog
   var configurations: ConfigurationHistory
-  /// The last entry known to be committed.
+  /// The highest index known to be committed.
   package internal(set) var commit: UInt64
-  /// The last entry emitted as committed, or reflected by what was restored.
+  /// The highest index emitted as committed or included in the restored snapshot.
   package internal(set) var applied: UInt64
   var snapshot: RaftSnapshot?
   var toRestore: RaftSnapshot?
@@ -75,18 +77,17 @@ package struct Raft: ProtocolCore {
   var voteDue: RaftID?
 
   // The role.
-  /// What this member is.
   package internal(set) var role = RaftRole.follower
-  /// Whom it follows, itself when it leads; `nil` when it knows nobody, or has forgotten.
+  /// The current leader, which may be this member; `nil` if unknown or forgotten.
   package internal(set) var leader: RaftID?
-  /// Who was seen to lead this term: nobody else can.
+  /// The leader observed in this term; there can be no other.
   var termLeader: RaftID?
   var granted: [RaftID] = []
 
-  // As a follower.
-  /// Everything up to here is as in the log of this term's leader.
+  // Follower state.
+  /// The highest index known to match the current leader's log.
   var matched: UInt64 = 0
-  /// How far this term's leader last said that its log is committed.
+  /// The highest commit index that the current leader has reported.
   package internal(set) var leaderCommit: UInt64 = 0
   var acknowledged: UInt64 = 0
   var isAcknowledgementDue = false
@@ -94,72 +95,72 @@ package struct Raft: ProtocolCore {
   var heartbeatInterval: TimeSpan
   var incoming: IncomingSnapshot?
 
-  // As a leader.
+  // Leader state.
   var progress: [RaftProgress] = []
   var uncommittedBytes = 0
-  /// The entry with which this leader's term began.
+  /// The index of the first entry of this leader's term.
   var termStart: UInt64 = 0
   var round: UInt64 = 0
   var isRoundDue = false
   var transfer: LeadershipTransfer?
-  /// To whom this member was handing its office when it lost it.
-  var handedTo: RaftID?
+  /// The target of the transfer that was in progress when this member stepped down.
+  var transferTarget: RaftID?
   var scratch: [UInt64] = []
 
   // Reads.
   var reads: PendingReads
 
-  // Snapshots of its own.
+  // Local snapshots.
   var bytesSinceSnapshot = 0
-  var snapshotUnderWay: UInt64?
-  /// How much longer than it must this member waits with the next one, in thousandths.
-  var snapshotDelay: UInt64 = 0
+  var pendingSnapshotIndex: UInt64?
+  /// The random increase of the next snapshot's threshold, in thousandths.
+  var snapshotJitter: UInt64 = 0
 
   // Time.
   var timers = RaftTimers()
 
-  /// Makes a member from what its storage held.
+  /// Creates a member from its recovered state.
   ///
-  /// `bootstrap` is the configuration that the genesis document names: the one in force before any
-  /// entry. All founders pass the same one, always; everybody else passes `nil`.
+  /// `bootstrap` is the genesis configuration, which is active before any entry. Initial members
+  /// always pass the same one; all others pass `nil`.
   package init(
     node: NodeID, settings: RaftSettings, recovery: ControlRecovery,
     bootstrap: RaftConfiguration?
   ) throws(RaftRecoveryFault) {
-    let start = try RecoveredLog(recovery, bootstrap: bootstrap)
+    let recovered = try RecoveredLog(recovery, bootstrap: bootstrap)
     member = RaftMember(node: node, incarnation: recovery.raftIncarnation)
     self.settings = settings
     random = Xoshiro256(seed: settings.seed, purpose: "raft")
     reads = PendingReads(firstContext: random.next(below: RaftLimits.numberMax / 2))
     term = recovery.hardState.term
     vote = recovery.hardState.vote
-    log = start.log
-    configurations = start.configurations
+    log = recovered.log
+    configurations = recovered.configurations
     snapshot = recovery.snapshot
     toRestore = recovery.snapshot
     applied = recovery.snapshot?.metadata.index ?? 0
     commit = max(recovery.hardState.commit, applied)
-    disk = RaftDisk(recovery.hardState, lastIndex: start.log.lastIndex)
+    disk = RaftDisk(recovery.hardState, lastIndex: recovered.log.lastIndex)
     heartbeatInterval = settings.heartbeatIdle
-    snapshotDelay = random.next(in: 0...settings.snapshotDelayMax)
+    snapshotJitter = random.next(in: 0...settings.snapshotJitterMax)
   }
 
   package mutating func handle(
     _ event: consuming RaftEvent, at now: Moment, into effects: inout RaftEffects
   ) {
     let now = now.instant
-    noteTime(now, into: &effects)
+    observeTime(now, into: &effects)
     switch event {
     case .received(let message):
       receive(message, at: now, into: &effects)
-    case .propose(let command, let ticket):
-      propose(command, ticket, at: now, into: &effects)
+    case .propose(let command, let requestID):
+      propose(command, requestID, at: now, into: &effects)
     case .awaited(let peer):
-      if let place = place(of: peer) { progress[place].awaited = log.lastIndex }
-    case .read(let ticket):
-      read(ticket, at: now, into: &effects)
-    case .changeConfiguration(let change, let ticket):
-      begin(change, ticket, at: now, into: &effects)
+      if let slot = progressIndex(of: peer) { progress[slot].awaitedIndex = log.lastIndex }
+    case .read(let requestID):
+      read(requestID, at: now, into: &effects)
+    case .changeConfiguration(let change, let requestID):
+      proposeChange(change, requestID, at: now, into: &effects)
     case .transferLeadership(let target):
       transferLeadership(to: target, at: now, into: &effects)
     case .suspectLeader(let node):
@@ -173,7 +174,7 @@ package struct Raft: ProtocolCore {
     case .persisted(let sequence):
       markPersisted(through: sequence, at: now, into: &effects)
     case .snapshotTaken(let snapshot):
-      take(snapshot)
+      receive(snapshot)
     case .deadline:
       handleDeadline(at: now, into: &effects)
     case .turnEnded:

@@ -1,86 +1,86 @@
 internal import Primitives
 internal import Records
 
-/// What this member's disk holds, is about to hold, and is yet to be told.
+/// A tracker of this member's durable, in-flight and unsubmitted writes.
 ///
-/// Writes are carried out in order. A write under way may hold entries that a later one replaces:
-/// those never count as durable, whatever comes to stand in their place.
+/// Writes complete in order. An in-flight write may contain entries that a later one replaces; its
+/// completion makes neither them nor their replacements count as durable.
 struct RaftDisk: Sendable {
   private struct InFlight: Sendable {
     let sequence: UInt64
     let term: UInt64
     let vote: RaftID?
-    /// Entries through this one are durable with the write; lowered when the log is truncated.
+    /// The last index that this write makes durable; lowered when the log is truncated.
     var lastIndex: UInt64
     let isInstall: Bool
     let start: Instant
   }
 
-  /// The next write.
+  /// The sequence number of the next write.
   private(set) var sequence: UInt64 = 1
   private var inFlight: [InFlight] = []
-  /// Everything up to here is durable and will stay.
+  /// The highest durable index that no in-flight write will undo.
   private(set) var persistedIndex: UInt64
-  /// What is durable of the promises.
+  /// The durable term and vote.
   private(set) var term: UInt64
   private(set) var vote: RaftID?
-  /// The promises as last handed out.
-  private var handedTerm: UInt64
-  private var handedVote: RaftID?
-  /// Entries up to here were handed out.
-  private(set) var handedIndex: UInt64
+  /// The term and vote of the last submitted write.
+  private var submittedTerm: UInt64
+  private var submittedVote: RaftID?
+  /// The highest index submitted for writing.
+  private(set) var submittedIndex: UInt64
 
-  /// A received snapshot, a snapshot of its own, and a compaction that are yet to be handed out.
+  /// A received snapshot, a local snapshot and a compaction that await submission.
   var installed: RaftSnapshot?
-  var taken: RaftSnapshot?
+  var localSnapshot: RaftSnapshot?
   var compacted: UInt64?
 
   init(_ state: RaftHardState, lastIndex: UInt64) {
-    (term, handedTerm) = (state.term, state.term)
-    (vote, handedVote) = (state.vote, state.vote)
-    (persistedIndex, handedIndex) = (lastIndex, lastIndex)
+    (term, submittedTerm) = (state.term, state.term)
+    (vote, submittedVote) = (state.vote, state.vote)
+    (persistedIndex, submittedIndex) = (lastIndex, lastIndex)
   }
 
-  /// Whether a received snapshot is not yet durable: until then the log begins in the air.
+  /// Whether a received snapshot is not yet durable, so that the log has no durable base.
   var isInstalling: Bool { installed != nil || inFlight.contains(where: \.isInstall) }
 
   /// The start of the oldest write that is not durable.
   var oldestStart: Instant? { inFlight.first?.start }
 
-  /// Takes note that entries behind `index` are void.
+  /// Records that the entries after `index` were truncated.
   mutating func truncate(after index: UInt64) {
     persistedIndex = min(persistedIndex, index)
-    handedIndex = min(handedIndex, index)
-    for place in inFlight.indices {
-      inFlight[place].lastIndex = min(inFlight[place].lastIndex, index)
+    submittedIndex = min(submittedIndex, index)
+    for offset in inFlight.indices {
+      inFlight[offset].lastIndex = min(inFlight[offset].lastIndex, index)
     }
   }
 
-  /// Takes note that the log begins anew behind a received snapshot.
+  /// Records that a received snapshot replaces the log.
   mutating func install(_ snapshot: RaftSnapshot) {
     truncate(after: 0)
-    handedIndex = snapshot.metadata.index
+    submittedIndex = snapshot.metadata.index
     installed = snapshot
-    taken = nil
+    localSnapshot = nil
     compacted = nil
   }
 
-  /// The next write, if there is something to write.
+  /// Returns the next write, or `nil` if nothing has changed.
   mutating func nextWrite(
     term: UInt64, vote: RaftID?, commit: UInt64, log: RaftLog, at now: Instant
   )
     -> ControlWrite?
   {
     var write = ControlWrite(sequence: sequence)
-    let isPromise = term != handedTerm || vote != handedVote
+    let hardStateChanged = term != submittedTerm || vote != submittedVote
     write.installedSnapshot = installed
-    if handedIndex < log.lastIndex {
-      write.entries = Array(log.slice(handedIndex + 1, log.lastIndex))
+    if submittedIndex < log.lastIndex {
+      write.entries = Array(log.slice(submittedIndex + 1, log.lastIndex))
     }
-    write.localSnapshot = taken
+    write.localSnapshot = localSnapshot
     write.compactedThrough = compacted
-    if isPromise || !write.isEmpty {
-      // Only what is already durable may be called committed: the parts of a step can be torn.
+    if hardStateChanged || !write.isEmpty {
+      // The stored commit index covers only entries that are already durable: a write can be torn.
       write.hardState = RaftHardState(
         term: term, vote: vote, commit: min(commit, persistedIndex))
     }
@@ -90,12 +90,12 @@ struct RaftDisk: Sendable {
         sequence: sequence, term: term, vote: vote, lastIndex: log.lastIndex,
         isInstall: installed != nil, start: now))
     sequence += 1
-    (handedTerm, handedVote, handedIndex) = (term, vote, log.lastIndex)
-    (installed, taken, compacted) = (nil, nil, nil)
+    (submittedTerm, submittedVote, submittedIndex) = (term, vote, log.lastIndex)
+    (installed, localSnapshot, compacted) = (nil, nil, nil)
     return write
   }
 
-  /// Takes note that every write up to one is durable.
+  /// Records that the writes through `last` are durable.
   mutating func markPersisted(through last: UInt64) {
     precondition(last < sequence, "R2: write \(last) is durable before write \(sequence) is made")
     while let first = inFlight.first, first.sequence <= last {

@@ -1,107 +1,105 @@
 internal import Primitives
 package import Records
 
-/// What a member is.
+/// The role of a Raft member.
 package enum RaftRole: UInt8, Hashable, Sendable {
-  /// It takes what a leader sends, or waits for one.
+  /// Replicates a leader's log, or waits for a leader.
   case follower = 0
-  /// It asks whether others would vote for it.
+  /// Requests pre-votes.
   case preCandidate = 1
-  /// It asks for votes.
+  /// Requests votes.
   case candidate = 2
-  /// It appends.
+  /// Appends and replicates entries.
   case leader = 3
 }
 
-/// What became of something that was asked with a ticket.
+/// The result of a proposal, membership change or read.
 package enum RaftOutcome: Hashable, Sendable {
-  /// The command or configuration stands at this place of the leader's log. It is committed when
-  /// an entry of this index and term is; lost when one of this index and another term is; unknown
-  /// until then, whatever happens to the leader.
-  case placed(term: UInt64, index: UInt64)
-  /// This node does not lead; who does, if it knows. Nothing was appended.
-  case refused(leader: RaftID?)
-  /// Too much is uncommitted, or waits. Nothing was appended.
+  /// The entry was appended to the leader's log. It is committed if an entry with this index and
+  /// term commits, and lost if one with another term does. Until then the result is unknown,
+  /// whatever happens to the leader.
+  case appended(term: UInt64, index: UInt64)
+  /// This node is not the leader; `leader` is, if known. Nothing was appended.
+  case notLeader(leader: RaftID?)
+  /// A limit was reached, such as on uncommitted bytes or pending reads. Nothing was appended.
   case dropped
-  /// Not now: leadership is being handed over, another change is under way, or no entry of the
-  /// leader's term is committed yet; or nothing would change. Nothing was appended.
+  /// A leadership transfer or another change is in progress, no entry of the leader's term is
+  /// committed yet, or the change is a no-op. Nothing was appended.
   case busy
-  /// What is applied with these effects answers the read; it reflects at least this index.
+  /// The read may be served once these effects are applied; the state then includes `index`.
   case readable(index: UInt64)
-  /// The leader is unknown, or was lost before it answered: ask again.
+  /// The leader is unknown, or was lost before it responded. The caller should retry.
   case readFailed(leader: RaftID?)
 }
 
-/// What a member did that no honest one does, or that only a broken network leads to.
-package enum RaftBreach: UInt8, Hashable, Sendable {
-  /// The term is too far ahead to be true.
+/// A protocol violation, caused by a faulty peer or network.
+package enum RaftViolation: UInt8, Hashable, Sendable {
+  /// The term is implausibly far ahead.
   case termLeap = 0
-  /// It is addressed to somebody else, or claims to be from this node.
+  /// The message is addressed to another member, or claims to be from this node.
   case address = 1
-  /// It claims to lead a term that another leads.
+  /// The sender claims to lead a term that has another leader.
   case secondLeader = 2
-  /// Appended entries do not follow each other, or are of a later term than their leader.
+  /// The entries are not contiguous, or have a higher term than their leader.
   case entries = 3
-  /// It would change what is committed.
+  /// The message would overwrite committed entries.
   case committed = 4
-  /// It accepts what this leader never sent.
+  /// The message acknowledges something that this leader never sent.
   case acknowledgement = 5
-  /// A configuration or a snapshot that cannot be used.
+  /// A configuration or snapshot is invalid.
   case content = 6
 }
 
-/// Something that the owner, operators or traces are to hear of.
+/// A notification for the owner, logs and traces.
 package enum RaftNotice: Hashable, Sendable {
   /// This node's role or term changed.
   case role(RaftRole, term: UInt64)
-  /// The leader that this node follows, or is, changed.
+  /// The known leader changed.
   case leader(RaftID?, term: UInt64)
-  /// Another configuration is in force; it may still be rolled back.
+  /// A new configuration is active; it may still be rolled back.
   case configuration(index: UInt64)
-  /// The configuration in force is committed.
+  /// The active configuration is committed.
   case configurationCommitted(index: UInt64)
-  /// The office was handed over.
+  /// Leadership was transferred.
   case transferred(to: RaftID)
-  /// The office was not handed over, and stays.
+  /// A leadership transfer failed or was rejected.
   case transferAborted(to: RaftID?)
-  /// This leader gave up for want of a quorum.
+  /// This leader stepped down after losing its quorum.
   case quorumLost(term: UInt64)
-  /// A hint that the leader is dead was believed.
+  /// The leader was forgotten after a hint that it is dead.
   case leaderForgotten(RaftID)
-  /// The election's wait was stretched because this process was not scheduled.
+  /// The election timeout was extended because this process was not scheduled.
   case stalled(nanoseconds: UInt64)
   /// A member was offered a snapshot.
   case snapshotOffered(to: RaftID, index: UInt64)
-  /// A snapshot came whole.
+  /// A snapshot was received and installed.
   case snapshotInstalled(index: UInt64)
-  /// A message was thrown away.
-  case breach(RaftBreach, from: RaftID)
+  /// A message was dropped as a protocol violation.
+  case breach(RaftViolation, from: RaftID)
 }
 
-/// What the control log asks its owner to do.
+/// The effects that the owner of a `Raft` must perform.
 ///
-/// Nothing here has to wait for something else here: what may leave only after a write is held by
-/// the core until it is durable. The owner applies `restored`, then `committed`, before it acts on
-/// `answers`: a read is answered from the state after both.
+/// No effect has to wait for the write: the core holds back messages until their state is durable.
+/// The owner applies `restored`, then `committed`, before it handles `responses`, so that reads
+/// observe both.
 package struct RaftEffects: Sendable {
-  /// What became of a ticket.
-  package struct Answer: Hashable, Sendable {
-    /// The ticket.
-    package let ticket: UInt64
-    /// What became of it.
+  /// The response to one request.
+  package struct Response: Hashable, Sendable {
+    package let requestID: UInt64
     package let outcome: RaftOutcome
   }
 
-  /// A snapshot that the owner is to make.
-  package struct SnapshotWanted: Hashable, Sendable {
-    /// The state as of exactly this entry, which is the last one applied with these effects.
+  /// A request for the owner to create a snapshot.
+  package struct SnapshotRequest: Hashable, Sendable {
+    /// The exact index to snapshot at: the last one applied with these effects.
     package let index: UInt64
     /// That entry's term.
     package let term: UInt64
-    /// Who took part as of that entry.
+    /// The configuration as of that entry.
     package let configuration: RaftConfiguration
 
-    /// The snapshot that these bytes of the state make. Takes time in proportion to them.
+    /// Builds the snapshot from the serialized state. O(bytes).
     package func snapshot(of bytes: [UInt8]) -> RaftSnapshot {
       RaftSnapshot(index: index, term: term, configuration: configuration, bytes: bytes)
     }
@@ -109,35 +107,32 @@ package struct RaftEffects: Sendable {
 
   /// Messages, in order per receiver.
   package var sends: [RaftMessage] = []
-  /// A step to make durable; at most one per turn.
+  /// A write to persist; at most one per event loop iteration.
   package var write: ControlWrite?
-  /// The whole control state is to be replaced by this.
+  /// A snapshot that replaces the entire control state.
   package var restored: RaftSnapshot?
-  /// Entries to apply, in order, each once in a life of the process or after `restored`.
+  /// Entries to apply in order, each emitted once since startup or the last `restored`.
   package var committed: [RaftEntry] = []
-  /// What became of tickets.
-  package var answers: [Answer] = []
-  /// A snapshot to make, after `committed` is applied; answered by `RaftEvent.snapshotTaken`.
-  package var snapshotWanted: SnapshotWanted?
-  /// What others are to hear of.
+  package var responses: [Response] = []
+  /// A snapshot to create after applying `committed`, and to return in `RaftEvent.snapshotTaken`.
+  package var snapshotRequest: SnapshotRequest?
   package var notices: [RaftNotice] = []
 
   package init() {}
 
-  /// Whether nothing is asked for.
   package var isEmpty: Bool {
-    sends.isEmpty && write == nil && restored == nil && committed.isEmpty && answers.isEmpty
-      && snapshotWanted == nil && notices.isEmpty
+    sends.isEmpty && write == nil && restored == nil && committed.isEmpty && responses.isEmpty
+      && snapshotRequest == nil && notices.isEmpty
   }
 
-  /// Forgets everything and keeps the room.
+  /// Removes all effects, keeping the capacity.
   package mutating func removeAll() {
     sends.clear()
     write = nil
     restored = nil
     committed.clear()
-    answers.clear()
-    snapshotWanted = nil
+    responses.clear()
+    snapshotRequest = nil
     notices.clear()
   }
 }

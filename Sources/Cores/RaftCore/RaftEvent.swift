@@ -1,35 +1,34 @@
 package import Primitives
 package import Records
 
-/// What the members of the control log are to become.
+/// A membership change.
 package struct RaftChange: Hashable, Sendable {
-  /// The configuration at the end of the change; never joint, and somebody votes.
+  /// The final configuration; never joint, and with at least one voter.
   package let target: RaftConfiguration
 
-  /// Describes a change by its end: everybody, and who of them votes and who learns.
   package init(members: [RaftMember], voters: [RaftID], learners: [RaftID] = []) {
     precondition(!voters.isEmpty, "a change after which nobody votes")
     target = RaftConfiguration(members: members, voters: voters, learners: learners)
   }
 }
 
-/// What happened to a member of the control log.
+/// An input to the Raft state machine.
 package enum RaftEvent: Sendable {
-  /// A message came; its `from` was checked to be a life of the connection's node.
+  /// A message arrived; `from` was verified to be an incarnation of the connection's node.
   case received(RaftMessage)
-  /// A command is to be appended, if this node leads.
-  case propose([UInt8], ticket: UInt64)
-  /// A member waits until what was appended so far is committed: it has handed over a command.
+  /// Appends a command, if this node is the leader.
+  case propose([UInt8], requestID: UInt64)
+  /// A member forwarded a command and is waiting for the current log to commit.
   case awaited(by: RaftID)
-  /// Somebody wants to read: how far must this node have applied? Any member may ask.
-  case read(ticket: UInt64)
-  /// The members are to change, if this node leads.
-  case changeConfiguration(RaftChange, ticket: UInt64)
-  /// This node is to hand its office over, if it leads: to a voter, or to the best one.
+  /// Requests the index that this node must apply before a linearizable read. Valid in any role.
+  case read(requestID: UInt64)
+  /// Changes the membership, if this node is the leader.
+  case changeConfiguration(RaftChange, requestID: UInt64)
+  /// Transfers leadership, if this node is the leader, to a voter or (`nil`) to the best successor.
   case transferLeadership(RaftID?)
-  /// The process or the host of a node is believed dead.
+  /// A node's process or host is suspected to have failed.
   case suspectLeader(NodeID)
-  /// Messages to a member arrive from now on.
+  /// A member became reachable.
   case connected(RaftID)
   /// Messages to a member may have been lost.
   case disconnected(RaftID)
@@ -37,10 +36,10 @@ package enum RaftEvent: Sendable {
   case measured(roundTrip: TimeSpan)
   /// Every write up to this one is durable.
   case persisted(through: UInt64)
-  /// The answer to `RaftEffects.snapshotWanted`.
+  /// The response to `RaftEffects.snapshotWanted`.
   case snapshotTaken(RaftSnapshot)
-  /// An instant that the core asked for has come, and everything received before was handled.
+  /// `nextDeadline` has passed, and all messages received before it were handled.
   case deadline
-  /// The owner has no more events at hand: what was gathered is to be written and sent.
+  /// The event loop iteration ended, so batched writes and messages are flushed.
   case turnEnded
 }

@@ -1,14 +1,14 @@
 internal import Primitives
 internal import Records
 
-/// The entries that are in memory: contiguous, their terms never falling.
+/// The in-memory log: contiguous entries with non-decreasing terms.
 ///
-/// What stands before the first one is known by index and term only. Dropping a prefix moves what
-/// stays once per snapshot, so it costs nothing per entry.
+/// Only the last index and term of the compacted prefix are kept. Compaction moves the remaining
+/// entries once per snapshot, so its cost is amortized.
 struct RaftLog: Sendable {
-  /// The entry before the first one.
+  /// The index that precedes the first entry.
   private(set) var baseIndex: UInt64
-  /// Its term.
+  /// The term at `baseIndex`.
   private(set) var baseTerm: UInt64
   private(set) var entries: [RaftEntry] = []
 
@@ -17,31 +17,31 @@ struct RaftLog: Sendable {
     self.baseTerm = baseTerm
   }
 
-  /// The last entry, or the one before the first when there is none.
+  /// The index of the last entry, or `baseIndex` if the log is empty.
   var lastIndex: UInt64 { baseIndex + UInt64(entries.count) }
   var lastTerm: UInt64 { entries.last?.term ?? baseTerm }
 
-  /// The term of an entry; `nil` when it is not there, or no more.
+  /// Returns the term at `index`; `nil` if it is compacted or past the end.
   func term(at index: UInt64) -> UInt64? {
     if index == baseIndex { return baseTerm }
     guard index > baseIndex, index <= lastIndex else { return nil }
-    return entries[place(of: index)].term
+    return entries[offset(of: index)].term
   }
 
-  /// The entry at an index that is there.
-  func entry(at index: UInt64) -> RaftEntry { entries[place(of: index)] }
+  /// Returns the entry at `index`, which must be in the log.
+  func entry(at index: UInt64) -> RaftEntry { entries[offset(of: index)] }
 
   /// The entries from `first` through `last`.
   func slice(_ first: UInt64, _ last: UInt64) -> ArraySlice<RaftEntry> {
     precondition(
       first > baseIndex && last <= lastIndex && first <= last + 1,
       "entries \(first)...\(last) of \(baseIndex + 1)...\(lastIndex)")
-    return entries[place(of: first)..<(place(of: last) + 1)]
+    return entries[offset(of: first)..<(offset(of: last) + 1)]
   }
 
-  /// Where a message that begins at `first` ends: as many entries as the budget allows, and one
-  /// at least.
-  func end(from first: UInt64, bytesMax: Int, countMax: Int) -> UInt64 {
+  /// Returns the last index of a batch that starts at `first`: as many entries as the limits allow,
+  /// but at least one.
+  func batchEnd(from first: UInt64, bytesMax: Int, countMax: Int) -> UInt64 {
     var last = first
     var bytes = entry(at: first).byteCount
     while last < lastIndex, last - first + 1 < UInt64(countMax) {
@@ -67,39 +67,39 @@ struct RaftLog: Sendable {
     entries.append(contentsOf: new)
   }
 
-  /// Removes what stands behind `index`.
+  /// Removes the entries after `index`.
   mutating func truncate(after index: UInt64) {
     precondition(
       index >= baseIndex && index <= lastIndex,
       "entries after \(index) of \(baseIndex + 1)...\(lastIndex)")
-    entries.removeSubrange((place(of: index) + 1)...)
+    entries.removeSubrange((offset(of: index) + 1)...)
   }
 
-  /// Forgets the entries through `index`, which stays known by its term.
+  /// Discards the entries through `index`, which becomes the base.
   mutating func compact(through index: UInt64) {
     guard index > baseIndex else { return }
     precondition(index <= lastIndex, "compaction through \(index) of \(lastIndex)")
     let term = entry(at: index).term
-    entries.removeSubrange(..<(place(of: index) + 1))
+    entries.removeSubrange(..<(offset(of: index) + 1))
     baseIndex = index
     baseTerm = term
   }
 
-  /// Forgets everything: the log begins behind an entry that a snapshot reflects.
+  /// Discards all entries and restarts the log after a snapshot's last entry.
   mutating func reset(index: UInt64, term: UInt64) {
     entries.removeAll()
     baseIndex = index
     baseTerm = term
   }
 
-  /// The last entry at or before `index` whose term is not above `term`; the base when there is
-  /// none. Both logs hold the same up to the smaller of what either side finds this way.
+  /// Returns the last index at or before `index` whose term is at most `term`, or the base if there
+  /// is none. Two logs match at most up to the smaller of their results.
   func lastIndex(through index: UInt64, termAtMost term: UInt64) -> UInt64 {
-    let end = min(index, lastIndex)
-    guard end > baseIndex else { return end }
-    let count = (0..<Int(end - baseIndex)).partitionPoint { entries[$0].term <= term }
+    let batchEnd = min(index, lastIndex)
+    guard batchEnd > baseIndex else { return batchEnd }
+    let count = (0..<Int(batchEnd - baseIndex)).partitionPoint { entries[$0].term <= term }
     return baseIndex + UInt64(count)
   }
 
-  private func place(of index: UInt64) -> Int { Int(index) - Int(baseIndex) - 1 }
+  private func offset(of index: UInt64) -> Int { Int(index) - Int(baseIndex) - 1 }
 }

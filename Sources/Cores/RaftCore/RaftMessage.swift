@@ -1,16 +1,16 @@
 package import Records
 
-/// What one member of the control log says to another; the vocabulary is that of etcd's raft.
+/// A message between Raft members, in the vocabulary of etcd's raft.
 package struct RaftMessage: Hashable, Sendable {
-  /// Entries for a follower, to stand behind an entry that both must have.
+  /// An AppendEntries request.
   package struct Append: Hashable, Sendable {
-    /// The entry before the first.
+    /// The index that precedes `entries`; both logs must match there.
     package let previousIndex: UInt64
     /// That entry's term.
     package let previousTerm: UInt64
-    /// How far the leader knows the log to be committed.
+    /// The leader's commit index.
     package let commit: UInt64
-    /// Contiguous entries, maybe none.
+    /// Contiguous entries; may be empty.
     package let entries: [RaftEntry]
 
     package init(
@@ -23,17 +23,17 @@ package struct RaftMessage: Hashable, Sendable {
     }
   }
 
-  /// A leader's sign of life.
+  /// A leader's heartbeat.
   package struct Heartbeat: Hashable, Sendable {
-    /// How far the log is committed, as far as the receiver has it.
+    /// The commit index, capped at the receiver's match index.
     package let commit: UInt64
-    /// How far the receiver's log lags behind what is committed: 0 when it has all of it.
+    /// The number of committed entries that the receiver lacks.
     package let lag: UInt64
-    /// The number of this round in the leader's term; answers repeat it.
+    /// The round number within the leader's term, echoed by responses.
     package let round: UInt64
-    /// When the next one is to come, in milliseconds.
+    /// The time until the next heartbeat.
     package let intervalMilliseconds: UInt16
-    /// The voters but the leader, the one that should succeed it first.
+    /// The voters other than the leader, best successor first.
     package let ranks: [RaftID]
 
     package init(
@@ -47,50 +47,47 @@ package struct RaftMessage: Hashable, Sendable {
     }
   }
 
-  /// What a message says.
+  /// The payload of a message.
   package enum Body: Hashable, Sendable {
-    /// Would you vote for me in this message's term? Binds nobody. What it says of the log is what
-    /// is durable.
+    /// A non-binding vote request for the message's term, with the sender's last durable entry.
     case preVote(lastIndex: UInt64, lastTerm: UInt64)
-    /// Yes, with the term that was asked about; or no, with the speaker's own term.
+    /// A grant, with the requested term, or a rejection, with the sender's term.
     case preVoteResponse(isGranted: Bool)
-    /// Vote for me in this message's term. What it says of the log is what is durable.
+    /// A vote request for the message's term, with the sender's last durable entry.
     case vote(lastIndex: UInt64, lastTerm: UInt64, isTransfer: Bool)
-    /// A vote; when granted it is durable.
+    /// A vote response; a granted vote is durable.
     case voteResponse(isGranted: Bool)
     /// Entries, from the leader.
     case append(Append)
-    /// Everything up to an entry of that term is the leader's, and durable.
+    /// The follower's log is durable and matches the leader's through this entry.
     case appendAccepted(index: UInt64, entryTerm: UInt64)
-    /// The entry before the appended ones is not there; the logs may agree up to the hint.
+    /// The previous entry does not match; the logs may match up to the hint.
     case appendRejected(previousIndex: UInt64, hintIndex: UInt64, hintTerm: UInt64)
-    /// The leader lives.
+    /// The leader is alive.
     case heartbeat(Heartbeat)
-    /// The follower lives, and follows; it may not know yet that it has what is committed.
+    /// A heartbeat's acknowledgement. With `isBehind`, the follower has not yet confirmed that its
+    /// log matches through the commit index.
     case heartbeatResponse(round: UInt64, isBehind: Bool)
-    /// Do you live? A dead process's kernel answers that a port is unreachable.
+    /// A liveness probe. If the process is dead, its kernel responds with ICMP port unreachable.
     case probe
-    /// Campaign at once: your leader hands its office to you.
+    /// Makes the target of a leadership transfer campaign immediately.
     case timeoutNow
-    /// How far must one have applied to answer a read that begins now?
+    /// Requests the index that must be applied before serving a read that starts now.
     case readIndex(context: UInt64)
-    /// That far.
+    /// The read index for the request with this context.
     case readIndexResponse(context: UInt64, index: UInt64)
-    /// What you miss is not in the log any more: fetch this.
+    /// Offers a snapshot to a follower that needs compacted entries.
     case snapshotOffer(RaftSnapshotMetadata)
-    /// Send a chunk of the snapshot with this last entry.
+    /// Requests a chunk of the snapshot with this last entry.
     case snapshotPull(index: UInt64, entryTerm: UInt64, chunk: UInt32)
     /// A chunk of the snapshot with this last entry.
     case snapshotChunk(index: UInt64, entryTerm: UInt64, chunk: UInt32, bytes: [UInt8])
   }
 
-  /// Who says it.
   package let from: RaftID
-  /// To whom.
   package let to: RaftID
-  /// The speaker's term; of a `preVote` and a granted answer to it, the term asked about.
+  /// The sender's term; in a `preVote` and its grant, the proposed term.
   package let term: UInt64
-  /// What is said.
   package let body: Body
 
   package init(from: RaftID, to: RaftID, term: UInt64, body: Body) {
@@ -100,8 +97,8 @@ package struct RaftMessage: Hashable, Sendable {
     self.body = body
   }
 
-  /// Whether the message is small, and loses its worth by waiting: it may travel unordered and be
-  /// lost. All others belong on the ordered stream.
+  /// Whether the message is small and latency-sensitive, and tolerates loss and reordering. All
+  /// others use the ordered stream.
   package var prefersDatagram: Bool {
     switch body {
     case .preVote, .preVoteResponse, .vote, .voteResponse, .heartbeat, .heartbeatResponse, .probe:

@@ -1,76 +1,74 @@
 package import Primitives
 package import Records
 
-/// What a leader knows of one member's log.
+/// The leader's view of one peer's replication progress.
 package struct RaftProgress: Sendable {
-  /// How the leader sends to a member.
+  /// The replication mode of a peer.
   package enum State: UInt8, Sendable {
-    /// One message at a time, until it is known where the logs meet.
+    /// One append at a time, until the match index is found.
     case probe = 0
-    /// Message after message, without waiting.
+    /// Pipelined appends.
     case replicate = 1
-    /// Nothing: it fetches a snapshot.
+    /// No appends: the peer is fetching a snapshot.
     case snapshot = 2
   }
 
-  /// The member.
   package let id: RaftID
-  /// How the leader sends to it.
   package internal(set) var state = State.probe
-  /// Everything up to here is durable there.
+  /// The highest index known to be durable on the peer.
   package internal(set) var match: UInt64 = 0
-  /// The next entry to send.
+  /// The next index to send.
   package internal(set) var next: UInt64
-  /// When it was last heard, in this term.
-  package internal(set) var lastHeard: Instant
+  /// The time of the peer's last message in this term.
+  package internal(set) var lastContact: Instant
 
-  /// The last round it has answered.
+  /// The last heartbeat round that the peer acknowledged.
   var round: UInt64 = 0
-  /// The highest commit it was told with entries.
-  var commitTold: UInt64 = 0
-  /// The last entry whose commit somebody waits for at the member.
-  var awaited: UInt64 = 0
-  /// While probing: a message is on its way.
+  /// The commit index last sent in an append.
+  var sentCommit: UInt64 = 0
+  /// The highest index whose commit a request on the peer is waiting for.
+  var awaitedIndex: UInt64 = 0
+  /// Whether a probing append is in flight.
   var isPaused = false
-  /// It may lack what was sent: send something, if only to hear that.
+  /// Whether to send an append, even an empty one, to detect lost entries.
   var isProbeDue = false
-  /// It asked for a sign of life.
-  var isBeatDue = false
-  /// It is no member any more, and stays until it was told.
+  /// Whether to send a heartbeat, for a new round or in response to a probe.
+  var isHeartbeatDue = false
+  /// Whether the peer was removed, and is tracked only until it is notified.
   var isLeaving = false
-  /// Appends on their way, oldest first: last index and bytes of each.
+  /// The last index and size of each in-flight append, oldest first.
   var inflight: [(last: UInt64, bytes: Int)] = []
   var inflightHead = 0
   var inflightBytes = 0
-  /// The snapshot it is to fetch: kept for it even when a newer one is taken meanwhile.
+  /// The snapshot offered to the peer, retained even if a newer one is created.
   var snapshot: RaftSnapshot?
-  /// When it last showed that it fetches.
+  /// The time of the offer or of the peer's last chunk request.
   var snapshotActivity = Instant.origin
-  /// The offer of a snapshot is to be repeated.
+  /// Whether to resend the snapshot offer.
   var isOfferDue = false
-  /// Chunks to send to it at the end of the turn.
+  /// The chunks to send at the end of the loop iteration.
   var chunksDue: [UInt32] = []
 
   init(id: RaftID, next: UInt64, at now: Instant) {
     self.id = id
     self.next = next
-    lastHeard = now
+    lastContact = now
   }
 
-  /// Goes back to one message at a time, from behind what it surely has.
+  /// Switches to probing, starting after `match`.
   mutating func probe() {
     next = match + 1
     enter(.probe)
   }
 
-  /// Sends without waiting.
+  /// Switches to pipelining.
   mutating func replicate() {
     next = match + 1
     enter(.replicate)
   }
 
-  /// Waits until it has fetched a snapshot.
-  mutating func fetch(_ snapshot: RaftSnapshot, at now: Instant) {
+  /// Suspends appends until the peer has fetched `snapshot`.
+  mutating func becomeSnapshot(_ snapshot: RaftSnapshot, at now: Instant) {
     enter(.snapshot)
     self.snapshot = snapshot
     snapshotActivity = now
@@ -87,7 +85,7 @@ package struct RaftProgress: Sendable {
     inflightBytes = 0
   }
 
-  /// Takes note that everything up to `index` is there. Never goes back.
+  /// Records an acknowledgement through `index`. Never lowers `match`.
   mutating func accept(_ index: UInt64) {
     while inflightHead < inflight.count, inflight[inflightHead].last <= index {
       inflightBytes -= inflight[inflightHead].bytes
@@ -105,8 +103,8 @@ package struct RaftProgress: Sendable {
     match = max(match, index)
   }
 
-  /// Takes note that the entry before appended ones was not there, unless that is old news.
-  mutating func reject(_ previous: UInt64, agreeingUpTo hint: UInt64) {
+  /// Moves `next` back after a rejected append, unless the rejection is stale.
+  mutating func reject(_ previous: UInt64, matchHint hint: UInt64) {
     switch state {
     case .replicate:
       guard previous > match else { return }
@@ -121,15 +119,15 @@ package struct RaftProgress: Sendable {
     }
   }
 
-  /// Takes note that entries up to `last` were sent.
-  mutating func sent(through last: UInt64, bytes: Int) {
+  /// Records an in-flight append that ends at `last`.
+  mutating func recordSent(through last: UInt64, bytes: Int) {
     inflight.append((last, bytes))
     inflightBytes += bytes
     next = last + 1
   }
 
-  /// Whether one more message may be on its way.
-  func hasRoom(_ settings: RaftSettings) -> Bool {
+  /// Whether the in-flight window allows another append.
+  func hasCapacity(_ settings: RaftSettings) -> Bool {
     inflight.count - inflightHead < settings.inflightMessagesMax
       && inflightBytes < settings.inflightBytesMax
   }

@@ -1,27 +1,26 @@
 internal import Records
 internal import Wire
 
-/// Why what the storage held is not a control log that this member could have written.
+/// An inconsistency in the stored Raft state, which this member cannot have written.
 ///
-/// The node must not take part under this name any more: what it promised is not known.
+/// The node must not participate under this ID again: its votes and acknowledgements are unknown.
 package struct RaftRecoveryFault: Error, Hashable, Sendable {
-  /// What does not fit.
+  /// The kind of inconsistency.
   package enum Reason: UInt8, Hashable, Sendable {
     /// Entries are missing between others, or between the snapshot and the first one.
     case gap = 0
-    /// Terms fall, or an entry is of a later term than the member knew.
+    /// Terms decrease, or an entry's term exceeds the stored current term.
     case terms = 1
-    /// The log ends before what was known to be committed.
+    /// The log ends before the stored commit index.
     case short = 2
-    /// The snapshot's entry is of another term than the log's.
+    /// The snapshot and the log disagree on the term of the snapshot's last entry.
     case snapshot = 3
-    /// An entry names no configuration although it should.
+    /// A configuration entry cannot be decoded.
     case configuration = 4
   }
 
-  /// What does not fit.
   package let reason: Reason
-  /// Where.
+  /// The log index of the inconsistency.
   package let index: UInt64
 }
 
@@ -29,7 +28,7 @@ extension RaftRecoveryFault: CustomStringConvertible {
   package var description: String { "recovering the Raft log: \(reason) at \(index)" }
 }
 
-/// A log and its configurations, made of what storage held.
+/// A log and its configurations, rebuilt from storage.
 struct RecoveredLog {
   let log: RaftLog
   let configurations: ConfigurationHistory
@@ -48,11 +47,11 @@ struct RecoveredLog {
       if first.index == 1 {
         log.reset(index: 0, term: 0)
       } else if first.index <= snapshotIndex {
-        // The term before the first entry is not stored, so it serves as what stands before.
+        // The term before the first entry is not stored, so that entry becomes the base.
         log.reset(index: first.index, term: first.term)
         stored = stored.dropFirst()
       }
-      try RecoveredLog.check(stored, behind: log, termMax: recovery.hardState.term)
+      try RecoveredLog.check(stored, after: log, termMax: recovery.hardState.term)
       log.append(contentsOf: stored)
     }
     guard log.term(at: snapshotIndex) == snapshotTerm else {
@@ -68,7 +67,7 @@ struct RecoveredLog {
       index: snapshotIndex, head?.configuration ?? bootstrap ?? RaftConfiguration())
     for entry in log.entries where entry.kind == .configuration && entry.index > snapshotIndex {
       guard let configuration = try? RaftConfiguration(decoding: entry.payload) else {
-        // Why it does not decode does not matter: this member had decoded it before it wrote it.
+        // The cause is irrelevant: this member decoded the entry before writing it.
         throw RaftRecoveryFault(reason: .configuration, index: entry.index)
       }
       history.append(configuration, at: entry.index)
@@ -78,7 +77,7 @@ struct RecoveredLog {
   }
 
   private static func check(
-    _ entries: ArraySlice<RaftEntry>, behind log: RaftLog, termMax: UInt64
+    _ entries: ArraySlice<RaftEntry>, after log: RaftLog, termMax: UInt64
   ) throws(RaftRecoveryFault) {
     var (index, term) = (log.lastIndex, log.lastTerm)
     for entry in entries {

@@ -1,67 +1,64 @@
 package import Primitives
 
-/// The periods and bounds of the control log: every one can be changed by who makes the core.
+/// The configurable timeouts and limits of Raft.
 package struct RaftSettings: Hashable, Sendable {
-  /// How often a leader shows itself while there is work.
+  /// The heartbeat interval under load.
   package var heartbeatActive = TimeSpan.milliseconds(15)
-  /// How often a leader shows itself when idle.
+  /// The heartbeat interval when idle.
   package var heartbeatIdle = TimeSpan.milliseconds(75)
-  /// How often a leader shows itself to learners, who wait for nobody's death: what is committed
-  /// they are told apart from that. Not more often than to voters.
+  /// The heartbeat interval for learners, which never campaign and learn of commits separately.
+  /// They never get heartbeats more often than voters.
   package var heartbeatLearner = TimeSpan.milliseconds(250)
-  /// How long news of a commit waits for entries to go with, unless the member waits for it.
+  /// The time that a commit index update waits to piggyback on entries, unless the peer awaits it.
   package var commitNoticeDelay = TimeSpan.milliseconds(1)
-  /// How long after the last proposal there still counts as being work.
-  package var activeSpan = TimeSpan.seconds(1)
-  /// How long a voter waits for its leader before it asks for another, at least; also how long a
-  /// leader leads without hearing from a quorum. The same at all members.
+  /// The time after the last proposal during which `heartbeatActive` applies.
+  package var activeWindow = TimeSpan.seconds(1)
+  /// The minimum election timeout, and the CheckQuorum timeout. Must be equal on all members.
   package var electionBase = TimeSpan.milliseconds(150)
-  /// How much longer each voter waits than the one ranked before it: a round trip and a sync.
+  /// The additional election timeout per rank: a round trip and a sync.
   package var rankStep = TimeSpan.milliseconds(30)
-  /// The random part of a voter's wait.
+  /// The maximum random addition to an election timeout.
   package var jitter = TimeSpan.milliseconds(10)
-  /// How late a step may come before the core concludes that it was not scheduled.
-  package var stallCap = TimeSpan.milliseconds(8)
-  /// How often a follower whose leader is late asks it for a sign of life.
-  package var probePeriod = TimeSpan.milliseconds(20)
-  /// How often a hint that the leader is dead is believed, at most.
-  package var hintPeriod = TimeSpan.milliseconds(100)
-  /// How long a follower waits for the leader's answer to a read.
+  /// The delay past a deadline above which the core assumes that the process was not scheduled.
+  package var stallThreshold = TimeSpan.milliseconds(8)
+  /// The interval between a follower's liveness probes while a heartbeat is overdue.
+  package var probeInterval = TimeSpan.milliseconds(20)
+  /// The minimum interval between accepted hints that the leader is dead.
+  package var hintInterval = TimeSpan.milliseconds(100)
+  /// The timeout of a follower's read index request.
   package var readTimeout = TimeSpan.seconds(1)
-  /// How long a member may be silent while it is to fetch a snapshot before it is probed again.
+  /// The inactivity timeout of a snapshot transfer, after which the peer is probed again.
   package var snapshotTimeout = TimeSpan.seconds(2)
-  /// How long a wanted chunk of a snapshot may take before it is asked for again.
+  /// The timeout after which a snapshot chunk is requested again.
   package var pullTimeout = TimeSpan.milliseconds(500)
 
   /// Bytes of entries in one message, unless one entry alone has more.
   package var entriesBytesPerMessageMax = 256 * 1_024
-  /// Appends on their way to one member.
+  /// In-flight appends per peer.
   package var inflightMessagesMax = 128
-  /// Bytes of entries on their way to one member.
+  /// Bytes of in-flight entries per peer.
   package var inflightBytesMax = 4 << 20
-  /// Bytes of entries that a leader has taken and not yet committed.
+  /// Bytes of entries that a leader has accepted and not yet committed.
   package var uncommittedBytesMax = 16 << 20
-  /// Reads that wait, of this node and, at a leader, forwarded by others.
+  /// Pending local reads. Forwarded reads are limited by `PendingReads.perMemberMax`.
   package var pendingReadsMax = 16_384
-  /// Chunks of a snapshot that a follower asks for at once.
+  /// Outstanding snapshot chunk requests of a follower.
   package var pullWindow = 4
-  /// Entries since the last snapshot after which the next one is wanted; more when that one was so
-  /// large that there is not one for every `snapshotBytesPerEntry`.
+  /// The number of applied entries that triggers a snapshot, raised to one per
+  /// `snapshotBytesPerEntry` of the last snapshot.
   package var snapshotAfterEntries: UInt64 = 20_000
-  /// Bytes of entries since the last snapshot after which the next one is wanted; not fewer than
-  /// that one had.
+  /// The bytes of applied entries that trigger a snapshot, raised to the last snapshot's size.
   package var snapshotAfterBytes = 16 << 20
-  /// How much more than that each member waits for at most, by chance, in thousandths.
-  package var snapshotDelayMax: UInt64 = 500
-  /// Entries that stay in the log behind a snapshot, for members that lag a little; more behind a
-  /// large one.
+  /// The maximum random increase of both snapshot thresholds, in thousandths.
+  package var snapshotJitterMax: UInt64 = 500
+  /// Entries retained after compaction for slightly lagging peers; more with a large snapshot.
   package var keepEntries: UInt64 = 5_000
-  /// Bytes of entries that stay in the log behind a snapshot; a quarter of a large one's.
+  /// Bytes of entries retained after compaction, or a quarter of the snapshot's size if larger.
   package var keepBytes = 4 << 20
-  /// Bytes of a snapshot for which one entry is worth keeping.
+  /// The snapshot bytes that count as one entry when scaling the entry limits.
   package var snapshotBytesPerEntry = 1_024
-  /// For the random part of waits, and for numbers that no earlier start of the process may have
-  /// used: another one with every start.
+  /// The seed for jitter and read contexts. Must differ on every start, so that contexts are not
+  /// reused.
   package var seed: UInt64
 
   package init(seed: UInt64) {
@@ -73,8 +70,8 @@ package struct RaftSettings: Hashable, Sendable {
 package enum RaftLimits {
   /// The largest term and index that a message may hold.
   package static let numberMax: UInt64 = 1 << 62
-  /// How far a term may be ahead of the receiver's: an honest one never is by that much.
-  package static let termLeapMax: UInt64 = 1 << 32
+  /// The maximum lead of a message's term over the receiver's; no correct peer reaches it.
+  package static let termJumpMax: UInt64 = 1 << 32
   /// Entries in one message.
   package static let entriesPerMessageMax = 65_536
   /// Bytes of one encoded message.

@@ -1,22 +1,22 @@
 package import Primitives
 internal import Records
 
-/// When things are due. What does not apply to a role is `nil` or not looked at.
+/// The deadlines and timing state of a member. Fields of other roles are `nil` or ignored.
 struct RaftTimers: Sendable {
-  /// When the last step was taken; `nil` before the first.
+  /// The time of the last event; `nil` before the first.
   var lastStep: Instant?
-  /// When this member stops waiting for its leader, or for the answers to its campaign.
+  /// The election deadline of a follower or candidate.
   var election: Instant?
-  /// How far a late process has pushed `election` since it was set.
-  var stretched = TimeSpan.zero
-  /// When the leader was last heard.
-  var leaderHeard = Instant.origin
+  /// The total by which process stalls have extended `election` since it was set.
+  var stallExtension = TimeSpan.zero
+  /// The time of the leader's last message.
+  var leaderContact = Instant.origin
   var lastProbe = Instant.origin
-  /// When the last hint of the leader's death was believed.
+  /// The time of the last accepted hint that the leader is dead.
   var lastHint: Instant?
-  /// Rounds of a campaign that found no quorum, since a leader was last heard.
+  /// The campaign rounds without a quorum since the last leader contact.
   var failedRounds = 0
-  /// Rounds that may yet follow each other fast, after a hint.
+  /// The remaining pre-vote rounds with a short timeout after a hint.
   var fastRounds = 0
   /// The terms begun since an entry of the current one was committed: the exponent of the backoff.
   /// Failed pre-votes do not count, so a partition heals without delay.
@@ -30,16 +30,16 @@ struct RaftTimers: Sendable {
   var heartbeat = Instant.origin
   /// The next heartbeat to learners.
   var learnerHeartbeat = Instant.origin
-  /// When members are told what is committed although there are no entries to send.
+  /// The deadline for sending the commit index without entries.
   var commitNotice: Instant?
-  /// When a leader looks again whether a quorum is heard.
+  /// The time of the leader's next CheckQuorum.
   var quorum = Instant.origin
-  /// When there was last something to do.
-  var lastWork = Instant.origin
+  /// The time of the leader's last append.
+  var lastActivity = Instant.origin
 }
 
 extension Raft {
-  /// The next instant at which the core wants `RaftEvent.deadline`.
+  /// The time at which the owner must deliver `RaftEvent.deadline`.
   package var nextDeadline: Instant? {
     guard timers.lastStep != nil else { return .origin }
     var next: Instant? = reads.deadline
@@ -60,20 +60,20 @@ extension Raft {
     return next
   }
 
-  /// When a follower asks its leader for a sign of life.
+  /// The time of a follower's next liveness probe to the leader.
   private var probeDue: Instant? {
     guard role == .follower, let leader, leader != id else { return nil }
     return max(
-      timers.leaderHeard + heartbeatInterval.part(6, of: 5),
-      timers.lastProbe + settings.probePeriod)
+      timers.leaderContact + heartbeatInterval.fraction(6, of: 5),
+      timers.lastProbe + settings.probeInterval)
   }
 
-  /// Starts the clock with the first step; later, finds out whether this process was not scheduled,
-  /// and if so suspects nobody for as long, so that what is queued is handled first.
-  mutating func noteTime(_ now: Instant, into effects: inout RaftEffects) {
+  /// Starts the timers on the first event. Afterwards, detects process stalls and extends the
+  /// timeouts accordingly, so that queued messages are handled before any peer is suspected.
+  mutating func observeTime(_ now: Instant, into effects: inout RaftEffects) {
     guard let last = timers.lastStep else {
       timers.lastStep = now
-      armElection(at: now)
+      resetElectionTimer(at: now)
       if isPromotable, configuration.voters == [id], !configuration.isJoint {
         timers.election = now
       }
@@ -81,62 +81,61 @@ extension Raft {
     }
     precondition(last <= now, "time went from \(last.nanoseconds) to \(now.nanoseconds)")
     defer { timers.lastStep = now }
-    guard let asked = nextDeadline else { return }
-    let late = now.since(max(asked, last))
-    guard late > settings.stallCap else { return }
-    let room = settings.electionBase.nanoseconds - timers.stretched.nanoseconds
-    let shift = TimeSpan(nanoseconds: min(late.nanoseconds, room))
+    guard let deadline = nextDeadline else { return }
+    let delay = now.since(max(deadline, last))
+    guard delay > settings.stallThreshold else { return }
+    let remaining = settings.electionBase.nanoseconds - timers.stallExtension.nanoseconds
+    let shift = TimeSpan(nanoseconds: min(delay.nanoseconds, remaining))
     guard shift > .zero else { return }
-    timers.stretched = TimeSpan(
-      nanoseconds: timers.stretched.nanoseconds + shift.nanoseconds)
-    timers.leaderHeard = timers.leaderHeard + shift
-    let soonest = now + settings.stallCap
+    timers.stallExtension = TimeSpan(
+      nanoseconds: timers.stallExtension.nanoseconds + shift.nanoseconds)
+    timers.leaderContact = timers.leaderContact + shift
+    let soonest = now + settings.stallThreshold
     timers.election = timers.election.map { max($0 + shift, soonest) }
     timers.quorum = max(timers.quorum + shift, soonest)
-    for place in progress.indices {
-      progress[place].lastHeard = progress[place].lastHeard + shift
+    for slot in progress.indices {
+      progress[slot].lastContact = progress[slot].lastContact + shift
     }
-    effects.notices.append(.stalled(nanoseconds: late.nanoseconds))
+    effects.notices.append(.stalled(nanoseconds: delay.nanoseconds))
   }
 
-  /// Sets when this member stops waiting, by its role and what went before.
-  mutating func armElection(at now: Instant) {
-    timers.stretched = .zero
+  /// Sets the election deadline according to the role and the previous rounds.
+  mutating func resetElectionTimer(at now: Instant) {
+    timers.stallExtension = .zero
     guard isPromotable || leader != nil else {
       timers.election = nil
       return
     }
     let timeout = leader == nil && role != .preCandidate ? campaignTimeout : electionTimeout
-    // A learner hears of its leader seldom, and what it gives up is only whom to ask.
+    // A learner gets few heartbeats, and its timeout only makes it forget the leader.
     let base = isPromotable ? timeout : max(timeout, settings.heartbeatLearner * 3)
-    let wait: Instant
+    let deadline: Instant
     switch role {
     case .follower where timers.failedRounds == 0:
-      wait = now + base + rankStep * UInt64(rank)
+      deadline = now + base + rankStep * UInt64(rank)
     case .preCandidate where timers.fastRounds > 0:
       timers.fastRounds -= 1
-      wait = now + rankStep
+      deadline = now + rankStep
     case .follower, .preCandidate, .candidate, .leader:
-      wait = now + base + base.drawn(with: &random)
+      deadline = now + base + base.randomFraction(with: &random)
     }
-    timers.election = wait + settings.jitter.drawn(with: &random)
+    timers.election = deadline + settings.jitter.randomFraction(with: &random)
   }
 
-  /// This member's place in the order of succession: as the leader last said, or by name.
+  /// This member's rank among the successors: as last published by the leader, or else by ID.
   private var rank: Int {
     ranks.firstIndex(of: id) ?? (ranks.isEmpty ? configuration.voters.firstIndex(of: id) : nil)
       ?? ranks.count
   }
 
-  /// Takes note that the leader was heard.
-  mutating func touchLeader(at now: Instant) {
-    timers.leaderHeard = now
+  mutating func recordLeaderContact(at now: Instant) {
+    timers.leaderContact = now
     timers.failedRounds = 0
     timers.fastRounds = 0
-    armElection(at: now)
+    resetElectionTimer(at: now)
   }
 
-  /// Does what is due.
+  /// Fires the expired timers.
   mutating func handleDeadline(at now: Instant, into effects: inout RaftEffects) {
     reads.expire(at: now, leader: leader, into: &effects)
     switch role {
@@ -145,48 +144,48 @@ extension Raft {
       guard role == .leader else { return }
       if let transfer, transfer.deadline <= now { abortTransfer(into: &effects) }
       if timers.heartbeat <= now { isRoundDue = true }
-      for place in progress.indices
-      where progress[place].state == .snapshot
-        && progress[place].snapshotActivity + snapshotTimeout <= now
+      for slot in progress.indices
+      where progress[slot].state == .snapshot
+        && progress[slot].snapshotActivity + snapshotTimeout <= now
       {
-        progress[place].probe()
-        progress[place].isPaused = true
+        progress[slot].probe()
+        progress[slot].isPaused = true
       }
     case .follower, .preCandidate, .candidate:
-      if let due = timers.election, due <= now { waitIsOver(at: now, into: &effects) }
+      if let due = timers.election, due <= now { startPreVote(at: now, into: &effects) }
       if let due = probeDue, due <= now, let leader {
         timers.lastProbe = now
         send(.probe, to: leader, into: &effects)
       }
-      if let due = incoming?.deadline, due <= now { pullAgain(at: now, into: &effects) }
+      if let due = incoming?.deadline, due <= now { retryPull(at: now, into: &effects) }
     }
   }
 
-  /// Believes a hint that the leader is dead: forgets it and asks the others, in the order of
-  /// succession. Term, vote and log stay as they are, so a false hint costs a few messages.
+  /// Acts on a hint that the leader is dead: forgets the leader and schedules a pre-vote by rank.
+  /// Term, vote and log are unchanged, so a false hint costs only a few messages.
   mutating func suspect(_ node: NodeID, at now: Instant, into effects: inout RaftEffects) {
     guard role == .follower, let leader, leader != id,
       configuration.member(leader)?.node == node
     else { return }
-    if let last = timers.lastHint, now < last + settings.hintPeriod { return }
+    if let last = timers.lastHint, now < last + settings.hintInterval { return }
     timers.lastHint = now
     effects.notices.append(.leaderForgotten(leader))
     setLeader(nil, into: &effects)
     guard isPromotable else { return }
     timers.fastRounds = 4
-    timers.stretched = .zero
-    timers.election = now + rankStep.part(UInt64(rank), of: 2)
-    if rank == 0 { waitIsOver(at: now, into: &effects) }
+    timers.stallExtension = .zero
+    timers.election = now + rankStep.fraction(UInt64(rank), of: 2)
+    if rank == 0 { startPreVote(at: now, into: &effects) }
   }
 
-  /// Whether there was work lately: then heartbeats are frequent.
+  /// Whether there are recent or uncommitted entries, which shorten the heartbeat interval.
   func isActive(at now: Instant) -> Bool {
-    commit < log.lastIndex || now < timers.lastWork + settings.activeSpan
+    commit < log.lastIndex || now < timers.lastActivity + settings.activeWindow
   }
 
-  /// Takes note of work, for which heartbeats become frequent.
-  mutating func noteWork(at now: Instant) {
-    timers.lastWork = now
+  /// Records an append and switches to the short heartbeat interval.
+  mutating func recordActivity(at now: Instant) {
+    timers.lastActivity = now
     timers.heartbeat = min(timers.heartbeat, now + settings.heartbeatActive)
   }
 }

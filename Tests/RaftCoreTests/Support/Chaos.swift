@@ -2,52 +2,52 @@ import Primitives
 import RaftCore
 import Records
 
-/// Troubles a cluster at random, then leaves it in peace and sees that it recovers.
+/// A nemesis that injects random faults, then heals the cluster and checks that it recovers.
 struct Chaos {
-  private let world: World
+  private let world: SimulatedCluster
   private var random: Xoshiro256
-  private var nextText = 0
+  private var commandCount = 0
 
-  init(_ world: World, seed: UInt64) {
+  init(_ world: SimulatedCluster, seed: UInt64) {
     self.world = world
     random = Xoshiro256(seed: seed, purpose: "chaos")
   }
 
   mutating func run(rounds: Int, changes: Bool = true) {
-    world.weather = random.chance(Ratio(1, in: 2)) ? .rough : .calm
+    world.faults = random.chance(Ratio(1, in: 2)) ? .unreliable : .reliable
     for _ in 0..<rounds {
-      for _ in 0..<random.next(below: 3) { trouble(changes) }
-      for _ in 0..<random.next(below: 12) { work() }
+      for _ in 0..<random.next(below: 3) { injectFault(changes) }
+      for _ in 0..<random.next(below: 12) { submitRequest() }
       world.run(milliseconds: random.next(in: 2...(random.chance(Ratio(1, in: 4)) ? 300 : 40)))
     }
-    world.weather = .calm
+    world.faults = .reliable
     world.heal()
     for machine in world.machines where machine.raft == nil { world.start(machine.number) }
-    let floor = world.judge.commit
-    let isBack = world.run(atMost: 5_000) {
+    let initialCommit = world.checker.commit
+    let hasLeader = world.run(atMost: 5_000) {
       guard let leader = world.leader else { return false }
       return world.machines[leader].raft?.isTermEstablished == true
     }
-    if !isBack { return world.judge.fail("no leader within 5 s of peace") }
-    let isEven = (0..<25).contains { _ in
+    if !hasLeader { return world.checker.fail("no leader within 5 s of peace") }
+    let isConverged = (0..<25).contains { _ in
       if let leader = world.leader { world.propose(leader, "last") }
-      return world.run(atMost: 200) { world.isEven(members(), beyond: floor) }
+      return world.run(atMost: 200) { world.isConverged(members(), beyond: initialCommit) }
     }
-    if !isEven {
-      world.judge.fail("not even within 5 s of peace: \(world.machines.map(\.applied))")
+    if !isConverged {
+      world.checker.fail("not even within 5 s of peace: \(world.machines.map(\.applied))")
     }
   }
 
-  /// Those whom the leader knows.
+  /// Returns the members of the leader's configuration.
   private func members() -> [Int] {
     guard let leader = world.leader, let raft = world.machines[leader].raft else { return [] }
-    return world.machines.indices.filter { raft.configuration.member(Name.id($0)) != nil }
+    return world.machines.indices.filter { raft.configuration.member(Fixture.id($0)) != nil }
   }
 
-  private mutating func trouble(_ changes: Bool) {
+  private mutating func injectFault(_ changes: Bool) {
     let count = world.machines.count
     let all = world.machines.indices.map { $0 }
-    // What hits the leader is worth more than what hits another.
+    // Faults are biased toward the leader, where they exercise more.
     let number = random.chance(Ratio(1, in: 2)) ? world.leader : nil
     let victim = number ?? random.next(below: count)
     let others = all.filter { $0 != victim }
@@ -60,13 +60,13 @@ struct Chaos {
       world.partition([half, all.filter { !half.contains($0) }])
     case 8:
       let other = random.next(below: count)
-      world.cut(from: victim, to: other)
+      world.blockLink(from: victim, to: other)
     case 9, 10, 11: world.heal()
     case 12: world.pause(victim, milliseconds: random.next(in: 1...400))
-    case 13: world.tell(victim, .transferLeadership(nil))
+    case 13: world.inject(victim, .transferLeadership(nil))
     case 14:
-      for other in all { world.tell(other, .suspectLeader(Name.node(victim))) }
-    default: if changes { change() }
+      for other in all { world.inject(other, .suspectLeader(Fixture.node(victim))) }
+    default: if changes { changeMembership() }
     }
   }
 
@@ -76,23 +76,23 @@ struct Chaos {
     }
   }
 
-  /// Asks the leader for other voters, among all machines.
-  private mutating func change() {
+  /// Proposes a random voter set; the remaining machines become learners.
+  private mutating func changeMembership() {
     guard let leader = world.leader else { return }
     var numbers = world.machines.indices.map { $0 }
     random.shuffle(&numbers)
     let voters = 1 + random.next(below: numbers.count)
     world.change(
-      leader, Name.change(voters: Array(numbers[..<voters]), learners: Array(numbers[voters...])))
+      leader, Fixture.change(voters: Array(numbers[..<voters]), learners: Array(numbers[voters...])))
   }
 
-  private mutating func work() {
+  private mutating func submitRequest() {
     let number = random.next(below: world.machines.count)
     if random.chance(Ratio(1, in: 3)) {
       world.read(number)
       return
     }
-    nextText += 1
-    world.propose(world.leader ?? number, "command \(nextText)")
+    commandCount += 1
+    world.propose(world.leader ?? number, "command \(commandCount)")
   }
 }

@@ -1,18 +1,17 @@
 import RaftCore
 import Records
 
-/// A disk that loses what was not yet synced when its node crashes.
+/// A simulated disk that loses unsynced writes when its node crashes.
 struct Disk {
-  /// What survives a crash for sure.
+  /// The durable state.
   private(set) var recovery: ControlRecovery
-  /// Writes under way, oldest first.
+  /// In-flight writes, oldest first.
   private var pending: [ControlWrite] = []
 
-  init(life: UInt64 = 0) {
-    recovery = ControlRecovery(raftIncarnation: life)
+  init(incarnation: UInt64 = 0) {
+    recovery = ControlRecovery(raftIncarnation: incarnation)
   }
 
-  /// A disk that holds something already.
   init(_ recovery: ControlRecovery) {
     self.recovery = recovery
   }
@@ -21,17 +20,17 @@ struct Disk {
     pending.append(write)
   }
 
-  /// Carries out everything up to a write.
+  /// Makes all writes through `sequence` durable.
   mutating func sync(through sequence: UInt64) {
     while let first = pending.first, first.sequence <= sequence {
-      Disk.carryOut(first, on: &recovery)
+      Disk.apply(first, on: &recovery)
       pending.removeFirst()
     }
   }
 
-  /// Forgets what is under way, but for the first `survivors`: they came through, unreported.
+  /// Drops in-flight writes except the first `survivors`, which persist without being acknowledged.
   mutating func crash(survivors: Int) {
-    for write in pending.prefix(survivors) { Disk.carryOut(write, on: &recovery) }
+    for write in pending.prefix(survivors) { Disk.apply(write, on: &recovery) }
     pending.removeAll()
   }
 
@@ -41,7 +40,7 @@ struct Disk {
     max(recovery.entries.last?.index ?? 0, recovery.snapshot?.metadata.index ?? 0)
   }
 
-  /// Whether an entry is durable, as such or in a snapshot.
+  /// Returns whether an entry is durable, in the log or in a snapshot.
   func holds(_ index: UInt64, term: UInt64) -> Bool {
     if let snapshot = recovery.snapshot, index <= snapshot.metadata.index { return true }
     guard let first = recovery.entries.first, index >= first.index,
@@ -50,18 +49,18 @@ struct Disk {
     return recovery.entries[Int(index - first.index)].term == term
   }
 
-  private static func carryOut(_ step: ControlWrite, on recovery: inout ControlRecovery) {
-    if let hardState = step.hardState { recovery.hardState = hardState }
-    if let installed = step.installedSnapshot {
+  private static func apply(_ write: ControlWrite, on recovery: inout ControlRecovery) {
+    if let hardState = write.hardState { recovery.hardState = hardState }
+    if let installed = write.installedSnapshot {
       recovery.snapshot = installed
       recovery.entries.removeAll()
     }
-    if let first = step.entries.first {
+    if let first = write.entries.first {
       recovery.entries.removeAll { $0.index >= first.index }
-      recovery.entries.append(contentsOf: step.entries)
+      recovery.entries.append(contentsOf: write.entries)
     }
-    if let taken = step.localSnapshot { recovery.snapshot = taken }
-    if let through = step.compactedThrough {
+    if let taken = write.localSnapshot { recovery.snapshot = taken }
+    if let through = write.compactedThrough {
       recovery.entries.removeAll { $0.index <= through }
     }
   }

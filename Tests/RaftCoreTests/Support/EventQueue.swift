@@ -1,9 +1,9 @@
-/// Things to happen, by time and then by when they were put in: a binary heap.
-struct EventQueue<Thing> {
+/// A binary min-heap of events, ordered by time and then by insertion.
+struct EventQueue<QueuedEvent> {
   private struct Item {
     let time: UInt64
     let order: UInt64
-    let thing: Thing
+    let event: QueuedEvent
 
     func precedes(_ other: Item) -> Bool {
       (time, order) < (other.time, other.order)
@@ -13,11 +13,11 @@ struct EventQueue<Thing> {
   private var heap: [Item] = []
   private var nextOrder: UInt64 = 0
 
-  /// When the next thing happens.
+  /// The time of the next event.
   var first: UInt64? { heap.first?.time }
 
-  mutating func push(_ thing: Thing, at time: UInt64) {
-    heap.append(Item(time: time, order: nextOrder, thing: thing))
+  mutating func push(_ event: QueuedEvent, at time: UInt64) {
+    heap.append(Item(time: time, order: nextOrder, event: event))
     nextOrder += 1
     var child = heap.count - 1
     while child > 0, heap[child].precedes(heap[(child - 1) / 2]) {
@@ -26,7 +26,7 @@ struct EventQueue<Thing> {
     }
   }
 
-  mutating func pop() -> (time: UInt64, thing: Thing)? {
+  mutating func pop() -> (time: UInt64, event: QueuedEvent)? {
     guard let first = heap.first, let last = heap.popLast() else { return nil }
     if !heap.isEmpty {
       heap[0] = last
@@ -41,6 +41,6 @@ struct EventQueue<Thing> {
         parent = least
       }
     }
-    return (first.time, first.thing)
+    return (first.time, first.event)
   }
 }

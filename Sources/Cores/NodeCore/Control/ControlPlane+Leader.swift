@@ -149,7 +149,7 @@ extension ControlPlane {
     isReconfiguring = true
     counters.reconfigurations += 1
     raft.handle(
-      .changeConfiguration(target, ticket: RaftTicket.reconfiguration.value), at: now,
+      .changeConfiguration(target, requestID: RaftTicket.reconfiguration.value), at: now,
       into: &raftEffects)
   }
 
@@ -160,7 +160,7 @@ extension ControlPlane {
     let since = proposedVoters.flatMap { $0.voters == voters ? $0.since : nil } ?? now.instant
     proposedVoters = (voters, since)
     let responded = voters.count { voter in
-      voter == member.id || raft.peers.contains { $0.id == voter && $0.lastHeard > since }
+      voter == member.id || raft.peers.contains { $0.id == voter && $0.lastContact > since }
     }
     return responded > voters.count / 2
   }

@@ -20,13 +20,13 @@ extension ControlPlane {
       if !batch.committed.isEmpty || batch.restored != nil {
         releaseReads(at: now, into: &effects)
       }
-      if let wanted = batch.snapshotWanted {
+      if let wanted = batch.snapshotRequest {
         effects.snapshotWanted = .init(wanted: wanted, state: state)
       }
       for send in batch.sends { self.send(send, into: &effects) }
       if let write = batch.write { addStep(write, into: &effects) }
       for notice in batch.notices { handleNotice(notice, at: now, into: &effects) }
-      for response in batch.answers { self.response(response, at: now, into: &effects) }
+      for response in batch.responses { self.response(response, at: now, into: &effects) }
       batch.removeAll()
       swap(&batch, &spareRaftEffects)
       updateFreshness(at: now)
@@ -35,9 +35,9 @@ extension ControlPlane {
   }
 
   private mutating func response(
-    _ response: RaftEffects.Answer, at now: Moment, into effects: inout ControlPlaneEffects
+    _ response: RaftEffects.Response, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
-    switch RaftTicket(response.ticket) {
+    switch RaftTicket(response.requestID) {
     case .command(let sequence):
       process(response.outcome, ofCommand: sequence, at: now, into: &effects)
     case .forwarded(let number): handleForwardedOutcome(number, response.outcome, into: &effects)

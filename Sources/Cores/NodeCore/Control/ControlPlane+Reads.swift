@@ -48,7 +48,7 @@ extension ControlPlane {
     armReadTimer(due: deadline)
     if case .linearizable = level {
       raft.handle(
-        .read(ticket: RaftTicket.read(ticket).value), at: now, into: &raftEffects)
+        .read(requestID: RaftTicket.read(ticket).value), at: now, into: &raftEffects)
     }
   }
 
@@ -82,11 +82,11 @@ extension ControlPlane {
       precondition(raft.applied >= index, "C3: a read at \(index) before it is applied")
       reads[ticket] = nil
       reply(to: read.request, read.query, isFresh: true, at: now, into: &effects)
-    case .readFailed, .refused, .dropped, .busy:
+    case .readFailed, .notLeader, .dropped, .busy:
       let retryAt = now.instant + .milliseconds(25)
       reads[ticket]?.wait = .leader(retryAt: retryAt)
       armReadTimer(due: retryAt)
-    case .placed: preconditionFailure("a read was answered as a command")
+    case .appended: preconditionFailure("a read was answered as a command")
     }
   }
 
@@ -96,7 +96,7 @@ extension ControlPlane {
       guard case .leader = entry.value.wait else { continue }
       reads[entry.key]?.wait = .index
       raft.handle(
-        .read(ticket: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
+        .read(requestID: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
     }
   }
 
@@ -127,7 +127,7 @@ extension ControlPlane {
       if retryAt <= now.instant {
         reads[entry.key]?.wait = .index
         raft.handle(
-          .read(ticket: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
+          .read(requestID: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
       } else {
         armReadTimer(due: retryAt)
       }

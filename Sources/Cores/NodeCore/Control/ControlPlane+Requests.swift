@@ -100,7 +100,7 @@ extension ControlPlane {
     if raft.role == .leader {
       recordSend(sequence, to: nil, at: now)
       raft.handle(
-        .propose(command.bytes, ticket: RaftTicket.command(sequence).value), at: now,
+        .propose(command.bytes, requestID: RaftTicket.command(sequence).value), at: now,
         into: &raftEffects)
     } else if let leader = raft.leader, let peer = peers.peerIndex(of: leader) {
       let remaining = command.deadline.since(now.instant).nanoseconds / 1_000_000
@@ -194,9 +194,9 @@ extension ControlPlane {
     into effects: inout ControlPlaneEffects
   ) {
     switch outcome {
-    case .placed: break
+    case .appended: break
     case .dropped: handleRejection(sequence, isOverload: true, at: now, into: &effects)
-    case .refused, .busy: handleRejection(sequence, isOverload: false, at: now, into: &effects)
+    case .notLeader, .busy: handleRejection(sequence, isOverload: false, at: now, into: &effects)
     case .readable, .readFailed: preconditionFailure("a command was answered as a read")
     }
   }
@@ -274,7 +274,7 @@ extension ControlPlane {
     nextTicket += 1
     forwarded[number] = (peer, command.sequence)
     raft.handle(
-      .propose(forward.command, ticket: RaftTicket.forwarded(number).value), at: now,
+      .propose(forward.command, requestID: RaftTicket.forwarded(number).value), at: now,
       into: &raftEffects)
     if let sender = peers[Int(peer.value)].member {
       raft.handle(.awaited(by: sender.id), at: now, into: &raftEffects)
@@ -287,9 +287,9 @@ extension ControlPlane {
     guard let (peer, sequence) = forwarded[ticket] else { return }
     forwarded[ticket] = nil
     switch outcome {
-    case .placed, .readable, .readFailed: break
+    case .appended, .readable, .readFailed: break
     case .dropped: refuse(sequence, .overloaded, to: peer, into: &effects)
-    case .refused, .busy: refuse(sequence, .notLeader, to: peer, into: &effects)
+    case .notLeader, .busy: refuse(sequence, .notLeader, to: peer, into: &effects)
     }
   }
 

@@ -89,7 +89,7 @@ extension ControlPlane {
     guard peers.peerIndex(of: other.id) != nil,
       let progress = raft.peers.first(where: { $0.id == other.id })
     else { return false }
-    return now.instant < progress.lastHeard + ControlPlane.readySilenceMax && progress.match > 0
+    return now.instant < progress.lastContact + ControlPlane.readySilenceMax && progress.match > 0
       && progress.match + ControlPlane.readyLagMax >= raft.commit
   }
 

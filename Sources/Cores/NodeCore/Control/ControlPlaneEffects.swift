@@ -20,7 +20,7 @@ package struct ControlPlaneEffects: Sendable {
   /// A state to encode on any thread; a copy-on-write copy of the live one.
   package struct SnapshotWanted: Sendable {
     /// Raft's request.
-    let wanted: RaftEffects.SnapshotWanted
+    let wanted: RaftEffects.SnapshotRequest
     let state: ControlState
 
     /// The snapshot, chunked and hashed. O(size), so compute it on a worker thread.

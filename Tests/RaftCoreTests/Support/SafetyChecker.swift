@@ -3,19 +3,20 @@ import Primitives
 import RaftCore
 import Records
 
-/// What all members together must never break, told from what they emit and not from their state.
-struct Judge {
-  struct Place: Hashable {
+/// A checker of Raft's cluster-wide safety properties, based on the members' effects rather than
+/// their internal state.
+struct SafetyChecker {
+  struct EntryID: Hashable {
     let index: UInt64
     let term: UInt64
   }
 
-  struct Promise: Hashable {
+  struct VoteKey: Hashable {
     let voter: RaftID
     let term: UInt64
   }
 
-  struct Written: Equatable {
+  struct WrittenEntry: Equatable {
     let previousTerm: UInt64
     let kind: RaftEntry.Kind
     let payload: [UInt8]
@@ -23,27 +24,27 @@ struct Judge {
 
   private(set) var committed: [UInt64: RaftEntry] = [:]
   private(set) var commit: UInt64 = 0
-  /// The term of who first emitted an index: it was committed in that one, or before.
+  /// The lowest term in which each index was emitted: an upper bound on its commit term.
   private var commitTerms: [UInt64: UInt64] = [:]
   private var leaders: [UInt64: RaftID] = [:]
-  private var written: [Place: Written] = [:]
-  private var votes: [Promise: RaftID] = [:]
-  /// The state after each committed entry, as one number.
+  private var written: [EntryID: WrittenEntry] = [:]
+  private var votes: [VoteKey: RaftID] = [:]
+  /// The state hash after each committed entry.
   private var states: [UInt64: UInt64] = [0: 0]
-  private(set) var problems: [String] = []
+  private(set) var violations: [String] = []
 
-  mutating func fail(_ problem: String) {
-    if problems.count < 5 { problems.append(problem) }
+  mutating func fail(_ violation: String) {
+    if violations.count < 5 { violations.append(violation) }
   }
 
-  /// Election safety, and leader completeness over what anybody has emitted.
-  mutating func lead(_ raft: Raft) {
+  /// Checks election safety, and leader completeness for all entries emitted as committed.
+  mutating func checkLeader(_ raft: Raft) {
     if let other = leaders[raft.term], other != raft.id {
       return fail("term \(raft.term) is led by \(other) and \(raft.id)")
     }
     if leaders.updateValue(raft.id, forKey: raft.term) != nil { return }
     for index in stride(from: raft.firstIndex, through: commit, by: 1) {
-      // A leader that is over already need not have what came later.
+      // A stale leader may lack entries that were committed later.
       guard let inTerm = commitTerms[index], inTerm < raft.term else { continue }
       if raft.entryTerm(at: index) != committed[index]?.term {
         return fail("leader \(raft.id) of \(raft.term) lacks committed \(index)")
@@ -51,46 +52,46 @@ struct Judge {
     }
   }
 
-  /// Log matching: whoever has an entry of an index and a term has the same before it.
-  mutating func write(_ entries: [RaftEntry], of raft: Raft) {
+  /// Checks log matching: entries with the same index and term have the same content and prefix.
+  mutating func checkWrite(_ entries: [RaftEntry], of raft: Raft) {
     for entry in entries {
-      let place = Place(index: entry.index, term: entry.term)
+      let id = EntryID(index: entry.index, term: entry.term)
       guard let previousTerm = raft.entryTerm(at: entry.index - 1) else { continue }
-      let new = Written(previousTerm: previousTerm, kind: entry.kind, payload: entry.payload)
-      if let old = written.updateValue(new, forKey: place), old != new {
+      let new = WrittenEntry(previousTerm: previousTerm, kind: entry.kind, payload: entry.payload)
+      if let old = written.updateValue(new, forKey: id), old != new {
         fail("two logs differ at \(entry.index) of term \(entry.term)")
       }
     }
   }
 
-  /// One vote per term and member, over crashes.
-  mutating func send(_ message: RaftMessage) {
+  /// Checks that a member votes at most once per term, even across crashes.
+  mutating func checkVote(_ message: RaftMessage) {
     guard case .voteResponse(isGranted: true) = message.body else { return }
-    let promise = Promise(voter: message.from, term: message.term)
-    if let other = votes.updateValue(message.to, forKey: promise), other != message.to {
+    let key = VoteKey(voter: message.from, term: message.term)
+    if let other = votes.updateValue(message.to, forKey: key), other != message.to {
       fail("\(message.from) voted for \(other) and \(message.to) in \(message.term)")
     }
   }
 
-  /// State machine safety; returns the state after the entry.
+  /// Checks state machine safety and returns the state after the entry.
   mutating func commit(_ entry: RaftEntry, on state: UInt64, inTerm term: UInt64) -> UInt64 {
     commitTerms[entry.index] = min(term, commitTerms[entry.index] ?? term)
     if let known = committed.updateValue(entry, forKey: entry.index), known != entry {
       fail("index \(entry.index) is committed twice, in \(known.term) and \(entry.term)")
     }
     commit = max(commit, entry.index)
-    let next = Judge.step(state, entry)
+    let next = SafetyChecker.nextState(state, entry)
     if let known = states.updateValue(next, forKey: entry.index), known != next {
       fail("states differ after \(entry.index)")
     }
     return next
   }
 
-  mutating func restore(_ index: UInt64, _ state: UInt64) {
+  mutating func checkRestore(_ index: UInt64, _ state: UInt64) {
     if states[index] != state { fail("restored another state at \(index)") }
   }
 
-  private static func step(_ state: UInt64, _ entry: RaftEntry) -> UInt64 {
+  private static func nextState(_ state: UInt64, _ entry: RaftEntry) -> UInt64 {
     var hash = state ^ 0x9e37_79b9_7f4a_7c15
     for word in [entry.index, entry.term, UInt64(entry.payload.count)] {
       hash = (hash ^ word) &* 0x0000_0100_0000_01b3

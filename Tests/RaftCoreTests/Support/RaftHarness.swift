@@ -3,8 +3,8 @@ import Primitives
 import RaftCore
 import Records
 
-/// One member, told by hand what the others say and when its disk has synced.
-struct Rig {
+/// A single Raft member whose messages, clock and fsyncs the test controls.
+struct RaftHarness {
   let number: Int
   var raft: Raft
   var disk: Disk
@@ -13,33 +13,33 @@ struct Rig {
 
   init(
     _ number: Int = 0, voters: [Int] = [0, 1, 2], recovery: ControlRecovery? = nil,
-    isFounder: Bool = true, settings change: (inout RaftSettings) -> Void = { _ in }
+    isInitialMember: Bool = true, settings change: (inout RaftSettings) -> Void = { _ in }
   ) throws {
     self.number = number
     var settings = RaftSettings(seed: 7)
-    // Steps by hand let no time pass.
+    // Manual steps do not advance the clock.
     settings.commitNoticeDelay = .zero
     change(&settings)
     disk = Disk(recovery ?? ControlRecovery(raftIncarnation: 0))
     raft = try Raft(
-      node: Name.node(number), settings: settings, recovery: disk.recovery,
-      bootstrap: isFounder ? Name.configuration(voters: voters) : nil)
+      node: Fixture.node(number), settings: settings, recovery: disk.recovery,
+      bootstrap: isInitialMember ? Fixture.configuration(voters: voters) : nil)
     step(.turnEnded)
   }
 
-  /// A member that leads term `term` of an empty log, its first entry not yet synced.
+  /// Returns a newly elected leader whose first entry is not yet synced.
   static func leader(
     voters: [Int] = [0, 1, 2], settings change: (inout RaftSettings) -> Void = { _ in }
-  ) throws -> Rig {
-    var rig = try Rig(voters: voters, settings: change)
+  ) throws -> RaftHarness {
+    var rig = try RaftHarness(voters: voters, settings: change)
     rig.elect(by: Array(voters.dropFirst()))
     return rig
   }
 
-  /// A leader whose first entry everybody has.
+  /// Returns a leader whose first entry is replicated to all voters.
   static func establishedLeader(
     voters: [Int] = [0, 1, 2], settings change: (inout RaftSettings) -> Void = { _ in }
-  ) throws -> Rig {
+  ) throws -> RaftHarness {
     var rig = try leader(voters: voters, settings: change)
     rig.sync()
     for other in voters where other != rig.number {
@@ -48,38 +48,38 @@ struct Rig {
     return rig
   }
 
-  /// A follower of member 1 in term 1, whose log is empty.
+  /// Returns a follower of member 1 in term 1, with an empty log.
   static func follower(
     voters: [Int] = [0, 1, 2], settings change: (inout RaftSettings) -> Void = { _ in }
-  ) throws -> Rig {
-    var rig = try Rig(voters: voters, settings: change)
-    rig.beat(term: 1)
+  ) throws -> RaftHarness {
+    var rig = try RaftHarness(voters: voters, settings: change)
+    rig.receiveHeartbeat(term: 1)
     rig.sync()
     return rig
   }
 
-  /// Lets time pass, and does on time what is due; returns all that was asked for meanwhile.
-  @discardableResult mutating func pass(_ milliseconds: UInt64) -> RaftEffects {
+  /// Advances the clock, firing each deadline on time, and returns the accumulated effects.
+  @discardableResult mutating func advance(_ milliseconds: UInt64) -> RaftEffects {
     let end = now + .milliseconds(milliseconds)
     var all = RaftEffects()
     while let due = raft.nextDeadline, due <= end {
       now = max(now, due)
       let effects = step(.deadline)
       all.sends += effects.sends
-      all.answers += effects.answers
+      all.responses += effects.responses
       all.notices += effects.notices
     }
     now = end
     return all
   }
 
-  /// Lets time pass in which it is not scheduled, and wakes it.
-  @discardableResult mutating func oversleep(_ milliseconds: UInt64) -> RaftEffects {
+  /// Simulates a process stall: advances the clock without firing deadlines, then wakes the member.
+  @discardableResult mutating func stall(_ milliseconds: UInt64) -> RaftEffects {
     now = now + .milliseconds(milliseconds)
     return step(.deadline)
   }
 
-  /// Waits until it campaigns; returns what it asks for then.
+  /// Advances until the member campaigns and returns that step's effects.
   @discardableResult mutating func campaign() -> RaftEffects {
     for _ in 0..<200 where raft.role == .follower {
       guard let due = raft.nextDeadline else { break }
@@ -90,7 +90,7 @@ struct Rig {
     return RaftEffects()
   }
 
-  /// Waits until it campaigns, and has the others vote for it.
+  /// Advances until the member campaigns, then delivers the votes of `others`.
   mutating func elect(by others: [Int]) {
     campaign()
     for other in others {
@@ -100,10 +100,10 @@ struct Rig {
     sync()
   }
 
-  /// Takes one step and ends the turn; returns what both asked for.
+  /// Handles one event, ends the loop iteration and returns the effects of both.
   @discardableResult mutating func step(_ event: RaftEvent) -> RaftEffects {
     var effects = RaftEffects()
-    let moment = Name.moment(instant: now)
+    let moment = Fixture.moment(instant: now)
     raft.handle(event, at: moment, into: &effects)
     raft.handle(.turnEnded, at: moment, into: &effects)
     if let write = effects.write {
@@ -115,28 +115,27 @@ struct Rig {
     return effects
   }
 
-  /// Takes a message of another member, in this member's term unless another is given.
+  /// Delivers a message from another member, by default in this member's term.
   @discardableResult mutating func receive(
     _ body: RaftMessage.Body, from other: Int, term: UInt64? = nil
   ) -> RaftEffects {
     step(
       .received(
         RaftMessage(
-          from: Name.id(other), to: raft.id, term: term ?? raft.term, body: body)))
+          from: Fixture.id(other), to: raft.id, term: term ?? raft.term, body: body)))
   }
 
-  /// Hears a leader.
-  @discardableResult mutating func beat(
+  @discardableResult mutating func receiveHeartbeat(
     from leader: Int = 1, term: UInt64? = nil, commit: UInt64 = 0, round: UInt64 = 1,
     ranks: [Int] = [0, 2]
   ) -> RaftEffects {
     let heartbeat = RaftMessage.Heartbeat(
       commit: commit, lag: 0, round: round, intervalMilliseconds: 50,
-      ranks: ranks.map { Name.id($0) })
+      ranks: ranks.map { Fixture.id($0) })
     return receive(.heartbeat(heartbeat), from: leader, term: term)
   }
 
-  /// Takes entries behind one of term `previousTerm`.
+  /// Delivers an append whose preceding entry has term `previousTerm`.
   @discardableResult mutating func append(
     _ entries: [RaftEntry], after previous: UInt64, term previousTerm: UInt64, commit: UInt64 = 0,
     from leader: Int = 1, inTerm term: UInt64? = nil
@@ -148,7 +147,7 @@ struct Rig {
       from: leader, term: term)
   }
 
-  /// Everything that was to be written is.
+  /// Completes pending writes through `sequence`, by default all.
   @discardableResult mutating func sync(through sequence: UInt64? = nil) -> RaftEffects {
     let last = sequence ?? lastWrite
     disk.sync(through: last)
@@ -157,12 +156,12 @@ struct Rig {
 }
 
 extension RaftEffects {
-  /// What was sent to a member.
+  /// Returns the bodies of the messages sent to a member.
   func bodies(to other: Int) -> [RaftMessage.Body] {
-    sends.filter { $0.to == Name.id(other) }.map(\.body)
+    sends.filter { $0.to == Fixture.id(other) }.map(\.body)
   }
 
-  /// The appends to a member.
+  /// Returns the appends sent to a member.
   func appends(to other: Int) -> [RaftMessage.Append] {
     bodies(to: other).compactMap { body in
       if case .append(let append) = body { return append }
@@ -170,10 +169,10 @@ extension RaftEffects {
     }
   }
 
-  /// What became of tickets.
-  var outcomes: [RaftOutcome] { answers.map(\.outcome) }
+  /// The results of proposals, reads and configuration changes.
+  var outcomes: [RaftOutcome] { responses.map(\.outcome) }
 
-  /// Whether something that only a leader sends was sent.
+  /// Whether any leader-only message was sent.
   var hasLeaderTraffic: Bool { sends.contains(where: \.isLeaderTraffic) }
 }
 

@@ -4,14 +4,14 @@ import RaftCore
 import Records
 import Wire
 
-/// The names that all tests share.
-enum Name {
+/// Factories for the IDs, configurations and entries that all tests share.
+enum Fixture {
   static func node(_ number: Int) -> NodeID {
     NodeID(key: Digest(words: UInt64(number) + 1, 5, 6, 7))
   }
 
-  static func member(_ number: Int, life: UInt64 = 0) -> RaftMember {
-    RaftMember(node: node(number), incarnation: life)
+  static func member(_ number: Int, incarnation: UInt64 = 0) -> RaftMember {
+    RaftMember(node: node(number), incarnation: incarnation)
   }
 
   static func id(_ number: Int) -> RaftID { member(number).id }
