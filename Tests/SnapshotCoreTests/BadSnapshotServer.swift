@@ -3,49 +3,48 @@ import Primitives
 import SnapshotCore
 import Wire
 
-/// A peer that serves snapshots badly, each in a way of its own.
+/// The behaviors of a Byzantine snapshot server.
 enum BadSnapshotServer: CaseIterable {
-  /// Rows that are not those of the state.
-  case wrongPart
-  /// Another part of the same state.
+  /// Flips a bit in each part.
+  case corruptPart
+  /// Serves a different part of the same snapshot.
   case otherPart
-  /// A part without its last row.
-  case shortPart
-  /// Bytes that are no answer.
+  /// Omits each part's last row.
+  case truncatedPart
+  /// Responds with undecodable bytes.
   case garbage
-  /// The answer to another question.
-  case otherAnswer
-  /// A far higher state, vouched for by nobody.
+  /// Responds with the wrong message type.
+  case wrongResponse
+  /// Offers a much higher height that is not certified.
   case inventedHeight
-  /// A state of its own making, signed by keys of its own.
+  /// Serves a forged snapshot signed with its own keys.
   case forgedManifest
-  /// An old but true state, offered as a new one.
+  /// Offers a valid old snapshot as a new one.
   case staleManifest
-  /// Says what it has and then nothing.
+  /// Sends an offer, then stops responding.
   case silent
-  /// Gives its manifest and then nothing.
-  case mute
-  /// A manifest under the right root that counts rows which are not there.
+  /// Sends its manifest, then stops responding.
+  case silentAfterManifest
+  /// Serves a manifest with the correct root but inflated row counts.
   case miscounting
-  /// A manifest under the right root that cuts the rows otherwise than everybody does, and is all
-  /// that it gives.
-  case cuttingOtherwise
-  /// Says what it has and then that it has not.
-  case fickle
-  /// Ends every stream.
-  case breaking
+  /// Serves a manifest with the correct root but nonstandard part boundaries, and no parts.
+  case differentSplit
+  /// Sends an offer, then denies having the snapshot.
+  case retracting
+  /// Ends every manifest and part stream without a response.
+  case resetting
 
-  /// Whether what it does is a lie that can be known for one.
-  var isCaught: Bool {
+  /// Whether the fetcher can prove the misbehavior.
+  var isProvablyFaulty: Bool {
     switch self {
-    case .garbage, .otherAnswer, .inventedHeight, .forgedManifest, .staleManifest: true
-    case .wrongPart, .otherPart, .shortPart, .silent, .mute, .miscounting, .cuttingOtherwise,
-      .fickle, .breaking:
+    case .garbage, .wrongResponse, .inventedHeight, .forgedManifest, .staleManifest: true
+    case .corruptPart, .otherPart, .truncatedPart, .silent, .silentAfterManifest, .miscounting, .differentSplit,
+      .retracting, .resetting:
       false
     }
   }
 
-  /// A manifest with other parts.
+  /// Encodes the manifest with its parts replaced.
   private static func manifest(
     _ manifest: SnapshotManifest, with parts: [SnapshotManifest.Part]
   ) -> [UInt8] {
@@ -55,68 +54,68 @@ enum BadSnapshotServer: CaseIterable {
     ).encoded
   }
 
-  /// The answer; `nil` for a stream that ends, an empty one for silence.
-  func answer(
-    _ request: SnapshotRequest, _ state: State, old: State, forged: State,
+  /// Returns the response: `nil` to end the stream, empty to stay silent.
+  func respond(
+    _ request: SnapshotRequest, _ state: TestSnapshot, old: TestSnapshot, forged: TestSnapshot,
     _ random: inout Xoshiro256
   ) -> [UInt8]? {
     let manifest = state.manifest
     switch (self, request) {
     case (.garbage, _): return (0..<20).map { _ in UInt8(truncatingIfNeeded: random.next()) | 8 }
-    case (.breaking, .manifest), (.breaking, .part): return nil
+    case (.resetting, .manifest), (.resetting, .part): return nil
     case (.silent, .manifest), (.silent, .part): return []
-    case (.mute, .part), (.cuttingOtherwise, .part): return []
+    case (.silentAfterManifest, .part), (.differentSplit, .part): return []
     case (.miscounting, .manifest):
       let parts = manifest.parts.map {
         SnapshotManifest.Part(
           rowCount: $0.rowCount > 1 ? $0.rowCount + 1 : $0.rowCount, hash: $0.hash)
       }
-      return SnapshotAnswer.manifest(Self.manifest(manifest, with: parts)).encoded
-    case (.cuttingOtherwise, .manifest):
-      let pairs = (0..<manifest.parts.count / 2).map { place in
-        let pair = Array(manifest.parts[(2 * place)..<(2 * place + 2)])
+      return SnapshotResponse.manifest(Self.manifest(manifest, with: parts)).encoded
+    case (.differentSplit, .manifest):
+      let pairs = (0..<manifest.parts.count / 2).map { pairIndex in
+        let pair = Array(manifest.parts[(2 * pairIndex)..<(2 * pairIndex + 2)])
         return SnapshotManifest.Part(
           rowCount: pair[0].rowCount + pair[1].rowCount,
           hash: TrieSummary.joined(pair.map(\.triePart)).hash)
       }
-      return SnapshotAnswer.manifest(Self.manifest(manifest, with: pairs)).encoded
-    case (.fickle, .manifest), (.fickle, .part): return SnapshotAnswer.nothing.encoded
-    case (.inventedHeight, .offer): return SnapshotAnswer.offer(height: 1 << 40).encoded
-    case (.staleManifest, .offer): return SnapshotAnswer.offer(height: manifest.height + 5).encoded
-    case (.staleManifest, .manifest): return SnapshotAnswer.manifest(old.manifest.encoded).encoded
+      return SnapshotResponse.manifest(Self.manifest(manifest, with: pairs)).encoded
+    case (.retracting, .manifest), (.retracting, .part): return SnapshotResponse.notFound.encoded
+    case (.inventedHeight, .offer): return SnapshotResponse.offer(height: 1 << 40).encoded
+    case (.staleManifest, .offer): return SnapshotResponse.offer(height: manifest.height + 5).encoded
+    case (.staleManifest, .manifest): return SnapshotResponse.manifest(old.manifest.encoded).encoded
     case (.forgedManifest, .offer):
-      return SnapshotAnswer.offer(height: forged.manifest.height).encoded
+      return SnapshotResponse.offer(height: forged.manifest.height).encoded
     case (.forgedManifest, .manifest):
-      return SnapshotAnswer.manifest(forged.manifest.encoded).encoded
+      return SnapshotResponse.manifest(forged.manifest.encoded).encoded
     case (.inventedHeight, .manifest):
-      return SnapshotAnswer.manifest(manifest.encoded).encoded
-    case (.otherAnswer, .part), (.otherAnswer, .manifest):
-      return SnapshotAnswer.offer(height: manifest.height).encoded
-    case (.wrongPart, .part(_, let index)):
+      return SnapshotResponse.manifest(manifest.encoded).encoded
+    case (.wrongResponse, .part), (.wrongResponse, .manifest):
+      return SnapshotResponse.offer(height: manifest.height).encoded
+    case (.corruptPart, .part(_, let index)):
       var bytes = state.parts[Int(index)]
       bytes[random.next(below: bytes.count)] ^= 1
-      return SnapshotAnswer.part(bytes).encoded
+      return SnapshotResponse.part(bytes).encoded
     case (.otherPart, .part(_, let index)):
-      return SnapshotAnswer.part(state.parts[(Int(index) + 1) % state.parts.count]).encoded
-    case (.shortPart, .part(_, let index)):
-      let rows = (try? SnapshotRows.decode(state.parts[Int(index)])) ?? []
-      return SnapshotAnswer.part(SnapshotRows.encode(Array(rows.dropLast()))).encoded
+      return SnapshotResponse.part(state.parts[(Int(index) + 1) % state.parts.count]).encoded
+    case (.truncatedPart, .part(_, let index)):
+      let rows = (try? SnapshotRowCodec.decode(state.parts[Int(index)])) ?? []
+      return SnapshotResponse.part(SnapshotRowCodec.encode(Array(rows.dropLast()))).encoded
     case (_, .offer), (_, .manifest), (_, .part):
-      return GoodSnapshotServer.answer(request, state)
+      return GoodSnapshotServer.respond(request, state)
     }
   }
 }
 
-/// A peer that serves what it has.
+/// An honest snapshot server.
 enum GoodSnapshotServer {
-  static func answer(_ request: SnapshotRequest, _ state: State) -> [UInt8] {
+  static func respond(_ request: SnapshotRequest, _ state: TestSnapshot) -> [UInt8] {
     switch request {
-    case .offer: return SnapshotAnswer.offer(height: state.manifest.height).encoded
+    case .offer: return SnapshotResponse.offer(height: state.manifest.height).encoded
     case .manifest(state.manifest.height):
-      return SnapshotAnswer.manifest(state.manifest.encoded).encoded
+      return SnapshotResponse.manifest(state.manifest.encoded).encoded
     case .part(state.manifest.height, let index) where Int(index) < state.parts.count:
-      return SnapshotAnswer.part(state.parts[Int(index)]).encoded
-    case .manifest, .part: return SnapshotAnswer.nothing.encoded
+      return SnapshotResponse.part(state.parts[Int(index)]).encoded
+    case .manifest, .part: return SnapshotResponse.notFound.encoded
     }
   }
 }

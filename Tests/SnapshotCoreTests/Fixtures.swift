@@ -5,12 +5,12 @@ import Records
 import SnapshotCore
 import Wire
 
-/// The chain that all tests share, and a state that its validators vouch for.
-enum Place {
+/// The chain ID, validator keys and tables that all tests share.
+enum TestChain {
   static let chain = ChainID(digest: Digest(words: 3, 1, 4, 1))
   static let keys = (1...4).map { SigningKey(seed: Digest(words: 6, 6, 6, UInt64($0))) }
     .sorted { $0.publicKey < $1.publicKey }
-  static let others = (1...4).map { SigningKey(seed: Digest(words: 8, 8, 8, UInt64($0))) }
+  static let otherKeys = (1...4).map { SigningKey(seed: Digest(words: 8, 8, 8, UInt64($0))) }
     .sorted { $0.publicKey < $1.publicKey }
   static let notes = TableSchema(
     number: 1, name: "notes",
@@ -35,33 +35,33 @@ enum Place {
   }
 }
 
-/// A state cut into parts, as an honest node serves it.
-struct State {
+/// A state split into parts, as an honest node serves it.
+struct TestSnapshot {
   var manifest: SnapshotManifest
   var parts: [[UInt8]]
 
-  /// A state of so many rows; the seed changes one row of ten.
+  /// Creates a snapshot of `count` rows; the seed affects every tenth row.
   init(
     height: UInt64, rows count: Int, seed: UInt64 = 0, depth: Int? = nil, links linkCount: Int = 2,
     handsOver: Bool = false, textBytes: Int = 300, epoch first: UInt64 = 1
   ) throws {
-    let form = SnapshotRows(Place.tables)
+    let codec = SnapshotRowCodec(TestChain.tables)
     var rows: [(leaf: TrieSummary.Leaf, bytes: [UInt8])] = []
-    var cut = SnapshotCut()
+    var cut = SnapshotPartitioner()
     for number in 0..<count {
       let salt = number % 10 == 0 ? UInt8(truncatingIfNeeded: seed) : 0
       let row =
         number % 3 == 0
         ? Row(
-          Place.marks, [.bytes([UInt8(number & 255), UInt8(number >> 8)]), .integer(Int64(salt))])
+          TestChain.marks, [.bytes([UInt8(number & 255), UInt8(number >> 8)]), .integer(Int64(salt))])
         : Row(
-          Place.notes,
+          TestChain.notes,
           [
             .integer(Int64(number)), .text("o\(number % 7)"),
             number % 4 == 1 ? .null : .bytes(Array(repeating: salt, count: textBytes)),
           ])
-      let bytes = State.bytes(row)
-      let leaf = try form.leaf(of: bytes)
+      let bytes = TestSnapshot.bytes(row)
+      let leaf = try codec.leaf(of: bytes)
       rows.append((leaf, bytes))
       cut.add(leaf.key, byteCount: bytes.count)
     }
@@ -69,17 +69,17 @@ struct State {
     let depth = depth ?? cut.depth
     var groups = Array(repeating: [[UInt8]](), count: 1 << depth)
     for row in rows { groups[row.leaf.key.leadingBits(depth)].append(row.bytes) }
-    parts = groups.map(SnapshotRows.encode)
-    let described = try groups.enumerated().map { index, rows in
+    parts = groups.map(SnapshotRowCodec.encode)
+    let descriptors = try groups.enumerated().map { index, rows in
       SnapshotManifest.Part(
         rowCount: UInt64(rows.count),
-        hash: try form.part(of: rows, index: index, depth: depth).hash)
+        hash: try codec.part(of: rows, index: index, depth: depth).hash)
     }
-    manifest = State.manifest(
-      height: height, parts: described, links: linkCount, handsOver: handsOver, epoch: first)
+    manifest = TestSnapshot.manifest(
+      height: height, parts: descriptors, links: linkCount, handsOver: handsOver, epoch: first)
   }
 
-  /// A row in the form that `Row.digest` hashes, written out once more.
+  /// Encodes a row in the format that `Row.digest` hashes, independently of the production code.
   static func bytes(_ row: Row) -> [UInt8] {
     var writer = WireWriter()
     writer.write(row.table)
@@ -102,12 +102,12 @@ struct State {
 
   static func manifest(
     height: UInt64, parts: [SnapshotManifest.Part], links count: Int, handsOver: Bool,
-    chain: ChainID = Place.chain, epoch begun: UInt64 = 1
+    chain: ChainID = TestChain.chain, epoch firstEpoch: UInt64 = 1
   ) -> SnapshotManifest {
     let lanesRoot = Digest(words: 1, 2, 3, height)
     let rowsRoot = TrieSummary.joined(parts.map(\.triePart)).hash
-    let first = Place.set(Place.keys)
-    let second = Place.set(Place.others)
+    let first = TestChain.set(TestChain.keys)
+    let second = TestChain.set(TestChain.otherKeys)
     func header(_ height: UInt64, after parent: Digest, _ epoch: UInt64, _ last: Bool)
       -> BlockHeader
     {
@@ -120,11 +120,11 @@ struct State {
         executedRoot: last
           ? ExecutionRoot.root(height: height - UInt64(count), rows: rowsRoot, lanes: lanesRoot)
           : .zero,
-        validatorSetHash: (epoch == begun ? first : second).hash)
+        validatorSetHash: (epoch == firstEpoch ? first : second).hash)
     }
-    let block = Block(header: header(height, after: .zero, begun, false), body: BlockBody())
+    let block = Block(header: header(height, after: .zero, firstEpoch, false), body: BlockBody())
     var links: [BlockHeader] = []
-    let epoch = handsOver ? begun + 1 : begun
+    let epoch = handsOver ? firstEpoch + 1 : firstEpoch
     for offset in 1...count {
       links.append(
         header(
@@ -138,14 +138,14 @@ struct State {
       epochs = [
         .init(
           boundary: block.header, validators: second,
-          handover: Place.certificate(statement, Place.keys))
+          handover: TestChain.certificate(statement, TestChain.keys))
       ]
     }
     let statement = Statement(
       kind: .finalize, chain: chain, epoch: epoch, view: last.view, hash: last.hash)
     return SnapshotManifest(
       block: block, lanesRoot: lanesRoot, links: links,
-      certificate: Place.certificate(statement, handsOver ? Place.others : Place.keys),
+      certificate: TestChain.certificate(statement, handsOver ? TestChain.otherKeys : TestChain.keys),
       epochs: epochs, parts: parts)
   }
 }

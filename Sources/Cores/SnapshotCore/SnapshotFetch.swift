@@ -2,9 +2,8 @@ package import CoreKit
 internal import Primitives
 package import Records
 
-/// A request under way, named by a number that is never used twice.
+/// The identifier of a request; never reused.
 package struct SnapshotRequestID: Hashable, Comparable, Sendable {
-  /// The number.
   package let value: UInt64
 
   package static func < (left: SnapshotRequestID, right: SnapshotRequestID) -> Bool {
@@ -17,77 +16,73 @@ package struct SnapshotRequestID: Hashable, Comparable, Sendable {
 ///
 /// ```
 ///  peers ── offer ──► the highest ── manifest ──► checked against genesis ──► parts, in parallel
-///    ▲                    │ a lie: banned              │ a lie: banned           │ a lie: banned
-///    └── again, when nobody serves it any more ◄───────┴─────────────────────────┘
+///    ▲                    │ invalid: ban               │ invalid: ban            │ invalid: ban
+///    └── restart when no peer serves it ────── ◄───────┴─────────────────────────┘
 /// ```
 ///
-/// Peers are asked what they have, and one of those with the highest snapshot for its manifest.
-/// When that leads from the validators of the genesis to a state, every part is asked for once, of
-/// the peer with the fewest requests, and checked as it comes. Validators sign the root over the
-/// rows, not how many parts there are nor how many rows each has; so who sends a part that does not
-/// fit may be right and the manifest wrong: it is asked for no more parts of this manifest, and
-/// banned only when the manifest is its own. A manifest by which nothing has come for a while is
-/// given up, and one of those who have given fewer such is asked next. A part counts when the owner
-/// has stored it, so that a node that starts again asks for the rest only. When nobody has the
-/// snapshot any more another one is begun, and parts that are equal in both are kept.
+/// The node collects offers and requests the manifest from a peer with the highest snapshot. Once
+/// the manifest is verified against the genesis validators, each part is requested once, from the
+/// least loaded peer, and verified on arrival. Validators sign the root over the rows, not the part
+/// or row counts, so a mismatch may be the manifest's fault: the part's sender is suspended for
+/// this manifest, and banned only if it also supplied the manifest. A stalled manifest is
+/// abandoned, and peers with fewer stalls are preferred for the next. A part counts once the owner
+/// has stored it, so a restarted node requests only the rest. If no peer serves the snapshot any
+/// longer, the fetch switches to another and keeps the identical parts.
 ///
-/// After "Snapshots in Tendermint" (ADR 053, 2020) and the parallel bootstrap of CometBFT, with one
-/// difference: parts are subtrees under the root that validators signed, so each is checked by
-/// itself and a liar is known at once, not when all is restored.
+/// Follows "Snapshots in Tendermint" (ADR 053, 2020) and the parallel bootstrap of CometBFT, with
+/// one difference: parts are subtrees under the root that validators signed, so each is verified
+/// independently and a Byzantine peer is detected immediately, not after the full restore.
 ///
 /// Invariants:
-/// - N1: what is stored hashes to what its manifest names, and the manifest was checked.
-/// - N2: at one peer at most `perPeerMax` requests are under way, in all at most `requestsMax`.
-/// - N3: a peer that is banned is asked nothing.
-/// - N4: each part is missing, asked for once, being stored, or stored.
+/// - N1: every stored part matches its hash in a verified manifest.
+/// - N2: at most `perPeerMax` requests are in flight per peer, and `requestsMax` in total.
+/// - N3: no request is sent to a banned peer.
+/// - N4: each part is missing, requested once, being stored, or stored.
 ///
 /// `FetchTests` checks N1 against faulty servers.
 package struct SnapshotFetch: ProtocolCore {
-  /// What happened.
+  /// An input to the fetch.
   package enum Event: Sendable {
-    /// A peer can be asked.
+    /// A peer became reachable.
     case connected(PeerIndex)
-    /// A peer cannot be asked any more; requests at it have failed.
+    /// A peer disconnected, which fails its pending requests.
     case disconnected(PeerIndex)
-    /// A request was answered whole.
-    case answered(SnapshotRequestID, [UInt8])
-    /// A request broke, or was refused.
+    /// A complete response arrived.
+    case responded(SnapshotRequestID, [UInt8])
+    /// A request failed or was rejected.
     case failed(SnapshotRequestID)
     /// A part is durable.
     case stored(part: Int, height: UInt64)
-    /// Time has passed.
+    /// `nextDeadline` has passed.
     case deadline
   }
 
-  /// What the owner is to do, in this order: store, then send.
+  /// The effects that the owner must perform, in this order: store, then send.
   package struct Effects: Sendable {
     /// A request to send.
-    package struct Ask: Sendable {
-      /// Its name.
+    package struct Outgoing: Sendable {
       package let identifier: SnapshotRequestID
-      /// Whom to ask.
       package let peer: PeerIndex
-      /// What to ask.
       package let request: SnapshotRequest
     }
 
-    /// A manifest was checked: to be stored in place of an earlier one. Of what is stored only the
-    /// parts listed belong to it.
-    package var begun: (manifest: SnapshotManifest, kept: [Int])?
-    /// Parts that were checked, to be stored.
+    /// A verified manifest to store in place of any earlier one. Of the stored parts, only `kept`
+    /// belong to it.
+    package var started: (manifest: SnapshotManifest, kept: [Int])?
+    /// Verified parts to store.
     package var store: [(part: Int, height: UInt64, rows: [[UInt8]])] = []
     /// Requests to send.
-    package var asks: [Ask] = []
-    /// Requests whose answers are of no use any more.
+    package var requests: [Outgoing] = []
+    /// Requests whose responses are no longer needed.
     package var cancelled: [SnapshotRequestID] = []
-    /// Peers that lied, and how: they are to be disconnected.
-    package var banned: [(peer: PeerIndex, lie: SnapshotLie)] = []
-    /// Everything is stored.
+    /// Peers to disconnect, with their violations.
+    package var banned: [(peer: PeerIndex, violation: SnapshotViolation)] = []
+    /// Whether all parts are stored.
     package var isComplete = false
 
     package init() {}
 
-    /// Forgets everything.
+    /// Removes all effects.
     package mutating func removeAll() { self = Effects() }
   }
 
@@ -97,24 +92,24 @@ package struct SnapshotFetch: ProtocolCore {
   }
 
   enum PartState: UInt8, Sendable {
-    case missing, asked, storing, stored
+    case missing, requested, storing, stored
   }
 
   struct Peer: Sendable {
     let index: PeerIndex
     var isConnected = false
     var isBanned = false
-    /// The height that it says it has; `nil` when it has not said.
+    /// The snapshot height that the peer offers, if any.
     var offer: UInt64?
-    /// Whether a part that it sent does not fit the manifest at work.
-    var isSetAside = false
-    /// Manifests that it gave and by which nothing came any more.
+    /// Whether the peer sent a part that does not match the current manifest.
+    var isSuspended = false
+    /// The number of the peer's manifests that were abandoned.
     var stalls = 0
     var pending = 0
     var failures = 0
     var notBefore = Instant.origin
-    /// When it was last asked for an offer.
-    var offerAsked: Instant?
+    /// The time of the last offer request.
+    var offerRequestedAt: Instant?
   }
 
   struct Pending: Sendable {
@@ -126,8 +121,7 @@ package struct SnapshotFetch: ProtocolCore {
   let chain: ChainID
   let genesis: ValidatorSet
   let checkpoint: EpochCheckpoint?
-  let form: SnapshotRows
-  /// The bounds.
+  let codec: SnapshotRowCodec
   package let limits: SnapshotLimits
   var phase = Phase.seeking
   var peers: [Peer] = []
@@ -136,22 +130,20 @@ package struct SnapshotFetch: ProtocolCore {
   var states: [PartState] = []
   /// Nothing before this part is missing.
   var firstMissing = 0
-  /// Parts that are being stored, and that are stored.
+  /// The numbers of parts being stored and already stored.
   var storing = 0
   var storedCount = 0
-  /// Who gave the manifest at work; `nil` when an earlier run fetched it.
+  /// The peer that supplied the current manifest; `nil` if an earlier run fetched it.
   var source: PeerIndex?
-  /// When something of it last came.
+  /// The time of the last progress.
   var progressAt: Instant?
-  /// What was stored of a snapshot that nobody serves any more.
+  /// The manifest and stored parts of the last abandoned snapshot.
   var abandoned: (manifest: SnapshotManifest, stored: [Int])?
-  /// When offers came long enough for a choice to be made.
+  /// The time at which to stop collecting offers and choose one.
   var chooseAt: Instant?
-  /// What was counted.
   package internal(set) var counters = SnapshotCounters()
 
-  /// Begins, or goes on with a manifest that an earlier run had checked and stored, and the parts
-  /// of it that were found whole.
+  /// Starts a fetch, or resumes one from an earlier run's verified manifest and intact parts.
   package init(
     chain: ChainID, genesis: ValidatorSet, checkpoint: EpochCheckpoint? = nil,
     tables: [TableSchema], resuming stored: (manifest: SnapshotManifest, parts: [Int])? = nil,
@@ -160,12 +152,12 @@ package struct SnapshotFetch: ProtocolCore {
     self.chain = chain
     self.genesis = genesis
     self.checkpoint = checkpoint
-    form = SnapshotRows(tables)
+    codec = SnapshotRowCodec(tables)
     self.limits = limits
     if let stored { begin(stored.manifest, keeping: stored.parts) }
   }
 
-  /// The manifest at work.
+  /// The manifest of the snapshot being fetched.
   package var manifest: SnapshotManifest? {
     switch phase {
     case .seeking: nil
@@ -173,27 +165,27 @@ package struct SnapshotFetch: ProtocolCore {
     }
   }
 
-  /// Parts that are stored, and parts in all.
+  /// The stored and total part counts.
   package var progress: (stored: Int, all: Int) { (storedCount, states.count) }
 
-  /// Whether all who could be asked have said that they have nothing.
+  /// Whether every usable peer has responded that it has no snapshot.
   package var hasNoOffer: Bool {
     guard case .seeking = phase, requests.count == 0 else { return false }
     let usable = peers.filter { $0.isConnected && !$0.isBanned }
     return !usable.isEmpty
-      && usable.allSatisfy { $0.offerAsked != nil && $0.offer == nil && $0.failures == 0 }
+      && usable.allSatisfy { $0.offerRequestedAt != nil && $0.offer == nil && $0.failures == 0 }
   }
 
-  /// Whether there is no snapshot at work, nor anybody who has said to have one.
-  package var isSeekingInVain: Bool {
+  /// Whether no snapshot is being fetched and no usable peer has offered one.
+  package var lacksSource: Bool {
     guard case .seeking = phase else { return false }
     return !peers.contains { $0.isConnected && !$0.isBanned && $0.offer != nil }
   }
 
-  /// Whether everything is stored.
+  /// Whether all parts are stored.
   package var isComplete: Bool { !states.isEmpty && storedCount == states.count }
 
-  /// Takes one step.
+  /// Handles one event and issues any requests that are due.
   package mutating func handle(
     _ event: consuming Event, at now: Moment, into effects: inout Effects
   ) {
@@ -201,9 +193,9 @@ package struct SnapshotFetch: ProtocolCore {
     switch event {
     case .connected(let peer): connect(peer)
     case .disconnected(let peer): disconnect(peer, at: now.instant)
-    case .answered(let id, let bytes): take(bytes, for: id, at: now.instant, into: &effects)
+    case .responded(let id, let bytes): receive(bytes, for: id, at: now.instant, into: &effects)
     case .failed(let id): fail(id, at: now.instant)
-    case .stored(let part, let height): noteStored(part, height)
+    case .stored(let part, let height): markStored(part, height)
     case .deadline: expire(at: now.instant, into: &effects)
     }
     if isComplete {
@@ -226,10 +218,10 @@ package struct SnapshotFetch: ProtocolCore {
     chooseAt = nil
     source = nil
     progressAt = nil
-    for index in peers.indices { peers[index].isSetAside = false }
+    for index in peers.indices { peers[index].isSuspended = false }
   }
 
-  private mutating func noteStored(_ part: Int, _ height: UInt64) {
+  private mutating func markStored(_ part: Int, _ height: UInt64) {
     guard manifest?.height == height, states.indices.contains(part), states[part] == .storing
     else { return }
     states[part] = .stored
@@ -246,33 +238,32 @@ package struct SnapshotFetch: ProtocolCore {
   }
 }
 
-/// How a peer lied.
-package enum SnapshotLie: Hashable, Sendable {
-  /// What it sent is no answer, or the answer to something else.
+/// A protocol violation for which a peer is banned.
+package enum SnapshotViolation: Hashable, Sendable {
+  /// The response is malformed or does not match the request.
   case garbage
-  /// Its manifest is not to be believed.
+  /// The manifest failed verification.
   case manifest(SnapshotManifest.Fault)
-  /// Its manifest is that of another height than it offered.
+  /// The manifest's height differs from the offered one.
   case otherHeight
-  /// What it sent is not the part.
+  /// A part does not match the peer's own manifest.
   case part(Int)
 }
 
-/// What was counted while a snapshot was fetched.
+/// The statistics of a snapshot fetch.
 package struct SnapshotCounters: Hashable, Sendable {
   /// Requests sent.
   package var requests: UInt64 = 0
-  /// Requests that failed, were refused or took too long.
+  /// Requests that failed, were rejected or timed out.
   package var failures: UInt64 = 0
-  /// Parts that were right.
+  /// Valid parts received.
   package var parts: UInt64 = 0
-  /// Bytes of those.
+  /// Bytes of valid parts.
   package var bytes: UInt64 = 0
-  /// Parts that did not fit the manifest.
-  package var misfits: UInt64 = 0
-  /// Peers that lied.
-  package var liars: UInt64 = 0
-  /// Times another snapshot was begun because the one at work did not come.
+  /// Parts that did not match the manifest.
+  package var invalidParts: UInt64 = 0
+  package var bannedPeers: UInt64 = 0
+  /// Snapshots abandoned for another.
   package var restarts: UInt64 = 0
 
   package init() {}

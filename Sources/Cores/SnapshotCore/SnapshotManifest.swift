@@ -4,23 +4,22 @@ package import Primitives
 package import Records
 package import Wire
 
-/// What a snapshot consists of, and why it is to be believed.
+/// The list of a snapshot's parts, with the proof of its authenticity.
 ///
-/// It is the state after a block at a height for which the header of a later final block vouches.
-/// From the validators of the first epoch, which a node knows from its genesis, handovers lead to
-/// those whose quorum finalized that header or one that follows it; the header names the root; the
-/// parts join to the root.
-/// So a manifest that `check` accepts is as good as having executed everything, and each part is
-/// checked against it as it comes, whoever sends it.
+/// A snapshot is the state after a block, certified by the header of a later final block. Handovers
+/// lead from the genesis validators to the set whose quorum finalized that header or a descendant;
+/// the header contains the state root; the parts hash to that root. A manifest that `check` accepts
+/// is therefore equivalent to executing the chain, and parts from any peer can be verified against
+/// it.
 package struct SnapshotManifest: Hashable, Sendable {
-  /// How validators handed over to the next ones.
+  /// A handover from one validator set to the next.
   package struct EpochLink: Hashable, Sendable {
-    /// The header of the last block of the epoch before. Validators sign its hash, so nothing of it
-    /// has to be believed.
+    /// The last header of the previous epoch. Validators sign its hash, which authenticates all of
+    /// its fields.
     package let boundary: BlockHeader
-    /// Who follows.
+    /// The next validator set.
     package let validators: ValidatorSet
-    /// What a quorum of those before signed.
+    /// The certificate of a quorum of the previous set.
     package let handover: Certificate
 
     package init(boundary: BlockHeader, validators: ValidatorSet, handover: Certificate) {
@@ -30,11 +29,10 @@ package struct SnapshotManifest: Hashable, Sendable {
     }
   }
 
-  /// A part of the rows: those whose keys in the trie begin with its place's bits.
+  /// A subtree of the trie: the rows whose keys start with the bits of the part's index.
   package struct Part: Hashable, Sendable {
-    /// How many rows it has.
     package let rowCount: UInt64
-    /// The hash they amount to; zero for none.
+    /// The subtree's hash; zero if it is empty.
     package let hash: Digest
 
     package init(rowCount: UInt64, hash: Digest) {
@@ -42,7 +40,7 @@ package struct SnapshotManifest: Hashable, Sendable {
       self.hash = hash
     }
 
-    /// What it amounts to in the trie.
+    /// The subtree's root node.
     package var triePart: TrieSummary {
       switch rowCount {
       case 0: .empty
@@ -53,21 +51,21 @@ package struct SnapshotManifest: Hashable, Sendable {
     }
   }
 
-  /// The last block that is executed in the state.
+  /// The last block executed in the snapshot.
   package let block: Block
   /// The root over the heads of the lanes.
   package let lanesRoot: Digest
-  /// The headers of the blocks that follow, of which one vouches for the state, up to one that a
-  /// quorum finalized by itself.
+  /// The subsequent headers, up to one that a quorum finalized directly. One of them certifies the
+  /// state.
   package let links: [BlockHeader]
   /// A quorum's `finalize` for the last of them.
   package let certificate: Certificate
-  /// The handovers from the first epoch to that of the certificate, as many as `form` has.
+  /// The handovers from the first epoch to the certificate's, as selected by `form`.
   package let epochs: [EpochLink]
-  /// Which those are: all in version 1, in version 2 those in which the validators change and the
-  /// latest few.
+  /// The selection of handovers: all in version 1; in version 2, those that change the validators
+  /// and the latest few.
   package let form: HandoverLinks
-  /// The parts, a power of two of them, in the order of their bits.
+  /// The parts in key prefix order; their count is a power of two.
   package let parts: [Part]
 
   package init(
@@ -85,41 +83,40 @@ package struct SnapshotManifest: Hashable, Sendable {
 
   /// The height of the state.
   package var height: UInt64 { block.header.height }
-  /// The bits by which rows are spread over parts.
+  /// The number of key bits that partition rows into parts.
   package var depth: Int { parts.count.trailingZeroBitCount }
-  /// Rows in all.
+  /// The total number of rows.
   package var rowCount: UInt64 { parts.reduce(0) { $0 &+ $1.rowCount } }
   /// The root over the rows.
   package var rowsRoot: Digest { TrieSummary.joined(parts.map(\.triePart)).hash }
 }
 
-// MARK: - Checking
+// MARK: - Verification
 
 extension SnapshotManifest {
-  /// Why a manifest is not to be believed: who sent it lies, or serves another chain.
+  /// A verification failure: the sender is Byzantine or serves another chain.
   package enum Fault: Error, Hashable, Sendable {
-    /// It is of another chain.
+    /// The manifest belongs to another chain.
     case foreign
-    /// Its blocks do not follow each other.
+    /// The headers do not form a chain.
     case unlinked
-    /// No header vouches for the parts.
+    /// No header certifies the parts.
     case unvouched
-    /// A handover is not that of the epoch before, or not signed by a quorum of it.
+    /// A handover does not match the previous epoch, or lacks its quorum's signatures.
     case handover(epoch: UInt64)
     /// The last header is not signed by a quorum.
     case unsigned
-    /// An epoch has other validators than the checkpoint names.
+    /// An epoch's validators differ from the checkpoint's.
     case checkpoint(epoch: UInt64)
   }
 
-  /// Checks everything that can be without the parts' rows. O(parts) hashes, a quorum's signatures
-  /// per epoch.
+  /// Verifies everything except the parts' rows. O(parts) hashes, a quorum's signatures per epoch.
   ///
   /// - Parameters:
   ///   - chain: the chain.
   ///   - genesis: the validators of epoch 1.
-  ///   - checkpoint: the validators of a later epoch, where they are known.
-  /// - Returns: what is wrong; `nil` when it is to be believed.
+  ///   - checkpoint: the validators of a later epoch, if known.
+  /// - Returns: the fault, or `nil` if the manifest is valid.
   package func check(
     chain: ChainID, genesis: ValidatorSet, checkpoint: EpochCheckpoint? = nil
   ) -> Fault? {
@@ -133,8 +130,8 @@ extension SnapshotManifest {
       parent = header
     }
     let root = ExecutionRoot.root(height: height, rows: rowsRoot, lanes: lanesRoot)
-    let isVouched = links.contains { $0.executedHeight == height && $0.executedRoot == root }
-    guard block.isConsistent, isVouched else { return .unvouched }
+    let isCertified = links.contains { $0.executedHeight == height && $0.executedRoot == root }
+    guard block.isConsistent, isCertified else { return .unvouched }
     var validators = genesis
     var epoch: UInt64 = 1
     var atCheckpoint = genesis
@@ -166,15 +163,15 @@ extension SnapshotManifest {
     return nil
   }
 
-  /// The rows of part `index`, each with its leaf, when `bytes` are that part; `nil` when they are
-  /// not, whatever they are.
+  /// Verifies untrusted `bytes` as part `index` and returns its rows with their leaves; `nil` if
+  /// they are invalid.
   package func leaves(
-    _ bytes: [UInt8], of index: Int, _ form: SnapshotRows
+    _ bytes: [UInt8], of index: Int, _ codec: SnapshotRowCodec
   ) -> [(row: [UInt8], leaf: TrieSummary.Leaf)]? {
     do throws(WireError) {
-      let rows = try SnapshotRows.decode(bytes)
+      let rows = try SnapshotRowCodec.decode(bytes)
       guard UInt64(rows.count) == parts[index].rowCount else { return nil }
-      let leaves = try form.leaves(of: rows, index: index, depth: depth)
+      let leaves = try codec.leaves(of: rows, index: index, depth: depth)
       guard TrieSummary(of: leaves[...], below: depth) == parts[index].triePart else { return nil }
       return Array(zip(rows, leaves))
     } catch {
@@ -182,13 +179,13 @@ extension SnapshotManifest {
     }
   }
 
-  /// The rows of part `index` when `bytes` are that part.
-  package func rows(_ bytes: [UInt8], of index: Int, _ form: SnapshotRows) -> [[UInt8]]? {
-    leaves(bytes, of: index, form)?.map(\.row)
+  /// Verifies `bytes` as part `index` and returns its rows; `nil` if they are invalid.
+  package func rows(_ bytes: [UInt8], of index: Int, _ codec: SnapshotRowCodec) -> [[UInt8]]? {
+    leaves(bytes, of: index, codec)?.map(\.row)
   }
 }
 
-// MARK: - Wire form
+// MARK: - Wire format
 
 extension SnapshotManifest: WireCodable {
   package func encode(into writer: inout WireWriter) {

@@ -1,8 +1,8 @@
 package import Wire
 
-/// What a node that joins asks of a peer, one request per stream.
+/// A state sync request from a joining node, one per stream.
 package enum SnapshotRequest: Hashable, Sendable {
-  /// Which snapshot do you have?
+  /// The height of the peer's snapshot.
   case offer
   /// The manifest of the snapshot at a height.
   case manifest(height: UInt64)
@@ -13,18 +13,18 @@ package enum SnapshotRequest: Hashable, Sendable {
   package static let encodedBytesMax = 32
 }
 
-/// What a peer answers.
-package enum SnapshotAnswer: Hashable, Sendable {
-  /// It has no such snapshot, or none.
-  case nothing
-  /// It has the snapshot at this height.
+/// The response to a `SnapshotRequest`.
+package enum SnapshotResponse: Hashable, Sendable {
+  /// The peer has no snapshot, or not the requested one.
+  case notFound
+  /// The peer has a snapshot at this height.
   case offer(height: UInt64)
-  /// A manifest in its wire form.
+  /// An encoded manifest.
   case manifest([UInt8])
-  /// A part in its wire form.
+  /// An encoded part.
   case part([UInt8])
 
-  /// The longest encoded answer, in bytes.
+  /// The longest encoded response, in bytes.
   package static let encodedBytesMax = SnapshotLimits.manifestBytesMax + 16
 }
 
@@ -58,10 +58,10 @@ extension SnapshotRequest: WireCodable {
   }
 }
 
-extension SnapshotAnswer: WireCodable {
+extension SnapshotResponse: WireCodable {
   package func encode(into writer: inout WireWriter) {
     switch self {
-    case .nothing: writer.write(UInt8(0))
+    case .notFound: writer.write(UInt8(0))
     case .offer(let height):
       writer.write(UInt8(1))
       writer.writeVariable(height)
@@ -77,7 +77,7 @@ extension SnapshotAnswer: WireCodable {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let tag = try cursor.readUInt8(span)
     switch tag {
-    case 0: self = .nothing
+    case 0: self = .notFound
     case 1: self = .offer(height: try cursor.readVariable(span))
     case 2:
       self = .manifest(try cursor.readBytes(span, limit: SnapshotLimits.manifestBytesMax))

@@ -28,7 +28,7 @@ package struct ArchiveCheck {
   /// Whether the heads are those that the manifest names, or there is none.
   private var hasHeads = true
   private var report: ArchiveReport?
-  private let form = SnapshotRows(Ledger.schemas)
+  private let form = SnapshotRowCodec(Ledger.schemas)
 
   /// Begins a check. Nothing but `trust` is trusted; without it the first genesis that comes is,
   /// and `ArchiveReport.cluster` says which one that was.

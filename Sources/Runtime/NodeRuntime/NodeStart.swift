@@ -129,7 +129,7 @@ enum NodeStart {
       identitySeed: configuration.nodeKey.signingKey.seed.bytes, bindAddresses: addresses,
       jitterSeed: seed)
     // The largest response is the manifest of a snapshot; a swarm bounds its pulls itself.
-    quic.responseBytesMax = SnapshotAnswer.encodedBytesMax + 4_096
+    quic.responseBytesMax = SnapshotResponse.encodedBytesMax + 4_096
     quic.frameBytesMax = max(
       quic.frameBytesMax, FinalityMessage.bytesMax + 1, RequestForwarder.bytesMax + 16)
     quic.requestsMax = PeerCalls.callsMax + 64

@@ -96,7 +96,7 @@ final class SnapshotClient: VisitingDelegate {
 
   private func carryOut(_ effects: SnapshotFetch.Effects) {
     for request in requests.remove(effects.cancelled) { transport?.cancel(request) }
-    for ask in effects.asks {
+    for ask in effects.requests {
       if let id = connections[Int(ask.peer.value)].id,
         case .sent(let request) = transport?.request(ask.frame, to: id)
       {
@@ -110,7 +110,7 @@ final class SnapshotClient: VisitingDelegate {
       let peer = connections[Int(ban.peer.value)]
       logger.log(
         .warning, "a peer sent an invalid snapshot",
-        ["peer": peer.key.description, "how": "\(ban.lie)"])
+        ["peer": peer.key.description, "how": "\(ban.violation)"])
       if let id = peer.id { transport?.disconnect(id) }
     }
   }

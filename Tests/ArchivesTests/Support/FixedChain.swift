@@ -152,7 +152,7 @@ struct FixedChain {
   /// The state after block 4 in four parts, and what vouches for it.
   func snapshotRecords() throws -> [ArchiveRecord] {
     let depth = 2
-    let form = SnapshotRows(Ledger.schemas)
+    let form = SnapshotRowCodec(Ledger.schemas)
     var groups = Array(repeating: [[UInt8]](), count: 1 << depth)
     // They are in the order of their places in the tree.
     for row in snapshot.rows {
@@ -174,7 +174,7 @@ struct FixedChain {
       ], parts: parts)
     return [.manifest(manifest)]
       + groups.enumerated().filter { !$0.element.isEmpty }.map { index, rows in
-        .part(index: index, rows: SnapshotRows.encode(rows))
+        .part(index: index, rows: SnapshotRowCodec.encode(rows))
       }
   }
 

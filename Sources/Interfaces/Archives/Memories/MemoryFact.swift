@@ -29,7 +29,7 @@ extension ArchiveRecord {
   /// The operations about memories in the rows of a part, or in the bundles of a block.
   func memoryFacts() throws -> [MemoryFact] {
     switch self {
-    case .part(_, let rows): try SnapshotRows.decode(rows).compactMap(ArchiveRecord.fact)
+    case .part(_, let rows): try SnapshotRowCodec.decode(rows).compactMap(ArchiveRecord.fact)
     case .block(_, let bundles): bundles.flatMap(ArchiveRecord.facts)
     case .genesis, .control, .manifest, .handover, .key, .text, .other: []
     }

@@ -189,17 +189,17 @@ package struct BootstrapBenchmark {
       fetch.handle(
         event, at: Moment(instant: .origin, wallMilliseconds: 0), into: &effects)
       for entry in effects.store {
-        try parts.append(entry.part, SnapshotRows.encode(entry.rows))
+        try parts.append(entry.part, SnapshotRowCodec.encode(entry.rows))
         events.append(.stored(part: entry.part, height: entry.height))
       }
-      for ask in effects.asks {
-        let answer: SnapshotAnswer =
+      for ask in effects.requests {
+        let answer: SnapshotResponse =
           switch ask.request {
           case .offer: .offer(height: height)
           case .manifest: .manifest(bytes)
           case .part(_, let index): .part(try served.part(Int(index)))
           }
-        events.append(.answered(ask.identifier, answer.encoded))
+        events.append(.responded(ask.identifier, answer.encoded))
       }
       effects.removeAll()
     }

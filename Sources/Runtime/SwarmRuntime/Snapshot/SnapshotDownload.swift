@@ -59,9 +59,9 @@ package final class SnapshotDownload {
     if !hasBegun { (hasBegun, offerDeadline) = (true, now + SnapshotDownload.offerTimeout) }
     var effects = SnapshotFetch.Effects()
     fetch.handle(event, at: Moment(instant: now, wallMilliseconds: 0), into: &effects)
-    if let begun = effects.begun { try begin(begun.manifest, keeping: begun.kept) }
+    if let begun = effects.started { try begin(begun.manifest, keeping: begun.kept) }
     for entry in effects.store {
-      try parts?.append(entry.part, SnapshotRows.encode(entry.rows))
+      try parts?.append(entry.part, SnapshotRowCodec.encode(entry.rows))
       setup.logger.report(.advanced)
     }
     network(effects)
@@ -72,7 +72,7 @@ package final class SnapshotDownload {
     }
     var isInVain = false
     if let offerDeadline, offerDeadline <= now {
-      (isInVain, self.offerDeadline) = (fetch.isSeekingInVain, nil)
+      (isInVain, self.offerDeadline) = (fetch.lacksSource, nil)
     }
     if isInVain, isNeeded {
       setup.logger.tell(
@@ -117,7 +117,7 @@ package final class SnapshotDownload {
       .info, "joined by a snapshot",
       [
         "height": "\(manifest.height)", "rows": "\(manifest.rowCount)",
-        "bytes": "\(client.fetch.counters.bytes)", "liars": "\(client.fetch.counters.liars)",
+        "bytes": "\(client.fetch.counters.bytes)", "liars": "\(client.fetch.counters.bannedPeers)",
       ])
     outcome.height = manifest.height
     return outcome
@@ -152,7 +152,7 @@ package final class SnapshotDownload {
     else { return }
     if Files.exists(partsPath) { try StoredFile.rewrite(partsPath) }
     let file = try SnapshotFile(path: partsPath, isNew: false)
-    let form = SnapshotRows(Ledger.schemas)
+    let form = SnapshotRowCodec(Ledger.schemas)
     let whole = file.indexes.filter { index in
       guard stored.parts.indices.contains(index), let bytes = file.part(index) else { return false }
       return stored.rows(bytes, of: index, form) != nil

@@ -116,7 +116,7 @@ enum SnapshotExport {
   /// that changed since an `earlier` snapshot, or all; returns their number. `texts` completes
   /// abridged rows.
   ///
-  /// Throws `LedgerDamage` if the rows are not those of the tree, and `GivenUp` once it
+  /// Throws `LedgerCorruption` if the rows are not those of the tree, and `Cancelled` once it
   /// `isGivenUp`.
   @discardableResult static func write(
     _ source: Source, _ proof: SnapshotProof, to directory: String,
@@ -130,7 +130,7 @@ enum SnapshotExport {
         try layer.add(texts?.complete(row) ?? row, at: Ledger.trieKey(of: row))
       }
     }
-    var cut = SnapshotCut()
+    var cut = SnapshotPartitioner()
     var counts = [UInt64](repeating: 0, count: 1 << SnapshotLimits.depthMax)
     let mismatch = LedgerDamage(
       finding: "the rows of height \(source.height) do not match their root")

@@ -74,7 +74,7 @@ enum SnapshotInstall {
   static func rows(
     _ bytes: [UInt8], of index: Int, _ manifest: SnapshotManifest
   ) throws -> [(row: Row, key: Digest)] {
-    guard let entries = manifest.leaves(bytes, of: index, SnapshotRows(Ledger.schemas)) else {
+    guard let entries = manifest.leaves(bytes, of: index, SnapshotRowCodec(Ledger.schemas)) else {
       throw SnapshotError.part(index)
     }
     return try entries.map { encoded, leaf in

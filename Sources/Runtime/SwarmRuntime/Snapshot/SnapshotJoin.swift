@@ -21,13 +21,13 @@ extension SnapshotJoin: MetricSource {
     "swarmoracle_snapshot_fetched_bytes_total": Metric(
       "Size of the snapshot parts fetched during startup.", \.counters.bytes),
     "swarmoracle_snapshot_parts_refused_total": Metric(
-      "Snapshot parts fetched during startup that did not match their manifest.", \.counters.misfits
+      "Snapshot parts fetched during startup that did not match their manifest.", \.counters.invalidParts
     ),
     "swarmoracle_snapshot_requests_failed_total": Metric(
       "Snapshot requests during startup that failed, timed out or found nothing.",
       \.counters.failures),
     "swarmoracle_snapshot_liars_total": Metric(
-      "Peers banned during startup for sending invalid snapshot data.", \.counters.liars),
+      "Peers banned during startup for sending invalid snapshot data.", \.counters.bannedPeers),
     "swarmoracle_snapshot_restarts_total": Metric(
       "Times the download switched to another snapshot during startup.", \.counters.restarts),
   ]

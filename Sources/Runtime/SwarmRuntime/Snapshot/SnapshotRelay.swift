@@ -30,12 +30,12 @@ package struct SnapshotRequests {
   /// Returns the event for the end of a response; `nil` when the request is not one of these.
   package mutating func end(_ request: RequestID, _ how: ResponseEnd) -> SnapshotFetch.Event? {
     guard let (id, bytes) = pending.removeValue(forKey: request) else { return nil }
-    if case .complete = how { return .answered(id, bytes) }
+    if case .complete = how { return .responded(id, bytes) }
     return .failed(id)
   }
 }
 
-extension SnapshotFetch.Effects.Ask {
+extension SnapshotFetch.Effects.Outgoing {
   /// The request as it is sent.
   package var frame: [UInt8] { [RequestKind.snapshot.rawValue] + request.encoded }
 }

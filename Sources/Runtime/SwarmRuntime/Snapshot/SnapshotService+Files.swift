@@ -129,19 +129,19 @@ extension SnapshotService {
   var statistics: SnapshotStatistics { state.withLock { $0.statistics } }
 
   /// Answers a request.
-  func answer(_ request: SnapshotRequest) -> SnapshotAnswer {
+  func answer(_ request: SnapshotRequest) -> SnapshotResponse {
     func served(_ height: UInt64) -> StoredSnapshot? {
       state.withLock { $0.served.first { $0.height == height }?.files }
     }
-    let answer: SnapshotAnswer? =
+    let answer: SnapshotResponse? =
       switch request {
       case .offer: newest.map { .offer(height: $0) }
       case .manifest(let height): served(height).map { .manifest($0.manifestBytes) }
       case .part(let height, let index):
         served(height).flatMap { part(Int(index), of: $0) }.map { .part($0) }
       }
-    state.withLock { $0.statistics.note(answer ?? .nothing) }
-    return answer ?? .nothing
+    state.withLock { $0.statistics.note(answer ?? .notFound) }
+    return answer ?? .notFound
   }
 
   /// Reads the newest snapshot part by part while it may `proceed`, since later ones inherit its

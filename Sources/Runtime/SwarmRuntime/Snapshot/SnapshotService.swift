@@ -113,7 +113,7 @@ final class SnapshotService: Sendable {
     fileprivate var chosen: SnapshotExport.Source?
     /// The height below which the next moments may become one.
     fileprivate var end: UInt64 = 0
-    fileprivate var rhythm = SnapshotRhythm()
+    fileprivate var rhythm = SnapshotCadence()
 
     /// The height whose root a snapshot waits to have certified.
     var uncertified: UInt64? { moments.first?.height }
@@ -183,7 +183,7 @@ final class SnapshotService: Sendable {
       return state.hasFailed || state.isCorrupt
     }
     // What is held still was not vouched for either.
-    if hasFailed || !candidates.moments.isEmpty { candidates.rhythm = SnapshotRhythm() }
+    if hasFailed || !candidates.moments.isEmpty { candidates.rhythm = SnapshotCadence() }
     candidates.moments = []
     let isDue = candidates.rhythm.isDue(
       height / interval, rows: UInt64(ledger.rowCount), operations: ledger.operationCount)

@@ -34,9 +34,9 @@ struct SnapshotStatistics: Hashable, Sendable {
   }
 
   /// Counts an answer.
-  mutating func note(_ answer: SnapshotAnswer) {
+  mutating func note(_ answer: SnapshotResponse) {
     switch answer {
-    case .nothing: nothings += 1
+    case .notFound: nothings += 1
     case .offer: break
     case .manifest(let manifest):
       manifests += 1

@@ -7,7 +7,7 @@ internal import Wire
 /// A snapshot on this node's disk: layers that it wrote, or the parts as a peer or an earlier
 /// release had them.
 struct StoredSnapshot: Sendable {
-  private static let form = SnapshotRows(Ledger.schemas)
+  private static let form = SnapshotRowCodec(Ledger.schemas)
 
   let manifest: SnapshotManifest
   let manifestBytes: [UInt8]
@@ -35,7 +35,7 @@ struct StoredSnapshot: Sendable {
     // Whatever is wrong with the layers, the part is corrupt.
     let bytes =
       parts?.part(index)
-      ?? (try? layers.rows(under: index, depth: manifest.depth)).map(SnapshotRows.encode)
+      ?? (try? layers.rows(under: index, depth: manifest.depth)).map(SnapshotRowCodec.encode)
     guard let bytes, manifest.leaves(bytes, of: index, StoredSnapshot.form) != nil else {
       throw .part(index)
     }

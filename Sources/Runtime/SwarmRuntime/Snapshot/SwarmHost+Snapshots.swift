@@ -29,7 +29,7 @@ extension SwarmHost {
   /// Performs what a download for the closed swarm asks of the network.
   func carryOut(_ effects: SnapshotFetch.Effects) {
     for request in snapshotRequests.remove(effects.cancelled) { links.cancel(request) }
-    for ask in effects.asks {
+    for ask in effects.requests {
       if let request = links.request(ask.frame, of: ask.peer) {
         snapshotRequests.add(request, for: ask.identifier)
       } else {
@@ -37,7 +37,7 @@ extension SwarmHost {
       }
     }
     for ban in effects.banned {
-      links.drop(ban.peer, "a peer sent an invalid snapshot", "\(ban.lie)")
+      links.drop(ban.peer, "a peer sent an invalid snapshot", "\(ban.violation)")
     }
   }
 

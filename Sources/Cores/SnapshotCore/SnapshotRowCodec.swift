@@ -4,30 +4,29 @@ package import Primitives
 package import Records
 package import Wire
 
-/// The form of rows in a snapshot: what `Row.digest` hashes, so that a row is checked as it comes.
+/// The codec of snapshot rows. It uses the bytes that `Row.digest` hashes, so rows can be verified
+/// on arrival.
 ///
-/// Whoever cuts a state into parts and whoever checks one need no more than how many columns of
-/// each table are its key.
-package struct SnapshotRows: Sendable {
-  /// Per table the count of its key columns.
+/// Partitioning and verification need only each table's key column count.
+package struct SnapshotRowCodec: Sendable {
+  /// The key column count of each table.
   private let keyColumns: SortedMap<UInt16, Int>
 
-  /// Knows these tables.
   package init(_ tables: [TableSchema]) {
     var counts = SortedMap<UInt16, Int>()
     for table in tables { counts[table.number] = table.keyColumnCount }
     keyColumns = counts
   }
 
-  /// The leaf of a row with these bytes.
+  /// Returns the trie leaf of an encoded row.
   package func leaf(of row: [UInt8]) throws(WireError) -> TrieSummary.Leaf {
     var cursor = WireCursor()
     let key = try key(of: row, at: &cursor)
-    while cursor.offset < row.count { try SnapshotRows.skip(row.span.bytes, at: &cursor) }
+    while cursor.offset < row.count { try SnapshotRowCodec.skip(row.span.bytes, at: &cursor) }
     return TrieSummary.Leaf(key: key, value: Blake2b.hash(row, .row))
   }
 
-  /// The key in the trie of a row with these bytes; what follows its key columns is not looked at.
+  /// Returns the trie key of an encoded row, reading only its key columns.
   package func key(of row: [UInt8]) throws(WireError) -> Digest {
     var cursor = WireCursor()
     return try key(of: row, at: &cursor)
@@ -37,7 +36,7 @@ package struct SnapshotRows: Sendable {
     let span = row.span.bytes
     let table = try cursor.readUInt16(span)
     guard let count = keyColumns[table] else { throw .invalid("a row of an unknown table") }
-    for _ in 0..<count { try SnapshotRows.skip(span, at: &cursor) }
+    for _ in 0..<count { try SnapshotRowCodec.skip(span, at: &cursor) }
     return Blake2b.hash(first: cursor.offset, of: row, .trieKey)
   }
 
@@ -59,8 +58,7 @@ package struct SnapshotRows: Sendable {
 
   // MARK: Parts
 
-  /// The rows of a part in its wire form: count, then each with its length, in ascending order of
-  /// their keys in the trie.
+  /// Encodes a part: the row count, then each row with its length, ascending by trie key.
   package static func encode(_ rows: [[UInt8]]) -> [UInt8] {
     var writer = WireWriter(capacity: rows.reduce(9) { $0 + $1.count + 3 })
     writer.writeVariable(UInt64(rows.count))
@@ -68,7 +66,7 @@ package struct SnapshotRows: Sendable {
     return writer.bytes
   }
 
-  /// The rows of a part.
+  /// Decodes the rows of a part.
   package static func decode(_ part: [UInt8]) throws(WireError) -> [[UInt8]] {
     guard part.count <= SnapshotLimits.partBytesMax else { throw .overLimit }
     let span = part.span.bytes
@@ -81,8 +79,8 @@ package struct SnapshotRows: Sendable {
     return rows
   }
 
-  /// The leaves of a part's rows when they are those of place `index` among 2 to the power of
-  /// `depth`; throws what is wrong with their form, order or place.
+  /// Returns the leaves of part `index` of 2^`depth`. Throws if a row is malformed, out of order or
+  /// belongs to another part.
   package func leaves(
     of rows: [[UInt8]], index: Int, depth: Int
   ) throws(WireError) -> [TrieSummary.Leaf] {
@@ -97,7 +95,7 @@ package struct SnapshotRows: Sendable {
     return leaves
   }
 
-  /// What the rows of such a part amount to.
+  /// Returns the subtree root of a part's rows; throws as `leaves` does.
   package func part(
     of rows: [[UInt8]], index: Int, depth: Int
   ) throws(WireError) -> TrieSummary {
@@ -105,24 +103,23 @@ package struct SnapshotRows: Sendable {
   }
 }
 
-/// How a state is cut into parts.
-package struct SnapshotCut: Sendable {
-  /// Bytes of rows, as parts hold them, by the leading `SnapshotLimits.depthMax` bits of their
-  /// keys.
+/// A histogram of row sizes that determines how a state is split into parts.
+package struct SnapshotPartitioner: Sendable {
+  /// Encoded row bytes, by the leading `SnapshotLimits.depthMax` bits of the key.
   private var bytes: [Int]
 
   package init() {
     bytes = Array(repeating: 0, count: 1 << SnapshotLimits.depthMax)
   }
 
-  /// Takes note of a row by its key in the trie.
+  /// Records a row's size under its trie key.
   package mutating func add(_ key: Digest, byteCount: Int) {
     bytes[key.leadingBits(SnapshotLimits.depthMax)] +=
       byteCount + WireWriter.byteCount(ofVariable: UInt64(byteCount))
   }
 
-  /// The fewest bits that leave no part with more than the target; a function of the rows alone, so
-  /// that all nodes cut alike.
+  /// The smallest depth at which no part exceeds the target size. It depends only on the rows, so
+  /// all nodes partition identically.
   package var depth: Int {
     var level = bytes
     var depth = SnapshotLimits.depthMax
