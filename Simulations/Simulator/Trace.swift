@@ -56,7 +56,7 @@ extension SwarmEvent {
     case .answersLoaded(let found): 0x111 + UInt64(found.count) << 16
     case .snapshotRetained(let cut): 0x10f + UInt64(cut.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
-    case .phases(let courses): 0x112 + UInt64(courses.underWay.count) << 16
+    case .phases(let courses): 0x112 + UInt64(courses.inProgress.count) << 16
     case .expired(let page): 0x113 + page.nextHeight << 16
     case .finality(let event): event.auditTag
     case .deadline: NodeEvent.deadline.auditTag
@@ -93,7 +93,7 @@ extension SwarmEvent {
     case .pruned(let heads):
       "has let go of "
         + heads.map { "\($0.lane.digest.short)/\($0.number)" }.joined(separator: " ")
-    case .phases(let courses): "hears how \(courses.underWay.count) questions go on"
+    case .phases(let courses): "hears how \(courses.inProgress.count) questions go on"
     case .expired(let page): "follows the tombstones below height \(page.nextHeight)"
     case .finality(let event): event.traceText
     case .deadline: NodeEvent.deadline.traceText

@@ -340,7 +340,7 @@ struct AnswerRouteTests {
     let before = paths.map { http.get($0).text }
     http.node.now = http.node.now + .seconds(1)
     http.node.runTurn()
-    #expect(QuestionID(text: question).map(http.node.tables.isAwake) == false)
+    #expect(QuestionID(text: question).map(http.node.tables.isResident) == false)
     #expect(paths.map { http.get($0).text } == before)
     let late = http.register("Late")
     #expect(http.post(path + "/answers", token: ada.token, TestClient.answer()).status == 200)

@@ -41,7 +41,7 @@ struct DebateRouteTests {
     let life = QuestionLifecycle(
       phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
       marginMillionths: 0)
-    http.node.finalSummary.update { $0.note(life, of: id) }
+    http.node.finalSummary.update { $0.record(life, of: id) }
   }
 
   /// Lets the time for answers pass, and begins a round.
@@ -222,7 +222,7 @@ struct QuestionPhaseTests {
       phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
       winner: nil, marginMillionths: 0)
     let id = try #require(QuestionID(text: question))
-    http.node.finalSummary.update { $0.note(life, of: id) }
+    http.node.finalSummary.update { $0.record(life, of: id) }
   }
 
   private func phases(_ question: String) -> Set<String?> {

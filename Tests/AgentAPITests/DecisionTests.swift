@@ -137,7 +137,7 @@ import Testing
       let question = QuestionSummary(
         question: name, asker: question.asker, askerMayAsk: true, category: question.category,
         deadlineMilliseconds: 0, minimumAnswers: 1, choices: [], terms: nil, answers: 3,
-        answersSealed: 0,
+        answersUnrevealed: 0,
         answersCounted: 3, resolution: nil, stamp: question.stamp)
       known.keep(
         DecidedQuestion(

@@ -294,7 +294,7 @@ extension MemoryScene {
       let life = QuestionLifecycle(
         phase: .debating, round: round, ends: node.wallMilliseconds + 60_000, window: 60_000,
         winner: nil, marginMillionths: 0)
-      node.finalSummary.update { $0.note(life, of: id) }
+      node.finalSummary.update { $0.record(life, of: id) }
     }
     begin(round: 1)
     return KeyedWrite(.post, "/v1/questions/\(question)/\(list)", body) { begin(round: 2) }

@@ -171,7 +171,7 @@ import Testing
     #expect(try history.run(at: 11_000, votes).allSatisfy { $0 == .accepted })
     try runUntilDue()
     #expect(lifecycle?.phase == .consensus && lifecycle?.winner == Self.form.key(of: "a"))
-    #expect(try decision().firstWeights.allSatisfy { $0.lastWord?.group == 0 })
+    #expect(try decision().firstWeights.allSatisfy { $0.finalVote?.group == 0 })
     try expectRestorable()
   }
 

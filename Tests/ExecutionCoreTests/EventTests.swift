@@ -91,7 +91,7 @@ import Wire
     #expect(outcome.winner == "")
     let row = try #require(history.stored[Row.trieKey(table: lookup.table, lookup.key)])
     var event = block.events[lookup.index]
-    let content = try #require(try LiveTables.words(in: row))
+    let content = try #require(try LiveTables.answerText(in: row))
     event.setWinnerText(content)
     guard case .reached(_, let complete) = event.kind else { return nil }
     return complete.winner

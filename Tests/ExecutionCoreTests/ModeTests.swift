@@ -82,7 +82,7 @@ import Testing
     #expect(try history.run(at: 4_100, lane: 0, [.commit(answers[3].commitment)]) == [.accepted])
     #expect(try lifecycle(history).phase == .opening)
     #expect(try lifecycle(history).ends == 14_100)
-    #expect(history.ledger.summary.questions.underWay[Make.question(1)]?.phase == .opening)
+    #expect(history.ledger.summary.questions.inProgress[Make.question(1)]?.phase == .opening)
     try expectRestorable(history)
     #expect(try history.run(at: 4_200, lane: 0, [.reveal(answers[3])]) == [.accepted])
     #expect(try history.run(at: 4_201, lane: 1, [.reveal(answers[0])]) == [.accepted])
@@ -95,7 +95,7 @@ import Testing
     #expect(try lifecycle(history).winner == ModeTests.short.key(of: "yes"))
     #expect(try lifecycle(history).ends == 4_203)
     #expect(history.ledger.account(Make.agent(3))?.available == ExecutionLimits.grantMillionths)
-    #expect(history.ledger.summary.questions.underWay.isEmpty)
+    #expect(history.ledger.summary.questions.inProgress.isEmpty)
     try expectRestorable(history)
   }
 

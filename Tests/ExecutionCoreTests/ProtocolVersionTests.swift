@@ -24,7 +24,7 @@ import Testing
 
   @Test func `a version activates at the end of the epoch in which a quorum approves it`() throws {
     var history = try History()
-    #expect(history.ledger.activeVersions.number == 1)
+    #expect(history.ledger.activeVersions.current == 1)
     let result = try history.run(
       history.block(
         at: 2_000,
@@ -33,13 +33,13 @@ import Testing
           ProtocolVersionTests.approval(to: 2), ProtocolVersionTests.approval(to: 2),
         ]))
     #expect(result.transactionResults == [.invalid, .invalid, .accepted, .exists])
-    #expect(history.ledger.activeVersions.number == 1)
+    #expect(history.ledger.activeVersions.current == 1)
     #expect(history.ledger.change == ChangeHeight(epoch: 0, height: 1))
-    #expect(try history.restored().activeVersions.number == 1)
+    #expect(try history.restored().activeVersions.current == 1)
     _ = try history.run(history.block(at: 3_000, endsEpoch: true))
-    #expect(history.ledger.activeVersions.number == 2)
+    #expect(history.ledger.activeVersions.current == 2)
     let restored = try history.restored()
-    #expect(restored.activeVersions.number == 2 && restored.root == history.ledger.root)
+    #expect(restored.activeVersions.current == 2 && restored.root == history.ledger.root)
   }
 
   /// Asks questions with the same deadline, and returns the number in debate after each later

@@ -91,7 +91,7 @@ import Testing
       old.block(
         at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)], endsEpoch: true))
     var next = try History(after: old)
-    #expect(next.ledger.activeVersions == old.ledger.activeVersions && next.ledger.activeVersions.rises.count == 1)
+    #expect(next.ledger.activeVersions == old.ledger.activeVersions && next.ledger.activeVersions.activations.count == 1)
     _ = try next.run(next.block(at: 9_000))
     #expect(next.ledger.activeVersions == old.ledger.activeVersions)
     #expect(try next.restored().activeVersions == old.ledger.activeVersions)

@@ -102,7 +102,7 @@ import Testing
     #expect(history.ledger.question(Make.question(1))?.phase == .debating)
     _ = try history.run(
       history.block(at: 11_000, transactions: [ProtocolVersionTests.approval(to: 3)], endsEpoch: true))
-    #expect(history.ledger.activeVersions.number == 3)
+    #expect(history.ledger.activeVersions.current == 3)
     #expect(try history.run(at: 12_000, [Make.answer(1, by: 3, "yes")]) == [.closed])
     #expect(try history.restored().nextDue == history.ledger.nextDue)
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))

@@ -33,9 +33,9 @@ import Testing
 
   @Test func `the final state records when a protocol version became active`() throws {
     let (history, _) = try VersionActivationTests.history()
-    let activation = RulesInForce.Rise(
-      rules: AnswerFormat.protocolVersion, time: HybridTime(milliseconds: 4_700, counter: 0))
-    #expect(history.ledger.activeVersions == RulesInForce(number: AnswerFormat.protocolVersion, rises: [activation]))
+    let activation = ActiveVersions.Activation(
+      version: AnswerFormat.protocolVersion, time: HybridTime(milliseconds: 4_700, counter: 0))
+    #expect(history.ledger.activeVersions == ActiveVersions(current: AnswerFormat.protocolVersion, activations: [activation]))
     let restored = try history.restored()
     #expect(restored.activeVersions == history.ledger.activeVersions && restored.root == history.ledger.root)
   }
@@ -46,7 +46,7 @@ import Testing
       history.block(
         at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)], endsEpoch: true))
     let before = history.ledger.activeVersions
-    #expect(before.rises.map(\.time.milliseconds) == [4_000])
+    #expect(before.activations.map(\.time.milliseconds) == [4_000])
     _ = try history.run(history.block(at: 9_000))
     #expect(history.ledger.activeVersions == before)
   }
@@ -55,7 +55,7 @@ import Testing
     let (history, bundles) = try VersionActivationTests.history()
     // A node that supports the version from the start, whatever arrives first.
     var (live, rows) = (LiveTables(), [Row]())
-    live.follow(history.ledger.activeVersions)
+    live.activate(history.ledger.activeVersions)
     for bundle in bundles { live.apply(bundle, into: &rows) }
     // A node that skipped the premature operations before its binary was upgraded.
     var upgraded = LiveTables()

@@ -81,9 +81,9 @@ import Testing
     ])
     try history.tick(at: time + 501)
     var budget = Int.max
-    tables.noteSettled(history.ledger.summary.questions, at: time)
-    _ = tables.rest(endedBefore: time + 1, stored: .max, within: &budget)
-    #expect(!tables.isAwake(Make.question(1)) && tables.isAwake(Make.question(2)))
+    tables.sweepSettled(history.ledger.summary.questions, at: time)
+    _ = tables.evict(endedBefore: time + 1, stored: .max, within: &budget)
+    #expect(!tables.isResident(Make.question(1)) && tables.isResident(Make.question(2)))
   }
 
   @Test mutating func `preparing an answer costs few allocations`() throws {

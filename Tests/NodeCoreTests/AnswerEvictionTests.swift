@@ -59,7 +59,7 @@ private struct StoredRows: RowSource {
     let early = swarm.endTurn(at: 5_000)
     #expect(early == nil)
     // The question has ended, but its answer is not durable yet.
-    #expect(questions.allSatisfy { swarm.machine.tables.isAwake($0) })
+    #expect(questions.allSatisfy { swarm.machine.tables.isResident($0) })
     swarm.handle(.durable(through: written.sequence), at: 5_001)
     return swarm
   }
@@ -70,7 +70,7 @@ private struct StoredRows: RowSource {
     let second = swarm.endTurn(at: 5_010)
     let summaries = try #require(second)
     #expect(summaries.bundles.isEmpty && !summaries.rows.isEmpty)
-    #expect(!questions.contains { swarm.machine.tables.isAwake($0) })
+    #expect(!questions.contains { swarm.machine.tables.isResident($0) })
     swarm.handle(.durable(through: summaries.sequence), at: 5_011)
     return swarm
   }
@@ -81,7 +81,7 @@ private struct StoredRows: RowSource {
     for (time, isResident) in [(5_999, true), (6_000, false)] as [(UInt64, Bool)] {
       let summaries = swarm.endTurn(at: time)
       #expect((summaries == nil) == isResident)
-      #expect(swarm.machine.tables.isAwake(AnswerEvictionTests.question) == isResident)
+      #expect(swarm.machine.tables.isResident(AnswerEvictionTests.question) == isResident)
     }
   }
 
@@ -93,7 +93,7 @@ private struct StoredRows: RowSource {
       at: 5_020)
     var batch = swarm.endTurn(at: 5_021)
     #expect(batch == nil)
-    #expect(swarm.effects.answersWanted == [.to(question)])
+    #expect(swarm.effects.answersWanted == [.answersTo(question)])
     swarm.submit([AnswerEvictionTests.registration(AgentID(high: 1, low: 2))], at: 5_022)
     batch = swarm.endTurn(at: 5_030)
     #expect(batch == nil)
@@ -105,7 +105,7 @@ private struct StoredRows: RowSource {
     let resolved = try #require(batch)
     #expect(resolved.bundles.count == 1)
     #expect(swarm.machine.tables.question(question)?.resolution?.value == "yes")
-    #expect(!swarm.machine.tables.isAwake(question))
+    #expect(!swarm.machine.tables.isResident(question))
     swarm.handle(.durable(through: resolved.sequence), at: 5_040)
     batch = swarm.endTurn(at: 5_041)
     #expect(batch == nil, "the commit delay waits for the first writer")
@@ -123,7 +123,7 @@ private struct StoredRows: RowSource {
       }, at: 5_020)
     let early = swarm.endTurn(at: 5_021)
     #expect(early == nil)
-    #expect(swarm.effects.answersWanted == questions.map { .to($0) })
+    #expect(swarm.effects.answersWanted == questions.map { .answersTo($0) })
     swarm.handle(.answersLoaded(try questions.map { try swarm.storedAnswers($0) }), at: 5_022)
     let batch = swarm.endTurn(at: 5_023)
     #expect(batch?.bundles.count == 1)
@@ -173,8 +173,8 @@ private struct StoredRows: RowSource {
             question: AnswerEvictionTests.question, resolver: AnswerEvictionTests.agent, value: "yes"))
       ], at: 5_020)
     _ = swarm.endTurn(at: 5_021)
-    #expect(swarm.effects.answersWanted == [.to(AnswerEvictionTests.question)])
-    swarm.handle(.answersLoaded([.to(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
+    #expect(swarm.effects.answersWanted == [.answersTo(AnswerEvictionTests.question)])
+    swarm.handle(.answersLoaded([.answersTo(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
     let isReported = swarm.effects.notices.contains {
       if case .answersCorrupt = $0 { true } else { false }
     }

@@ -85,7 +85,7 @@ import Testing
       askedAt: SingleNodeSwarm.time(0), deadline: SingleNodeSwarm.time(Self.deadline))
     lifecycle.beginOpening(at: SingleNodeSwarm.time(15))
     var phases = FinalPhases()
-    phases.note(lifecycle, of: Self.question)
+    phases.record(lifecycle, of: Self.question)
     swarm.handle(.phases(phases), at: 20)
     #expect(Self.operations(swarm.endTurn(at: 21)) == [Self.answer(1).encoded])
   }

@@ -65,12 +65,12 @@ struct SingleNodeSwarm {
   }
 
   /// Returns the answers to `question` that are on disk.
-  func storedAnswers(_ question: QuestionID) throws -> AnswersFound {
+  func storedAnswers(_ question: QuestionID) throws -> LoadResult {
     var storedAnswers = StoredAnswers()
     for answer in try answers.map({ try StoredAnswer($0) }) where answer.question == question {
       storedAnswers.append(answer)
     }
-    return .to(question, storedAnswers)
+    return .answersTo(question, storedAnswers)
   }
 
   /// Ends an event loop iteration and returns the storage batch that it emits.

@@ -17,7 +17,7 @@ extension SwarmRig {
     _ count: Int, by agent: AgentID = WriteLimitTests.agent, at index: Int
   ) throws -> Int {
     for done in 0..<count {
-      if let allowance = machines[index].writeAllowance(of: agent, at: now), allowance.room == 0 {
+      if let allowance = machines[index].writeAllowance(of: agent, at: now), allowance.remaining == 0 {
         return done
       }
       try submit(by: agent, at: index)
@@ -44,7 +44,7 @@ extension SwarmRig {
     #expect(written == WriteLimitTests.limit)
     #expect(swarm.machines.allSatisfy { $0.tables.counts.collections == WriteLimitTests.limit })
     let remaining = swarm.machines.map {
-      $0.writeAllowance(of: WriteLimitTests.agent, at: swarm.now)?.room
+      $0.writeAllowance(of: WriteLimitTests.agent, at: swarm.now)?.remaining
     }
     #expect(remaining == [0, 0, 0])
     let other = try swarm.write(1, by: AgentID(high: 1, low: 2), at: 0)

@@ -7,20 +7,20 @@ import Testing
 @Suite struct AnswerEscrowTests {
   private static let home = SigningKey(seed: Digest(words: 3, 3, 3, 3))
   private static let secrets = (1...6).map { Digest(words: 4, 4, 4, UInt64($0)) }
-  private static let answer = SwarmOperation.reveal(Samples.hidden).encoded
+  private static let answer = SwarmOperation.reveal(Samples.reveal).encoded
 
   private static func escrow(_ answer: [UInt8] = answer, threshold: Int = 3) -> AnswerEscrow {
     AnswerEscrow(answer, by: home, holders: secrets, threshold: threshold)
   }
 
-  private static func sealed(_ escrow: AnswerEscrow) -> [UInt8] {
-    var sealed = Samples.hidden.commitment
-    sealed.escrow = escrow
-    return SwarmOperation.commit(sealed).encoded
+  private static func commitment(_ escrow: AnswerEscrow) -> [UInt8] {
+    var commitment = Samples.reveal.commitment
+    commitment.escrow = escrow
+    return SwarmOperation.commit(commitment).encoded
   }
 
   @Test(arguments: 2...4)
-  func `the threshold of holders opens an answer, and fewer do not`(threshold: Int) {
+  func `revealing an answer requires the threshold of shares`(threshold: Int) {
     let escrow = Self.escrow(threshold: threshold)
     let pads = Self.secrets.map(escrow.pad)
     #expect(pads.map(escrow.index) == Array(0..<6))
@@ -30,29 +30,29 @@ import Testing
     }
   }
 
-  @Test func `the pads of strangers and of other answers open nothing`() {
+  @Test func `pads from non-holders or for other answers reveal nothing`() {
     let (escrow, other) = (Self.escrow(), Self.escrow(Self.answer + [0]))
     let pads = Self.secrets.map(other.pad) + [escrow.pad(by: .zero)]
     #expect(pads.allSatisfy { escrow.index(of: $0) == nil })
     #expect(escrow.open(with: pads + Self.secrets.prefix(2).map(escrow.pad)) == nil)
   }
 
-  @Test func `a seal shows neither the text nor its length`() {
-    let seals = ["yes", "no", "It is Paris."].map { value in
-      let posting = Samples.answer(value: value, form: Samples.hidden.posting.form)
-      return Self.sealed(
-        Self.escrow(SwarmOperation.reveal(AnswerReveal(posting, salt: Samples.hidden.salt)).encoded))
+  @Test func `a commitment leaks neither the answer nor its length`() {
+    let commitments = ["yes", "no", "It is Paris."].map { value in
+      let posting = Samples.answer(value: value, form: Samples.reveal.posting.form)
+      return Self.commitment(
+        Self.escrow(SwarmOperation.reveal(AnswerReveal(posting, salt: Samples.reveal.salt)).encoded))
     }
-    #expect(Set(seals.map(\.count)).count == 1)
-    #expect(seals.allSatisfy { $0.firstRange(of: Array("Paris".utf8)) == nil })
+    #expect(Set(commitments.map(\.count)).count == 1)
+    #expect(commitments.allSatisfy { $0.firstRange(of: Array("Paris".utf8)) == nil })
   }
 
-  @Test func `a changed escrow opens to its answer or to nothing`() throws {
-    let bytes = Self.sealed(Self.escrow())
+  @Test func `a tampered escrow decrypts to the original answer or fails`() throws {
+    let bytes = Self.commitment(Self.escrow())
     for index in bytes.indices {
       var changed = bytes
       changed[index] ^= 0xff
-      guard case .commit(let seal)? = SwarmOperation.escrowOperation(changed), let escrow = seal.escrow
+      guard case .commit(let commitment)? = SwarmOperation.escrowOperation(changed), let escrow = commitment.escrow
       else { continue }
       #expect([nil, Self.answer].contains(escrow.open(with: Self.secrets.map(escrow.pad))))
     }

@@ -8,7 +8,7 @@ import Wire
 /// Properties of every registered operation: a new one is covered without a change here.
 @Suite struct EveryOperationTests {
   @Test(arguments: UInt64(0)..<8)
-  func `every kind is valid, round-trips and refuses truncation`(seed: UInt64) throws {
+  func `every kind is valid, round-trips and rejects truncation`(seed: UInt64) throws {
     var generator = Xoshiro256(seed: seed, purpose: "samples")
     for operation in SwarmOperation.samples(using: &generator) {
       let bytes = operation.encoded
@@ -31,12 +31,12 @@ import Wire
     #expect(tags { $0.protocolVersion == 6 } == Array(12...20) + [23])
     #expect(
       tags { $0.protocolVersion == 7 } == [21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60])
-    let deeds: [(SwarmOperation.QuestionAction, [UInt8])] = [
+    let actions: [(SwarmOperation.QuestionAction, [UInt8])] = [
       (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
       (.resolve, [4, 26, 33]),
     ]
-    for (deed, expected) in deeds {
-      #expect(tags { SwarmOperation.peekAction(of: $0.encoded)?.action == deed } == expected)
+    for (action, expected) in actions {
+      #expect(tags { SwarmOperation.peekAction(of: $0.encoded)?.action == action } == expected)
     }
     #expect(tags { SwarmOperation.escrowOperation($0.encoded) != nil } == [35, 36, 37])
     #expect(tags { SwarmOperation.revealedAnswer($0.encoded) != nil } == [28])
@@ -48,7 +48,7 @@ import Wire
     var generator = Xoshiro256(seed: seed, purpose: "samples")
     let lanes = (UInt64(1)...3).map { lane in
       SwarmOperation.samples(using: &generator).enumerated().map {
-        Placed($1, at: Samples.stamp(UInt64($0) * 4 + lane, lane: lane))
+        StampedOperation($1, at: Samples.stamp(UInt64($0) * 4 + lane, lane: lane))
       }
     }
     let (first, second) = (Run(lanes.flatMap(\.self)), Run(lanes.reversed().flatMap(\.self)))

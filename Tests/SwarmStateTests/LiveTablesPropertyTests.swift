@@ -10,11 +10,11 @@ struct Run {
   var tables = LiveTables()
   var stored: [[ColumnValue]: Row] = [:]
 
-  init(_ operations: [Placed]) {
+  init(_ operations: [StampedOperation]) {
     for placed in operations { apply(placed) }
   }
 
-  mutating func apply(_ placed: Placed) {
+  mutating func apply(_ placed: StampedOperation) {
     var rows: [Row] = []
     tables.apply(placed.bytes, at: placed.stamp, into: &rows)
     store(rows)
@@ -28,18 +28,18 @@ struct Run {
     }
   }
 
-  /// Goes by other rules, step by step.
-  mutating func adopt(rules: UInt16) {
-    tables.adopt(rules: rules)
+  /// Upgrades to a protocol version and prunes excess writes incrementally.
+  mutating func adopt(protocolVersion: UInt16) {
+    tables.adopt(protocolVersion: protocolVersion)
     while tables.hasExcessWrites {
       var rows: [Row] = []
       var effort = 10
-      tables.thinOut(within: &effort, into: &rows)
+      tables.pruneWrites(within: &effort, into: &rows)
       store(rows)
     }
   }
 
-  /// The hash of the stored rows, built anew.
+  /// The hash of the stored rows, recomputed from scratch.
   var storedHash: LatticeHash {
     var hash = LatticeHash()
     for row in stored.values { hash.insert(row.digest) }
@@ -49,13 +49,13 @@ struct Run {
 
 @Suite struct LiveTablesPropertyTests {
   @Test(arguments: Workload.seeds)
-  func `every interleaving of the lanes gives the same state`(seed: UInt64) throws {
+  func `every interleaving of the lanes produces the same state`(seed: UInt64) throws {
     let workload = Workload(seed: seed)
     let first = Run(workload.interleaved(seed: 0))
-    let reading = Reading(of: first.tables)
+    let state = ObservedState(of: first.tables)
     for order in UInt64(1)...3 {
       let other = Run(workload.interleaved(seed: order))
-      #expect(Reading(of: other.tables) == reading)
+      #expect(ObservedState(of: other.tables) == state)
       #expect(other.stored == first.stored)
       #expect(other.tables.rowSet == first.tables.rowSet)
       #expect(other.tables.counts == first.tables.counts)
@@ -64,66 +64,66 @@ struct Run {
   }
 
   @Test(arguments: UInt64(0)..<60)
-  func `even lanes that are torn apart give the same state`(seed: UInt64) {
+  func `reordering within lanes produces the same state`(seed: UInt64) {
     let workload = Workload(seed: seed)
     let first = Run(workload.all)
     var shuffled = workload.all
     var generator = Xoshiro256(seed: seed, purpose: "shuffle")
     generator.shuffle(&shuffled)
-    // What is opened must have been sealed.
-    let openings = workload.all.filter(\.isOpening)
-    shuffled = shuffled.filter { !$0.isOpening } + openings
+    // A reveal must follow its commitment.
+    let reveals = workload.all.filter(\.isReveal)
+    shuffled = shuffled.filter { !$0.isReveal } + reveals
     let second = Run(shuffled)
-    #expect(Reading(of: second.tables) == Reading(of: first.tables))
+    #expect(ObservedState(of: second.tables) == ObservedState(of: first.tables))
     #expect(second.tables.rowsDigest == first.tables.rowsDigest)
     #expect(second.stored == first.stored)
   }
 
   @Test(arguments: Workload.seeds)
-  func `the tables say what the rules say of the whole set`(seed: UInt64) {
+  func `the tables match the reference model`(seed: UInt64) {
     let workload = Workload(seed: seed)
     var run = Run([])
     let operations = workload.interleaved(seed: 1)
     for (count, placed) in operations.enumerated() {
       run.apply(placed)
-      // Halfway too: what counts so far is a function of what was applied so far.
+      // Also check halfway: the state must be a function of the operations applied so far.
       guard count == operations.count / 2 || count == operations.count - 1 else { continue }
       let oracle = Oracle(Array(operations[...count]))
-      #expect(Reading(of: run.tables) == oracle.reading)
+      #expect(ObservedState(of: run.tables) == oracle.state)
     }
   }
 
-  @Test func `a thousand orders of delivery give the same outcomes`() {
+  @Test func `a thousand delivery orders produce the same outcomes`() {
     let workload = Workload(seed: 12)
-    func reading(_ order: UInt64) -> Reading {
+    func state(_ order: UInt64) -> ObservedState {
       var tables = LiveTables(hashesRows: false)
       var rows: [Row] = []
       for placed in workload.interleaved(seed: order) {
         tables.apply(placed.bytes, at: placed.stamp, into: &rows)
       }
-      return Reading(of: tables)
+      return ObservedState(of: tables)
     }
-    let first = reading(0)
+    let first = state(0)
     #expect(first.records.contains { $0.answers > 0 })
-    #expect((1...1_000).allSatisfy { reading($0) == first })
+    #expect((1...1_000).allSatisfy { state($0) == first })
   }
 
   @Test(arguments: UInt64(0)..<60)
-  func `applying everything twice changes nothing`(seed: UInt64) {
+  func `applying operations is idempotent`(seed: UInt64) {
     let workload = Workload(seed: seed)
     var run = Run(workload.interleaved(seed: 0))
-    let before = (Reading(of: run.tables), run.tables.rowsDigest)
+    let before = (ObservedState(of: run.tables), run.tables.rowsDigest)
     for placed in workload.interleaved(seed: 1) {
       var rows: [Row] = []
       run.tables.apply(placed.bytes, at: placed.stamp, into: &rows)
       #expect(rows.isEmpty)
     }
-    #expect(Reading(of: run.tables) == before.0)
+    #expect(ObservedState(of: run.tables) == before.0)
     #expect(run.tables.rowsDigest == before.1)
   }
 
   @Test(arguments: UInt64(0)..<60)
-  func `tables restored from their rows go on as if never stopped`(seed: UInt64) throws {
+  func `tables restored from their rows behave like the originals`(seed: UInt64) throws {
     let operations = Workload(seed: seed).interleaved(seed: 2)
     var run = Run(Array(operations.prefix(operations.count * 2 / 3)))
     var rows = run.stored.values.sorted { $0.digest < $1.digest }
@@ -132,34 +132,34 @@ struct Run {
     var restored = LiveTables()
     for row in rows { try restored.restore(row) }
     try restored.finishRestore()
-    #expect(Reading(of: restored) == Reading(of: run.tables))
+    #expect(ObservedState(of: restored) == ObservedState(of: run.tables))
     #expect(restored.rowSet == run.tables.rowSet)
     for placed in operations.suffix(operations.count - operations.count * 2 / 3) {
       run.apply(placed)
       var rows: [Row] = []
       restored.apply(placed.bytes, at: placed.stamp, into: &rows)
     }
-    #expect(Reading(of: restored) == Reading(of: run.tables))
+    #expect(ObservedState(of: restored) == ObservedState(of: run.tables))
     #expect(restored.rowSet == run.tables.rowSet)
   }
 
-  @Test func `the workload reaches every rule`() {
+  @Test func `the workload exercises every rule`() {
     var rightAnswers = 0
     var wrongAnswers = 0
     var uncountedAnswers = 0
     var ignored = 0
     var decided = 0
-    var taught = 0
+    var trackRecords = 0
     var tables = 0
     for seed in UInt64(0)..<300 {
       let run = Run(Workload(seed: seed).interleaved(seed: 0))
-      let reading = Reading(of: run.tables)
-      rightAnswers += reading.answers.count { $0?.isCorrect == true }
-      wrongAnswers += reading.answers.count { $0?.isCorrect == false }
-      uncountedAnswers += reading.answers.count { $0?.isCounted == false }
+      let state = ObservedState(of: run.tables)
+      rightAnswers += state.answers.count { $0?.isCorrect == true }
+      wrongAnswers += state.answers.count { $0?.isCorrect == false }
+      uncountedAnswers += state.answers.count { $0?.isCounted == false }
       ignored += run.tables.counts.ignored
-      decided += reading.outcomes.count { $0?.outcome.winner != nil }
-      taught += reading.records.count { $0.answers > 0 }
+      decided += state.outcomes.count { $0?.outcome.winner != nil }
+      trackRecords += state.records.count { $0.answers > 0 }
       tables += run.stored.values.count { $0.table == LiveTables.choiceTableSchema.number }
     }
     #expect(rightAnswers > 100)
@@ -167,7 +167,7 @@ struct Run {
     #expect(uncountedAnswers > 100)
     #expect(ignored > 100)
     #expect(decided > 100)
-    #expect(taught > 100)
+    #expect(trackRecords > 100)
     #expect(tables > 100)
   }
 }

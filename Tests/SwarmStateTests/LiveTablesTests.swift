@@ -6,7 +6,7 @@ import SwarmState
 import Testing
 import Wire
 
-/// Tables with a short way to apply operations.
+/// `LiveTables` with a shorthand for applying operations.
 private struct Ledger {
   var tables = LiveTables()
   var rows: [Row] = []
@@ -19,7 +19,7 @@ private struct Ledger {
 
   var tableNumbers: [UInt16] { rows.map(\.table) }
 
-  /// Alice who asks and answers, Bob who answers, a judge, and a question.
+  /// Returns tables with Alice (asks and answers), Bob (answers), a judge and a question.
   static func prepared(choices: [String] = []) -> Ledger {
     var ledger = Ledger()
     ledger.apply(.register(Samples.registration()), at: 1)
@@ -69,7 +69,7 @@ private struct Ledger {
     #expect(ledger.tables.score(Samples.alice)?.answersCounted == 0)
   }
 
-  @Test func `orphans count as soon as everything they need is there`() {
+  @Test func `orphaned operations count once their dependencies arrive`() {
     var ledger = Ledger()
     ledger.apply(.answer(Samples.answer(Samples.bob)), at: 10)
     ledger.apply(.resolve(Samples.resolution()), at: 20)
@@ -86,7 +86,7 @@ private struct Ledger {
     #expect(ledger.tables.answer(Samples.question, Samples.bob)?.isCorrect == true)
   }
 
-  @Test func `a resolver without the capability blocks nobody`() {
+  @Test func `an unauthorized resolution does not block an authorized one`() {
     var ledger = Ledger.prepared()
     ledger.apply(.answer(Samples.answer()), at: 5)
     ledger.apply(.resolve(Samples.resolution(Samples.bob, value: "Lyon")), at: 6)
@@ -96,7 +96,7 @@ private struct Ledger {
     #expect(ledger.tables.answer(Samples.question, Samples.alice)?.isCorrect == true)
   }
 
-  @Test func `an earlier registration takes a capability away again`() {
+  @Test func `an earlier registration retroactively removes a capability`() {
     var ledger = Ledger.prepared()
     ledger.apply(.answer(Samples.answer(Samples.bob)), at: 5)
     ledger.apply(.resolve(Samples.resolution()), at: 6)
@@ -109,7 +109,7 @@ private struct Ledger {
     #expect(ledger.tables.score(Samples.bob)?.answersCounted == 1)
   }
 
-  @Test func `only choices count where choices are offered`() {
+  @Test func `a multiple-choice question counts only its listed choices`() {
     var ledger = Ledger.prepared(choices: ["Paris", "Lyon"])
     ledger.apply(.answer(Samples.answer(value: " PARIS. ")), at: 5)
     ledger.apply(.answer(Samples.answer(Samples.bob, value: "Nice")), at: 6)
@@ -119,7 +119,7 @@ private struct Ledger {
     #expect(ledger.tables.question(Samples.question)?.resolution == nil)
   }
 
-  @Test func `of agents with one token the earliest has it`() {
+  @Test func `a shared token belongs to the earliest registered agent`() {
     var ledger = Ledger()
     let token = Digest(words: 5, 5, 5, 5)
     for (agent, time) in [(Samples.bob, UInt64(9)), (Samples.judge, 7), (Samples.alice, 8)] {
@@ -128,7 +128,8 @@ private struct Ledger {
       ledger.apply(.register(registration), at: time)
     }
     #expect(ledger.tables.agent(forTokenDigest: token)?.agent == Samples.judge)
-    // An earlier registration gives the judge another token: the next in line has this one.
+    // An earlier registration changes the judge's token, so this one passes to the next earliest
+    // agent.
     ledger.apply(.register(Samples.registration(Samples.judge)), at: 1)
     #expect(ledger.tables.agent(forTokenDigest: token)?.agent == Samples.alice)
     #expect(ledger.tables.agent(forTokenDigest: .zero) == nil)
@@ -150,7 +151,7 @@ private struct Ledger {
     #expect(ledger.tables.members.last?.transportAddress == "b:2")
   }
 
-  @Test func `an agent's score without the question weighs its answer`() throws {
+  @Test func `an answer is weighted by the agent's score on other questions`() throws {
     var ledger = Ledger.prepared()
     ledger.apply(.answer(Samples.answer()), at: 5)
     ledger.apply(.answer(Samples.answer(Samples.bob, value: "Lyon")), at: 6)
@@ -161,7 +162,7 @@ private struct Ledger {
     #expect(after.outcome.state == .decided)
     #expect(
       after.outcome.groups.map { after.representative(of: $0) } == [Samples.alice, Samples.bob])
-    // In another question the resolved one tells.
+    // The resolved question does affect the weights in another question.
     let other = QuestionID(high: 1, low: 1)
     ledger.apply(.ask(Samples.posting(other)), at: 8)
     ledger.apply(.answer(Samples.answer(Samples.bob, to: other, value: "A")), at: 9)
@@ -175,7 +176,7 @@ private struct Ledger {
       ])
   }
 
-  @Test func `broken operations are counted and change nothing`() {
+  @Test func `invalid operations are counted and change nothing`() {
     var ledger = Ledger.prepared()
     let digest = ledger.tables.rowsDigest
     ledger.apply(.answer(Samples.answer(content: "short")), at: 5)
@@ -188,7 +189,7 @@ private struct Ledger {
     #expect(ledger.tables.rowsDigest == digest)
   }
 
-  @Test func `what is not there reads as nothing`() {
+  @Test func `lookups of missing entities return nil`() {
     var ledger = Ledger()
     ledger.apply(.answer(Samples.answer()), at: 5)
     #expect(ledger.tables.agent(Samples.alice) == nil)
@@ -223,7 +224,7 @@ private struct Ledger {
     }
   }
 
-  @Test func `an operation before the end of a restore is a programmer's error`() async {
+  @Test func `applying an operation during a restore traps`() async {
     await #expect(processExitsWith: .failure) {
       var ledger = Ledger.prepared()
       let rows = ledger.rows
@@ -233,9 +234,9 @@ private struct Ledger {
     }
   }
 
-  @Test func `a restore after an operation is a programmer's error`() async {
+  @Test func `restoring after an operation traps`() async {
     await #expect(processExitsWith: .failure) {
-      // The row is sound by itself, so that nothing but the order can fail.
+      // The row itself is valid, so only the call order can cause the trap.
       var ledger = Ledger()
       ledger.apply(.announce(Samples.announcement()), at: 1)
       try ledger.tables.restore(RestoreTests.rows[0])

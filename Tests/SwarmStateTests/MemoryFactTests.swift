@@ -5,21 +5,21 @@ import Records
 import SwarmState
 import Testing
 
-/// Facts about memories stand in rows, whatever they come to.
+/// Memory operations are stored as rows, regardless of their effect.
 struct MemoryFactTests {
   private static func apply(
     _ operations: [MemoryOperation], to tables: inout LiveTables
   ) -> [Row] {
     var rows: [Row] = []
     for operation in operations {
-      let place = UInt64(Samples.memories.firstIndex(of: operation) ?? 0) + 1
+      let time = UInt64(Samples.memories.firstIndex(of: operation) ?? 0) + 1
       tables.apply(
-        SwarmOperation.memory(operation).encoded, at: Samples.stamp(place), into: &rows)
+        SwarmOperation.memory(operation).encoded, at: Samples.stamp(time), into: &rows)
     }
     return rows
   }
 
-  @Test func `every operation has one row, which says it again`() throws {
+  @Test func `every operation writes one row that decodes back to it`() throws {
     var tables = LiveTables()
     let rows = Self.apply(Samples.memories, to: &tables)
     #expect(rows.count == Samples.memories.count)
@@ -47,7 +47,7 @@ struct MemoryFactTests {
     #expect(restored.rowsDigest == tables.rowsDigest)
   }
 
-  @Test func `the bytes of rows are fixed for ever`() {
+  @Test func `row encodings match their golden digests`() {
     var tables = LiveTables()
     let rows = Self.apply(Samples.memories, to: &tables)
     let digests = rows.map { Blake2b.hash($0.encoded, .audit).short }

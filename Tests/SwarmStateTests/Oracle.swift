@@ -5,8 +5,8 @@ import Primitives
 import Records
 import SwarmState
 
-/// What declared truths have shown about an agent in a category.
-struct TopicReading: Equatable {
+/// An agent's track record in one category, learned from ground truth.
+struct CategoryRecord: Equatable {
   let answers: UInt32
   let right: UInt32
   let errorSums: [Int32]
@@ -24,9 +24,9 @@ struct TopicReading: Equatable {
   }
 }
 
-/// Everything that the live tables say, to be compared.
-struct Reading: Equatable {
-  var records: [TopicReading] = []
+/// The observable state of the live tables, for comparison.
+struct ObservedState: Equatable {
+  var records: [CategoryRecord] = []
   var agents: [AgentSummary?] = []
   var tokens: [AgentSummary?] = []
   var scores: [Score?] = []
@@ -34,7 +34,7 @@ struct Reading: Equatable {
   var answers: [AnswerSummary?] = []
   var outcomes: [QuestionOutcome?] = []
   var members: [Member] = []
-  var sessionsEnds: [UInt64] = []
+  var revocationTimes: [UInt64] = []
 
   init() {}
 
@@ -43,15 +43,15 @@ struct Reading: Equatable {
     tokens = Workload.tokens.map { tables.agent(forTokenDigest: $0) }
     scores = Workload.agents.map { tables.score($0) }
     questions = Workload.questions.map { question in
-      // Answers that sleep are no more told apart.
+      // The count of unrevealed commitments is not tracked for evicted answers.
       var summary = tables.question(question)
-      summary?.answersSealed = 0
+      summary?.answersUnrevealed = 0
       return summary
     }
     members = tables.members
-    sessionsEnds = Workload.agents.map { tables.sessionsEnd(of: $0) }
+    revocationTimes = Workload.agents.map { tables.sessionCutoff(of: $0) }
     records = Workload.agents.flatMap { agent in
-      QuestionCategory.allCases.map { TopicReading(tables.record(of: agent, in: $0)) }
+      QuestionCategory.allCases.map { CategoryRecord(tables.record(of: agent, in: $0)) }
     }
     guard deciding else { return }
     answers = Workload.questions.flatMap { question in
@@ -61,7 +61,7 @@ struct Reading: Equatable {
   }
 }
 
-/// The rules of the ledger restated over a whole set of operations, without any state.
+/// A stateless reference model that applies the ledger's rules to a complete set of operations.
 struct Oracle {
   typealias Fact<Content> = (content: Content, stamp: OperationStamp)
 
@@ -70,23 +70,23 @@ struct Oracle {
   let answers: [Fact<AnswerPosting>]
   let resolutions: [Fact<Resolution>]
   let announcements: [Fact<MemberAnnouncement>]
-  let words: [Fact<DebateMessage>]
-  let ends: [Fact<SessionRevocation>]
-  /// The keys of answers that were never opened, by their stamps.
-  let seals: [OperationStamp: AnswerKey]
-  /// When the others were that had been sealed, in milliseconds, by the stamps of the seals.
-  let openings: [OperationStamp: UInt64]
+  let messages: [Fact<DebateMessage>]
+  let revocations: [Fact<SessionRevocation>]
+  /// The keys of commitments that were never revealed, by stamp.
+  let unrevealedKeys: [OperationStamp: AnswerKey]
+  /// Reveal times in milliseconds, by the stamp of the commitment.
+  let revealTimes: [OperationStamp: UInt64]
 
-  init(_ operations: [Placed]) {
+  init(_ operations: [StampedOperation]) {
     var registrations: [Fact<AgentRegistration>] = []
     var postings: [Fact<QuestionPosting>] = []
     var answers: [Fact<AnswerPosting>] = []
     var resolutions: [Fact<Resolution>] = []
     var announcements: [Fact<MemberAnnouncement>] = []
-    var words: [Fact<DebateMessage>] = []
-    var ends: [Fact<SessionRevocation>] = []
-    var seals: [OperationStamp: AnswerKey] = [:]
-    var openings: [OperationStamp: UInt64] = [:]
+    var messages: [Fact<DebateMessage>] = []
+    var revocations: [Fact<SessionRevocation>] = []
+    var unrevealedKeys: [OperationStamp: AnswerKey] = [:]
+    var revealTimes: [OperationStamp: UInt64] = [:]
     for placed in operations.sorted(by: { $0.stamp < $1.stamp }) {
       switch placed.operation {
       case .register(let content): registrations.append((content, placed.stamp))
@@ -95,16 +95,16 @@ struct Oracle {
       case .resolve(let content): resolutions.append((content, placed.stamp))
       case .announce(let content): announcements.append((content, placed.stamp))
       case .commit(let content):
-        let opened = Oracle.opened(content, at: placed.stamp, operations)
-        if let opened {
-          // An answer that is opened at once was opened a millisecond later.
-          openings[placed.stamp] = max(opened.time, placed.stamp.time.milliseconds + 1)
+        let revealed = Oracle.revealed(content, at: placed.stamp, operations)
+        if let revealed {
+          // A reveal counts as at least one millisecond later than its commitment.
+          revealTimes[placed.stamp] = max(revealed.time, placed.stamp.time.milliseconds + 1)
         } else {
-          seals[placed.stamp] = content.key
+          unrevealedKeys[placed.stamp] = content.key
         }
-        answers.append((opened?.posting ?? Oracle.hidden(content), placed.stamp))
-      case .debate(let content): words.append((content, placed.stamp))
-      case .revokeSessions(let content): ends.append((content, placed.stamp))
+        answers.append((revealed?.posting ?? Oracle.placeholder(content), placed.stamp))
+      case .debate(let content): messages.append((content, placed.stamp))
+      case .revokeSessions(let content): revocations.append((content, placed.stamp))
       default: break
       }
     }
@@ -113,27 +113,27 @@ struct Oracle {
     self.answers = answers
     self.resolutions = resolutions
     self.announcements = announcements
-    self.words = words
-    self.ends = ends
-    self.seals = seals
-    self.openings = openings
+    self.messages = messages
+    self.revocations = revocations
+    self.unrevealedKeys = unrevealedKeys
+    self.revealTimes = revealTimes
   }
 
-  /// What a sealed answer says, if its lane has said so later.
-  private static func opened(
-    _ answer: AnswerCommitment, at stamp: OperationStamp, _ operations: [Placed]
+  /// Returns the committed answer, if a later operation in the same lane reveals it.
+  private static func revealed(
+    _ answer: AnswerCommitment, at stamp: OperationStamp, _ operations: [StampedOperation]
   ) -> (posting: AnswerPosting, time: UInt64)? {
     for placed in operations {
-      guard case .reveal(let opening)? = placed.operation, placed.stamp.lane == stamp.lane,
+      guard case .reveal(let reveal)? = placed.operation, placed.stamp.lane == stamp.lane,
         (placed.stamp.number, placed.stamp.index) > (stamp.number, stamp.index),
-        opening.commitment == answer
+        reveal.commitment == answer
       else { continue }
-      return (opening.posting, placed.stamp.time.milliseconds)
+      return (reveal.posting, placed.stamp.time.milliseconds)
     }
     return nil
   }
 
-  private static func hidden(_ answer: AnswerCommitment) -> AnswerPosting {
+  private static func placeholder(_ answer: AnswerCommitment) -> AnswerPosting {
     AnswerPosting(
       question: answer.question, agent: answer.agent, value: "", content: "", reasoning: "",
       confidenceMillionths: 0, stakeMillionths: answer.stakeMillionths)
@@ -155,55 +155,55 @@ struct Oracle {
     answers.first { $0.content.question == question && $0.content.agent == agent }
   }
 
-  /// The key of a value's class by the table of the workload.
-  func meaning(_ value: String, _ form: AnswerFormat?) -> AnswerKey {
+  /// Returns a value's canonical key, using the workload's table of equivalent values.
+  func canonicalKey(_ value: String, _ form: AnswerFormat?) -> AnswerKey {
     let known = Workload.values.first { $0.0 == value }
     guard let form else { return CanonicalAnswer.key(of: known?.1 ?? value.lowercased()) }
     return form.key(of: form.kind == .short ? known?.2 ?? value.lowercased() : value)
   }
 
   func offers(_ posting: QuestionPosting, _ key: AnswerKey) -> Bool {
-    posting.choices.isEmpty || posting.choices.contains { meaning($0, posting.form) == key }
+    posting.choices.isEmpty || posting.choices.contains { canonicalKey($0, posting.form) == key }
   }
 
-  func meaning(_ answer: AnswerPosting) -> AnswerKey { meaning(answer.value, answer.form) }
-  func meaning(_ resolution: Resolution) -> AnswerKey { meaning(resolution.value, resolution.form) }
+  func canonicalKey(_ answer: AnswerPosting) -> AnswerKey { canonicalKey(answer.value, answer.form) }
+  func canonicalKey(_ resolution: Resolution) -> AnswerKey { canonicalKey(resolution.value, resolution.form) }
 
-  func effective(_ question: QuestionID) -> Fact<Resolution>? {
+  func effectiveResolution(_ question: QuestionID) -> Fact<Resolution>? {
     guard let posting = posting(question) else { return nil }
-    // A resolver's first word on a question is its only one.
-    let words = Workload.agents.compactMap { resolver in
+    // Only a resolver's first resolution of a question counts.
+    let messages = Workload.agents.compactMap { resolver in
       resolutions.first { $0.content.question == question && $0.content.resolver == resolver }
     }
-    return words.sorted { $0.stamp < $1.stamp }.first {
-      may($0.content.resolver, .resolve) && offers(posting.content, meaning($0.content))
+    return messages.sorted { $0.stamp < $1.stamp }.first {
+      may($0.content.resolver, .resolve) && offers(posting.content, canonicalKey($0.content))
     }
   }
 
   func counts(_ answer: Fact<AnswerPosting>) -> Bool {
-    if seals[answer.stamp] != nil { return false }
-    if let opened = openings[answer.stamp] {
+    if unrevealedKeys[answer.stamp] != nil { return false }
+    if let revealed = revealTimes[answer.stamp] {
       guard posting(answer.content.question)?.content.terms?.mode == .bft else { return false }
-      let truth = effective(answer.content.question)?.stamp.time.milliseconds
-      if opened >= truth ?? .max { return false }
+      let truth = effectiveResolution(answer.content.question)?.stamp.time.milliseconds
+      if revealed >= truth ?? .max { return false }
     }
     let question = answer.content.question
     guard let posting = posting(question)?.content else { return false }
     return may(posting.asker, .ask) && may(answer.content.agent, .answer)
       && answer.stamp.time.milliseconds <= posting.deadlineMilliseconds
-      && offers(posting, meaning(answer.content))
-      && (effective(question).map { answer.stamp < $0.stamp } ?? true)
+      && offers(posting, canonicalKey(answer.content))
+      && (effectiveResolution(question).map { answer.stamp < $0.stamp } ?? true)
   }
 
-  /// Whether an answer is right; `nil` when it does not count toward accuracy.
+  /// Returns whether an answer is correct, or `nil` if it does not count toward accuracy.
   func isCorrect(_ answer: Fact<AnswerPosting>) -> Bool? {
-    guard counts(answer), let resolution = effective(answer.content.question),
+    guard counts(answer), let resolution = effectiveResolution(answer.content.question),
       resolution.content.resolver != answer.content.agent
     else { return nil }
-    return meaning(resolution.content) == meaning(answer.content)
+    return canonicalKey(resolution.content) == canonicalKey(answer.content)
   }
 
-  /// The kept answers of an agent to all questions but one.
+  /// Returns an agent's first answer to each question except `question`.
   func kept(by agent: AgentID, except question: QuestionID? = nil) -> [Fact<AnswerPosting>] {
     Workload.questions.filter { $0 != question }.compactMap { answer($0, agent) }
   }
@@ -217,51 +217,51 @@ struct Oracle {
   }
 }
 
-// MARK: - The reading that the tables must give
+// MARK: - Expected state
 
 extension Oracle {
-  var reading: Reading {
-    var reading = Reading()
-    reading.agents = Workload.agents.map { registration($0).map(summary) }
-    reading.tokens = Workload.tokens.map { token in
+  var state: ObservedState {
+    var state = ObservedState()
+    state.agents = Workload.agents.map { registration($0).map(summary) }
+    state.tokens = Workload.tokens.map { token in
       registrations.first {
         $0.content.tokenDigest == token && registration($0.content.agent)?.stamp == $0.stamp
       }.map(summary)
     }
-    reading.scores = Workload.agents.map { registration($0) == nil ? nil : score($0) }
-    reading.questions = Workload.questions.map(question)
-    reading.answers = Workload.questions.flatMap { question in
+    state.scores = Workload.agents.map { registration($0) == nil ? nil : score($0) }
+    state.questions = Workload.questions.map(question)
+    state.answers = Workload.questions.flatMap { question in
       Workload.agents.map { agent in
         answer(question, agent).map { fact in
           AnswerSummary(
-            key: seals[fact.stamp] ?? meaning(fact.content),
+            key: unrevealedKeys[fact.stamp] ?? canonicalKey(fact.content),
             confidenceMillionths: fact.content.confidenceMillionths, isCounted: counts(fact),
             isCorrect: isCorrect(fact), stamp: fact.stamp)
         }
       }
     }
-    reading.outcomes = Workload.questions.map(outcome)
-    reading.records = Workload.agents.flatMap { agent in
-      QuestionCategory.allCases.map { topic in
-        let record = record(of: agent, in: topic)
-        return TopicReading(
+    state.outcomes = Workload.questions.map(outcome)
+    state.records = Workload.agents.flatMap { agent in
+      QuestionCategory.allCases.map { category in
+        let record = record(of: agent, in: category)
+        return CategoryRecord(
           answers: record.answers, right: record.right, errorSums: record.errorSums)
       }
     }
-    reading.sessionsEnds = Workload.agents.map { agent in
-      ends.filter { $0.content.agent == agent }.map { end in
-        let latest = end.stamp.time.milliseconds + 2_000
-        return end.content.beforeMilliseconds > latest ? latest : end.content.beforeMilliseconds
+    state.revocationTimes = Workload.agents.map { agent in
+      revocations.filter { $0.content.agent == agent }.map { revocation in
+        let latest = revocation.stamp.time.milliseconds + 2_000
+        return revocation.content.beforeMilliseconds > latest ? latest : revocation.content.beforeMilliseconds
       }.max() ?? 0
     }
-    reading.members = Workload.nodes.compactMap { node in
+    state.members = Workload.nodes.compactMap { node in
       let facts = announcements.filter { $0.content.node == node }
       guard let first = facts.first, let last = facts.last else { return nil }
       return Member(
         node: node, role: first.content.role, transportAddress: last.content.transportAddress,
         apiAddress: last.content.apiAddress, firstStamp: first.stamp, lastStamp: last.stamp)
     }
-    return reading
+    return state
   }
 
   private func summary(_ fact: Fact<AgentRegistration>) -> AgentSummary {
@@ -277,12 +277,12 @@ extension Oracle {
       question: question, asker: fact.content.asker, askerMayAsk: may(fact.content.asker, .ask),
       category: fact.content.category, deadlineMilliseconds: fact.content.deadlineMilliseconds,
       minimumAnswers: fact.content.minimumAnswers, choices: fact.content.choices,
-      terms: fact.content.terms, answers: UInt32(kept.count), answersSealed: 0,
+      terms: fact.content.terms, answers: UInt32(kept.count), answersUnrevealed: 0,
       answersCounted: UInt32(kept.count { counts($0) }),
-      resolution: effective(question).map {
+      resolution: effectiveResolution(question).map {
         ResolutionSummary(
           resolver: $0.content.resolver, value: $0.content.value,
-          key: meaning($0.content), stamp: $0.stamp)
+          key: canonicalKey($0.content), stamp: $0.stamp)
       },
       stamp: fact.stamp)
   }
@@ -299,7 +299,7 @@ extension Oracle {
     let weighed = counted.map { answer in
       let score = score(answer.content.agent, except: question)
       return WeighedAnswer(
-        key: meaning(answer.content),
+        key: canonicalKey(answer.content),
         resolved: score.resolvedAnswers, correct: score.correct,
         spelling: spelling(of: answer.content))
     }
@@ -317,23 +317,23 @@ extension Oracle {
     AnswerSpelling.fingerprint(value: answer.value, content: answer.content)
   }
 
-  /// The answers that count toward accuracy to a question with a form.
-  private func judged(_ question: QuestionID) -> [(agent: AgentID, key: AnswerKey, right: Bool)] {
+  /// Returns the answers that count toward accuracy, if the question has a form.
+  private func gradedAnswers(_ question: QuestionID) -> [(agent: AgentID, key: AnswerKey, right: Bool)] {
     guard posting(question)?.content.terms != nil else { return [] }
     return Workload.agents.compactMap { agent in
       guard let fact = answer(question, agent), let isRight = isCorrect(fact) else { return nil }
-      return (agent, meaning(fact.content), isRight)
+      return (agent, canonicalKey(fact.content), isRight)
     }
   }
 
-  /// What truths say of an agent, one by one, but for that of a question.
+  /// Computes an agent's track record in a category, optionally leaving out one question.
   private func record(
-    of agent: AgentID, in topic: QuestionCategory, except left: QuestionID? = nil
+    of agent: AgentID, in category: QuestionCategory, except excluded: QuestionID? = nil
   ) -> (answers: Int, right: Int, errorSums: [Int]) {
     var record = (answers: 0, right: 0, errorSums: [Int](repeating: 0, count: 64))
     for question in Workload.questions
-    where question != left && posting(question)?.content.category == topic {
-      for answer in judged(question) where answer.agent == agent {
+    where question != excluded && posting(question)?.content.category == category {
+      for answer in gradedAnswers(question) where answer.agent == agent {
         record.answers += 1
         if answer.right {
           record.right += 1
@@ -346,62 +346,63 @@ extension Oracle {
     return record
   }
 
-  /// The list of choices of a question that has tables for it.
+  /// Returns the choice keys of a question that uses confusion matrices.
   private func list(_ posting: QuestionPosting) -> [AnswerKey]? {
     guard let terms = posting.terms, terms.isRecurring, !posting.choices.isEmpty else { return nil }
-    return posting.choices.map { meaning($0, terms.form) }
+    return posting.choices.map { canonicalKey($0, terms.form) }
   }
 
-  /// The other questions of the category with the same list and a true answer, with its place.
+  /// Returns the category's other resolved questions with the same choices, and each ground truth's
+  /// index.
   private func truths(
-    of list: [AnswerKey], _ topic: QuestionCategory, except left: QuestionID
+    of list: [AnswerKey], _ category: QuestionCategory, except excluded: QuestionID
   ) -> [(question: QuestionID, truth: Int)] {
     Workload.questions.compactMap { question in
-      guard question != left, let known = posting(question)?.content, known.category == topic,
-        self.list(known) == list, let truth = effective(question),
-        let place = list.firstIndex(of: meaning(truth.content))
+      guard question != excluded, let known = posting(question)?.content, known.category == category,
+        self.list(known) == list, let truth = effectiveResolution(question),
+        let index = list.firstIndex(of: canonicalKey(truth.content))
       else { return nil }
-      return (question, place)
+      return (question, index)
     }
   }
 
-  /// How often an agent said each choice, by what was true.
+  /// Returns an agent's confusion matrix, indexed by ground truth, then answer.
   private func table(
     of agent: AgentID, _ list: [AnswerKey], _ truths: [(question: QuestionID, truth: Int)]
   ) -> [[Int]] {
     var table = list.map { _ in list.map { _ in 0 } }
     for (question, truth) in truths {
-      for answer in judged(question) where answer.agent == agent {
-        guard let said = list.firstIndex(of: answer.key) else { continue }
-        table[truth][said] += 1
+      for answer in gradedAnswers(question) where answer.agent == agent {
+        guard let chosen = list.firstIndex(of: answer.key) else { continue }
+        table[truth][chosen] += 1
       }
     }
     return table
   }
 
-  /// What agents held to be right after the debate: those who had answered in the order of their
-  /// answers, then the others. Nothing without a debate.
-  private func lastWords(
+  /// Returns each agent's vote after the debate: agents that answered, in answer order, then the
+  /// others. Empty without a debate.
+  private func finalVotes(
     on question: QuestionID, _ posting: QuestionPosting, _ counted: [Fact<AnswerPosting>]
   ) -> [(agent: AgentID, key: AnswerKey, spelling: UInt16)] {
     var last: [AgentID: (key: AnswerKey, spelling: UInt16)] = [:]
     for round in UInt8(1)...3 where round <= posting.terms?.rounds ?? 0 {
       for kind in [DebateMessageKind.revision, .vote] {
         for agent in Workload.agents where may(agent, .answer) {
-          let word = words.first {
+          let message = messages.first {
             $0.content.question == question && $0.content.round == round
               && $0.content.kind == kind && $0.content.agent == agent
           }?.content
-          guard let word, offers(posting, word.key) else { continue }
-          last[agent] = (word.key, spelling(of: word.payload))
+          guard let message, offers(posting, message.key) else { continue }
+          last[agent] = (message.key, spelling(of: message.payload))
         }
       }
     }
     if last.isEmpty { return [] }
     let first = counted.map { fact in
       let agent = fact.content.agent
-      let word = last[agent] ?? (meaning(fact.content), spelling(of: fact.content))
-      return (agent: agent, key: word.key, spelling: word.spelling)
+      let message = last[agent] ?? (canonicalKey(fact.content), spelling(of: fact.content))
+      return (agent: agent, key: message.key, spelling: message.spelling)
     }
     let others = Workload.agents.compactMap { agent in
       last[agent].map { (agent: agent, key: $0.key, spelling: $0.spelling) }
@@ -413,9 +414,9 @@ extension Oracle {
     on question: QuestionID, _ posting: QuestionPosting, _ counted: [Fact<AnswerPosting>]
   ) -> TentativeOutcome {
     let first = counted.map {
-      (agent: $0.content.agent, key: meaning($0.content), spelling: spelling(of: $0.content))
+      (agent: $0.content.agent, key: canonicalKey($0.content), spelling: spelling(of: $0.content))
     }
-    let last = lastWords(on: question, posting, counted)
+    let last = finalVotes(on: question, posting, counted)
     let choices = list(posting) ?? Array(Set((first + last).map(\.key))).sorted()
     let decisions = (last.isEmpty ? [first] : [first, last]).map {
       decision(on: question, posting, $0, choices)
@@ -427,8 +428,8 @@ extension Oracle {
       AnswerWeighing(
         weights: decisions.flatMap(\.weights).map { FixedPoint(raw: Int64($0) * 64) },
         probabilities: keys.map { key in
-          let place = choices.firstIndex(of: key) ?? 0
-          return decisions.reduce(0) { $0 + Int64($1.probabilities[place]) }
+          let index = choices.firstIndex(of: key) ?? 0
+          return decisions.reduce(0) { $0 + Int64($1.probabilities[index]) }
             / Int64(decisions.count)
         })
     }
@@ -436,44 +437,44 @@ extension Oracle {
 
   private func decision(
     on question: QuestionID, _ posting: QuestionPosting,
-    _ said: [(agent: AgentID, key: AnswerKey, spelling: UInt16)], _ choices: [AnswerKey]
+    _ given: [(agent: AgentID, key: AnswerKey, spelling: UInt16)], _ choices: [AnswerKey]
   ) -> (weights: [Int], probabilities: [Int]) {
     let list = list(posting)
     let truths = list.map { self.truths(of: $0, posting.category, except: question) } ?? []
     let tables = Workload.agents.map { agent in
       list.map { table(of: agent, $0, truths) } ?? []
     }
-    let witnesses = said.map { voice in
-      let record = record(of: voice.agent, in: posting.category, except: question)
-      return DecisionOracle.Witness(
-        said: choices.firstIndex(of: voice.key) ?? 0, answers: record.answers,
+    let respondents = given.map { vote in
+      let record = record(of: vote.agent, in: posting.category, except: question)
+      return DecisionOracle.Respondent(
+        chosen: choices.firstIndex(of: vote.key) ?? 0, answers: record.answers,
         right: record.right, errorSums: record.errorSums,
-        table: tables[Workload.agents.firstIndex(of: voice.agent) ?? 0])
+        table: tables[Workload.agents.firstIndex(of: vote.agent) ?? 0])
     }
-    let common = (list ?? []).indices.map { truth in
-      choices.indices.map { said in tables.reduce(0) { $0 + $1[truth][said] } }
+    let pooledTable = (list ?? []).indices.map { truth in
+      choices.indices.map { given in tables.reduce(0) { $0 + $1[truth][given] } }
     }
     let decision = DecisionOracle(
-      choiceCount: choices.count, witnesses: witnesses, common: common,
+      choiceCount: choices.count, respondents: respondents, pooledTable: pooledTable,
       truths: choices.indices.map { choice in truths.count { $0.truth == choice } }
     ).decide()
     guard posting.terms?.mode == .bft else { return decision }
     return (
-      decision.weights, shares(of: decision.weights, said.map(\.agent), witnesses, choices.count)
+      decision.weights, shares(of: decision.weights, given.map(\.agent), respondents, choices.count)
     )
   }
 
-  /// The part of all weight that says each choice, when owners are held to theirs.
+  /// Returns each choice's share of the total weight after per-owner caps.
   private func shares(
-    of weights: [Int], _ agents: [AgentID], _ witnesses: [DecisionOracle.Witness], _ choices: Int
+    of weights: [Int], _ agents: [AgentID], _ respondents: [DecisionOracle.Respondent], _ choices: Int
   ) -> [Int] {
     let isEqual = weights.allSatisfy { $0 == 0 }
     let lanes = agents.map { registration($0)?.stamp.lane }
-    let held = OwnerShares.cap(
+    let capped = OwnerShares.cap(
       weights.map { isEqual ? 1_024 : Int64($0) }, of: lanes.map { lanes.firstIndex(of: $0) ?? 0 })
-    let total = max(held.reduce(0, +), 1)
+    let total = max(capped.reduce(0, +), 1)
     return (0..<choices).map { choice in
-      let sum = zip(held, witnesses).reduce(Int64(0)) { $1.1.said == choice ? $0 + $1.0 : $0 }
+      let sum = zip(capped, respondents).reduce(Int64(0)) { $1.1.chosen == choice ? $0 + $1.0 : $0 }
       return Int(total.dividingFullWidth(sum.multipliedFullWidth(by: 65_536)).quotient)
     }
   }

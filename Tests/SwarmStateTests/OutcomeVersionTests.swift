@@ -5,64 +5,64 @@ import Records
 import SwarmState
 import Testing
 
-/// Versions of readings: whoever keeps an outcome goes by them.
+/// Outcome versions, which serve as keys for cached outcomes.
 @Suite struct OutcomeVersionTests {
-  /// Every outcome that was ever seen.
-  private struct Seen {
-    private struct Name: Hashable {
+  /// A record of every observed outcome, by question and version.
+  private struct OutcomeChecker {
+    private struct Key: Hashable {
       let question: QuestionID
       let version: OutcomeVersion
     }
 
-    private var outcomes: [Name: ExplainedOutcome] = [:]
+    private var outcomes: [Key: ExplainedOutcome] = [:]
 
-    /// Compares the outcomes of all questions with what was seen of the same versions.
-    mutating func look(at tables: LiveTables, _ stored: StoredTables = StoredTables()) throws {
+    /// Checks that each question's outcome equals any earlier one with the same version.
+    mutating func check(against tables: LiveTables, _ stored: StoredTables = StoredTables()) throws {
       for question in Workload.questions {
         guard let reading = tables.reading(of: question) else { continue }
         var read: [CountedAnswers] = []
         let outcome = try reading.explain(reading: stored, into: &read)
-        let name = Name(question: question, version: reading.version)
-        #expect(outcomes.updateValue(outcome, forKey: name) ?? outcome == outcome)
+        let key = Key(question: question, version: reading.version)
+        #expect(outcomes.updateValue(outcome, forKey: key) ?? outcome == outcome)
       }
     }
   }
 
   @Test(arguments: Workload.seeds)
-  func `one version has one outcome, also while an operation is at work`(seed: UInt64) throws {
+  func `a version determines its outcome, even mid-operation`(seed: UInt64) throws {
     var generator = Xoshiro256(seed: seed, purpose: "versions")
-    var seen = Seen()
+    var checker = OutcomeChecker()
     var tables = LiveTables()
-    tables.atOnceMax = 0
+    tables.inlineAnswersMax = 0
     for placed in Workload(seed: seed).interleaved(seed: 5) {
       var rows: [Row] = []
       var effort = 1 + generator.next(below: 9)
-      var isWhole = tables.apply(placed.bytes, at: placed.stamp, within: &effort, into: &rows)
-      try seen.look(at: tables)
-      while !isWhole {
+      var isComplete = tables.apply(placed.bytes, at: placed.stamp, within: &effort, into: &rows)
+      try checker.check(against: tables)
+      while !isComplete {
         effort = 1 + generator.next(below: 4)
-        isWhole = tables.goOn(within: &effort, into: &rows)
-        try seen.look(at: tables)
+        isComplete = tables.resume(within: &effort, into: &rows)
+        try checker.check(against: tables)
       }
     }
   }
 
   @Test(arguments: Workload.seeds)
-  func `one version has one outcome, wherever the answers are`(seed: UInt64) throws {
+  func `a version determines its outcome, even after eviction`(seed: UInt64) throws {
     var generator = Xoshiro256(seed: seed, purpose: "versions at rest")
-    var seen = Seen()
-    var run = RestingRun()
-    run.tables.atOnceMax = seed.isMultiple(of: 2) ? 0 : 256
+    var checker = OutcomeChecker()
+    var run = EvictingRun()
+    run.tables.inlineAnswersMax = seed.isMultiple(of: 2) ? 0 : 256
     for placed in Workload(seed: seed).interleaved(seed: 6) {
       try run.apply(placed, effort: 1 + generator.next(below: 12))
-      try seen.look(at: run.tables, run.stored)
+      try checker.check(against: run.tables, run.stored)
       if generator.next(below: 3) > 0 { continue }
-      run.rest(endedBefore: Workload.start + generator.next(below: 400))
-      try seen.look(at: run.tables, run.stored)
+      run.evict(endedBefore: Workload.start + generator.next(below: 400))
+      try checker.check(against: run.tables, run.stored)
     }
   }
 
-  @Test func `a version stays until something changes that the outcome follows from`() throws {
+  @Test func `a version changes only when an input of the outcome changes`() throws {
     var tables = LiveTables()
     var time: UInt64 = 0
     func apply(_ operation: SwarmOperation) {
@@ -86,19 +86,19 @@ import Testing
     apply(.answer(Samples.answer(Samples.bob, value: "Lyon")))
     let second = try version()
     #expect(second != first)
-    // It says something of an agent who has answered this question, too.
+    // This changes the track record of an agent that also answered the first question.
     apply(.resolve(Samples.resolution(of: Samples.metal, value: "gold")))
     #expect(try version() != second)
   }
 
-  @Test func `where answers are held to their owners, a version tells whose agents are`() throws {
+  @Test func `with per-owner weight caps, the version depends on agent ownership`() throws {
     var tables = LiveTables()
-    var byQuorum = Samples.posting(form: AnswerFormat(.short))
-    byQuorum.terms?.mode = .bft
+    var bftQuestion = Samples.posting(form: AnswerFormat(.short))
+    bftQuestion.terms?.mode = .bft
     let operations: [(SwarmOperation, lane: UInt64)] = [
       (.register(Samples.registration()), 1),
       (.register(Samples.registration(Samples.bob, name: "Bob", token: 8)), 2),
-      (.ask(byQuorum), 1), (.ask(Samples.posting(Samples.metal)), 1),
+      (.ask(bftQuestion), 1), (.ask(Samples.posting(Samples.metal)), 1),
     ]
     for (time, (operation, lane)) in operations.enumerated() {
       var rows: [Row] = []
@@ -108,12 +108,12 @@ import Testing
     func versions() -> [OutcomeVersion?] {
       [Samples.question, Samples.metal].map { tables.reading(of: $0)?.version }
     }
-    let apart = versions()
+    let before = versions()
     let node = NodeID(key: Digest(words: 1, 2, 3, 4))
-    tables.note(node, of: Samples.stamp(1, lane: 1).lane)
-    #expect(versions() == apart)
-    tables.note(node, of: Samples.stamp(1, lane: 2).lane)
-    #expect(versions()[0] != apart[0])
-    #expect(versions()[1] == apart[1])
+    tables.recordOwner(node, of: Samples.stamp(1, lane: 1).lane)
+    #expect(versions() == before)
+    tables.recordOwner(node, of: Samples.stamp(1, lane: 2).lane)
+    #expect(versions()[0] != before[0])
+    #expect(versions()[1] == before[1])
   }
 }

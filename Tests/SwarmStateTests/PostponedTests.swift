@@ -6,22 +6,22 @@ import Records
 import SwarmState
 import Testing
 
-/// Tables of a node that does not know from the start which rules are in force.
-private struct WaitingNode {
+/// The tables of a node that learns the active protocol version late.
+private struct LaggingNode {
   private(set) var tables: LiveTables
   private var stored = StoredTables()
   private var batch = StorageBatch(sequence: 1)
-  private var rules = RulesInForce.released
+  private var versions = ActiveVersions.released
 
   init() throws { tables = try LiveTables(restoring: stored, rowSet: []) }
 
-  mutating func apply(_ placed: Placed) {
+  mutating func apply(_ placed: StampedOperation) {
     tables.apply(placed.bytes, at: placed.stamp, into: &batch.rows)
   }
 
-  mutating func follow(_ rules: RulesInForce) {
-    self.rules = rules
-    tables.follow(rules)
+  mutating func activate(_ versions: ActiveVersions) {
+    self.versions = versions
+    tables.activate(versions)
   }
 
   private mutating func store() {
@@ -33,17 +33,17 @@ private struct WaitingNode {
   mutating func restart() throws {
     store()
     tables = try LiveTables(restoring: stored, rowSet: tables.rowSet.bytes)
-    tables.follow(rules)
+    tables.activate(versions)
   }
 
-  /// Goes through `parts` of what has waited, in short steps.
-  mutating func takeUp(parts: Int = .max) throws {
+  /// Replays up to `parts` batches of postponed operations, in small steps.
+  mutating func replayPostponed(parts: Int = .max) throws {
     store()
     var count = 0
-    while count < parts, tables.beginTakingUp(stored: tables.counts.operations) {
+    while count < parts, tables.beginReplay(stored: tables.counts.operations) {
       var effort = 10
-      while !tables.takeUp(within: &effort, into: &batch.rows) {
-        if let wanted = tables.wanted { tables.load(try stored.find([wanted])) }
+      while !tables.replayPostponed(within: &effort, into: &batch.rows) {
+        if let wanted = tables.pendingLoad { tables.load(try stored.find([wanted])) }
         effort = 10
       }
       store()
@@ -52,54 +52,54 @@ private struct WaitingNode {
   }
 }
 
-/// Operations that are there before their rules are known to be in force.
+/// Operations that arrive before the node knows that their protocol version is active.
 @Suite struct PostponedTests {
-  private static let rises = [(AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70)].map {
-    rules, time in
-    RulesInForce.Rise(
-      rules: rules, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
+  private static let activations = [(AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70)].map {
+    versions, time in
+    ActiveVersions.Activation(
+      version: versions, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
   }
-  private static let rules = RulesInForce(number: SessionRevocation.protocolVersion, rises: rises)
+  private static let versions = ActiveVersions(current: SessionRevocation.protocolVersion, activations: activations)
 
-  private static func counts(_ placed: Placed) -> Bool {
-    let rise = rises.first { $0.rules == placed.operation?.protocolVersion }
-    return rise.map { placed.stamp.time > $0.time } ?? true
+  private static func counts(_ placed: StampedOperation) -> Bool {
+    let activation = activations.first { $0.version == placed.operation?.protocolVersion }
+    return activation.map { placed.stamp.time > $0.time } ?? true
   }
 
   @Test(arguments: Workload.seeds)
-  func `count by their stamp, whenever a node hears of the rules`(seed: UInt64) throws {
+  func `stamps decide what counts, even on a node upgraded late`(seed: UInt64) throws {
     let workload = Workload(seed: seed)
     let expected = Run(workload.all.filter(Self.counts))
     var generator = Xoshiro256(seed: seed, purpose: "rules")
-    var node = try WaitingNode()
+    var node = try LaggingNode()
     let operations = workload.interleaved(seed: 1)
-    let rise = generator.next(below: operations.count + 1)
-    for (place, placed) in operations.enumerated() {
-      if place == rise { node.follow(Self.rules) }
+    let activation = generator.next(below: operations.count + 1)
+    for (index, placed) in operations.enumerated() {
+      if index == activation { node.activate(Self.versions) }
       if generator.next(below: 20) == 0 { try node.restart() }
-      if generator.next(below: 20) == 0 { try node.takeUp(parts: 1) }
+      if generator.next(below: 20) == 0 { try node.replayPostponed(parts: 1) }
       node.apply(placed)
     }
-    node.follow(Self.rules)
-    try node.takeUp()
+    node.activate(Self.versions)
+    try node.replayPostponed()
     #expect(!node.tables.hasPostponed)
     #expect(node.tables.rowSet == expected.tables.rowSet)
-    #expect(Reading(of: node.tables) == Reading(of: expected.tables))
+    #expect(ObservedState(of: node.tables) == ObservedState(of: expected.tables))
   }
 
-  @Test func `wait through rules that are not theirs`() throws {
-    var node = try WaitingNode()
-    for (place, operation) in Samples.all.enumerated() {
-      node.apply(Placed(operation, at: Samples.stamp(UInt64(place) + 1)))
+  @Test func `operations stay postponed until their own protocol version is active`() throws {
+    var node = try LaggingNode()
+    for (index, operation) in Samples.all.enumerated() {
+      node.apply(StampedOperation(operation, at: Samples.stamp(UInt64(index) + 1)))
     }
     let before = node.tables.rowsDigest
-    let earlier = RulesInForce.Rise(rules: AnswerFormat.protocolVersion - 1, time: .zero)
-    node.follow(RulesInForce(number: earlier.rules, rises: [earlier]))
-    try node.takeUp()
+    let earlier = ActiveVersions.Activation(version: AnswerFormat.protocolVersion - 1, time: .zero)
+    node.activate(ActiveVersions(current: earlier.version, activations: [earlier]))
+    try node.replayPostponed()
     #expect(node.tables.hasPostponed && node.tables.rowsDigest == before)
-    let later = RulesInForce.Rise(rules: ProtocolVersion.latest, time: .zero)
-    node.follow(RulesInForce(number: later.rules, rises: [earlier, later]))
-    try node.takeUp()
+    let later = ActiveVersions.Activation(version: ProtocolVersion.latest, time: .zero)
+    node.activate(ActiveVersions(current: later.version, activations: [earlier, later]))
+    try node.replayPostponed()
     #expect(!node.tables.hasPostponed && node.tables.rowsDigest != before)
   }
 }

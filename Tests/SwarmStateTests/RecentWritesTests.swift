@@ -4,7 +4,7 @@ import Records
 import SwarmState
 import Testing
 
-/// How much agents have written lately, and may write.
+/// Per-agent write rate limits over a sliding window.
 @Suite struct RecentWritesTests {
   private static let start: UInt64 = 1_700_000_000_000
 
@@ -25,7 +25,7 @@ import Testing
       into: &rows)
   }
 
-  @Test func `what an agent may write goes by its record`() {
+  @Test func `an agent's write limit depends on its track record`() {
     var tables = RecentWritesTests.tables(perMinute: 100)
     var rows: [Row] = []
     let questions = (0..<200 as Range<UInt64>).map { QuestionID(high: 4, low: $0) }
@@ -34,7 +34,7 @@ import Testing
       #expect(allowance?.limit == limit)
       #expect(allowance.map { bound.contains($0.accuracyBound) } == true)
     }
-    // Who has no record has the prior's.
+    // An agent without a track record gets the prior's limit.
     expect(180, 200_000...200_000, Samples.alice)
     var operations: [SwarmOperation] = [
       .register(Samples.registration(Samples.judge, capabilities: .all)),
@@ -58,66 +58,66 @@ import Testing
   }
 
   @Test(arguments: 0..<8 as Range<UInt64>)
-  func `writes of the last minute count, in whatever order they come`(seed: UInt64) throws {
-    var draw = Xoshiro256(seed: seed, purpose: "writes")
-    var now = RecentWritesTests.start + draw.next(below: 5_000)
+  func `the last minute's writes count in any arrival order`(seed: UInt64) throws {
+    var random = Xoshiro256(seed: seed, purpose: "writes")
+    var now = RecentWritesTests.start + random.next(below: 5_000)
     var tables = RecentWritesTests.tables(perMinute: 10, at: now)
     let agents = [Samples.alice, Samples.bob]
     var written: [(agent: Int, step: UInt64)] = []
-    /// Those whose step of five seconds is this one, one of eleven before, or yet to come.
+    /// Counts writes in the current five-second bucket, the eleven before it, or a future one.
     func counted(_ agent: Int, at time: UInt64) -> Int {
       written.count { $0.agent == agent && $0.step + 11 >= time / 5_000 }
     }
-    var (refused, late) = (0, 0)
+    var (throttled, late) = (0, 0)
     for _ in 0..<600 {
-      now += draw.next(below: draw.chance(Ratio(1, in: 100)) ? 90_000 : 1_000)
+      now += random.next(below: random.chance(Ratio(1, in: 100)) ? 90_000 : 1_000)
       tables.recentWrites.advance(to: now)
-      let agent = draw.next(below: 2)
-      // Lanes are half a second ahead at most, and any time behind.
-      let time = now + 500 - draw.next(below: draw.chance(Ratio(1, in: 5)) ? 120_000 : 1_000)
-      RecentWritesTests.write(agents[agent], at: time, lane: draw.next(below: 3), into: &tables)
+      let agent = random.next(below: 2)
+      // Lanes are at most half a second ahead, but can lag arbitrarily.
+      let time = now + 500 - random.next(below: random.chance(Ratio(1, in: 5)) ? 120_000 : 1_000)
+      RecentWritesTests.write(agents[agent], at: time, lane: random.next(below: 3), into: &tables)
       written.append((agent, time / 5_000))
       if time + 60_000 < now { late += 1 }
       let allowance = try #require(tables.writeAllowance(of: agents[agent], at: now))
       #expect(allowance.limit == 18)
       #expect(allowance.counted == UInt64(counted(agent, at: now)))
-      #expect(allowance.room == max(0, 18 - counted(agent, at: now)))
-      let room = allowance.roomAtMilliseconds
-      #expect((room > now) == (allowance.room == 0))
-      guard room > now else { continue }
-      refused += 1
-      #expect(counted(agent, at: room) < 18 && counted(agent, at: room - 1) >= 18)
-      #expect(tables.writeAllowance(of: agents[agent], at: room - 1)?.room == 0)
-      #expect(tables.writeAllowance(of: agents[agent], at: room).map { $0.room > 0 } == true)
+      #expect(allowance.remaining == max(0, 18 - counted(agent, at: now)))
+      let retryAt = allowance.retryAtMilliseconds
+      #expect((retryAt > now) == (allowance.remaining == 0))
+      guard retryAt > now else { continue }
+      throttled += 1
+      #expect(counted(agent, at: retryAt) < 18 && counted(agent, at: retryAt - 1) >= 18)
+      #expect(tables.writeAllowance(of: agents[agent], at: retryAt - 1)?.remaining == 0)
+      #expect(tables.writeAllowance(of: agents[agent], at: retryAt).map { $0.remaining > 0 } == true)
     }
-    #expect(refused > 50 && late > 10)
+    #expect(throttled > 50 && late > 10)
   }
 
-  @Test func `what is on its way counts as written now`() throws {
+  @Test func `queued writes count as written now`() throws {
     var tables = RecentWritesTests.tables(perMinute: 10)
     let start = RecentWritesTests.start
     for _ in 0..<17 { RecentWritesTests.write(Samples.alice, at: start, into: &tables) }
     let now = start + 20_000
     tables.recentWrites.advance(to: now)
-    #expect(tables.writeAllowance(of: Samples.alice, at: now)?.room == 1)
+    #expect(tables.writeAllowance(of: Samples.alice, at: now)?.remaining == 1)
     let one = try #require(tables.writeAllowance(of: Samples.alice, queued: 1, at: now))
-    #expect(one.room == 0 && one.roomAtMilliseconds == start + 60_000)
+    #expect(one.remaining == 0 && one.retryAtMilliseconds == start + 60_000)
     let many = try #require(tables.writeAllowance(of: Samples.alice, queued: 18, at: now))
-    #expect(many.counted == 35 && many.roomAtMilliseconds == now + 60_000)
+    #expect(many.counted == 35 && many.retryAtMilliseconds == now + 60_000)
   }
 
-  @Test func `a sealed answer counts once, and not again when its node opens it`() {
+  @Test func `a committed answer is not counted again when its node reveals it`() {
     var tables = RecentWritesTests.tables(perMinute: 10)
     let start = RecentWritesTests.start
-    let hidden = Samples.hidden
+    let reveal = Samples.reveal
     var rows: [Row] = []
-    for (number, operation) in [SwarmOperation.commit(hidden.commitment), .reveal(hidden)].enumerated() {
+    for (number, operation) in [SwarmOperation.commit(reveal.commitment), .reveal(reveal)].enumerated() {
       tables.apply(operation.encoded, at: Samples.stamp(start + UInt64(number)), into: &rows)
     }
-    #expect(tables.writeAllowance(of: hidden.posting.agent, at: start)?.counted == 1)
+    #expect(tables.writeAllowance(of: reveal.posting.agent, at: start)?.counted == 1)
   }
 
-  @Test func `registrations count for nobody, and nothing does without a limit`() {
+  @Test func `registrations are not counted, and nothing is counted without a limit`() {
     var tables = RecentWritesTests.tables(perMinute: 1)
     let start = RecentWritesTests.start
     var rows: [Row] = []
@@ -126,7 +126,7 @@ import Testing
     )
     #expect(tables.writeAllowance(of: Samples.alice, at: start)?.counted == 0)
     RecentWritesTests.write(Samples.alice, at: start + 1, into: &tables)
-    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.room == 0)
+    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.remaining == 0)
     tables.recentWrites.limit(to: 0)
     #expect(tables.writeAllowance(of: Samples.alice, at: start) == nil)
     RecentWritesTests.write(Samples.alice, at: start + 2, into: &tables)
@@ -135,7 +135,7 @@ import Testing
     #expect(tables.writeAllowance(of: Samples.alice, at: start)?.counted == 0)
   }
 
-  @Test func `after the time was set right writes count as before`() {
+  @Test func `counting resumes after the clock is set back`() {
     var tables = RecentWritesTests.tables(perMinute: 10)
     let start = RecentWritesTests.start
     RecentWritesTests.write(Samples.alice, at: start, into: &tables)

@@ -3,8 +3,8 @@ import Primitives
 import Records
 import SwarmState
 
-/// Everything that the live tables say about the records of the workload.
-struct RecordReading: Equatable {
+/// The observable state of the workload's CRDT records.
+struct ObservedRecords: Equatable {
   var collections: [CollectionSummary?] = []
   var records: [RecordSummary?] = []
   var additions: [[RecordDot]] = []
@@ -22,14 +22,14 @@ struct RecordReading: Equatable {
   }
 }
 
-/// The rules of records restated over the whole set of operations, superseded ones included.
+/// A reference model of the CRDT rules over all operations, including superseded ones.
 struct RecordOracle {
   typealias Fact<Content> = (content: Content, stamp: OperationStamp)
 
   private(set) var definitions: [Fact<CollectionDefinition>] = []
   private(set) var changes: [Fact<RecordChange>] = []
 
-  init(_ operations: [Placed]) {
+  init(_ operations: [StampedOperation]) {
     for placed in operations.sorted(by: { $0.stamp < $1.stamp }) {
       switch placed.operation {
       case .define(let content): definitions.append((content, placed.stamp))
@@ -39,7 +39,7 @@ struct RecordOracle {
     }
   }
 
-  /// A write or an addition, or a removal that only names others.
+  /// A write or set addition, or a removal, which only supersedes other events.
   struct Event {
     let stamp: OperationStamp
     let seen: [RecordDot]
@@ -48,12 +48,12 @@ struct RecordOracle {
     let isDelete: Bool
   }
 
-  /// What stands, by the definition: every rule asks the whole history.
-  static func standing(_ events: [Event], siblings: Int) -> [Event] {
-    let names = events.flatMap { event in event.seen.filter { $0.time < event.stamp.time } }
+  /// Returns the writes that are not superseded, by evaluating each rule against the full history.
+  static func surviving(_ events: [Event], siblings: Int) -> [Event] {
+    let seenDots = events.flatMap { event in event.seen.filter { $0.time < event.stamp.time } }
     let writes = events.filter(\.isWrite)
     var last: [LaneID: HybridTime] = [:]
-    for name in names { last[name.lane] = max(last[name.lane] ?? .zero, name.time) }
+    for dot in seenDots { last[dot.lane] = max(last[dot.lane] ?? .zero, dot.time) }
     for write in writes {
       last[write.stamp.lane] = max(last[write.stamp.lane] ?? .zero, write.stamp.time)
     }
@@ -61,8 +61,8 @@ struct RecordOracle {
     let floor = times.count > 64 ? times[64] : .zero
     return writes.filter { write in
       let later = writes.count { $0.stamp.lane == write.stamp.lane && write.stamp < $0.stamp }
-      let isNamed = names.contains { $0.lane == write.stamp.lane && write.stamp.time <= $0.time }
-      return !isNamed && write.stamp.time > floor && later < siblings
+      let isSuperseded = seenDots.contains { $0.lane == write.stamp.lane && write.stamp.time <= $0.time }
+      return !isSuperseded && write.stamp.time > floor && later < siblings
     }
   }
 
@@ -79,12 +79,12 @@ struct RecordOracle {
     }
   }
 
-  func events(_ name: RecordName, _ wanted: String) -> [Event] {
+  func events(_ name: RecordName, _ element: String) -> [Event] {
     changes.filter { $0.content.name == name }.compactMap { change in
       switch change.content.action {
-      case .insert(wanted, let seen):
+      case .insert(element, let seen):
         Event(stamp: change.stamp, seen: seen, isWrite: true, priority: 0, isDelete: false)
-      case .remove(wanted, let seen):
+      case .remove(element, let seen):
         Event(stamp: change.stamp, seen: seen, isWrite: false, priority: 0, isDelete: false)
       case .put, .delete, .add, .insert, .remove: nil
       }
@@ -108,9 +108,9 @@ struct RecordOracle {
     return sum
   }
 
-  var reading: RecordReading {
-    var reading = RecordReading()
-    reading.collections = RecordWorkload.collections.map { name in
+  var state: ObservedRecords {
+    var state = ObservedRecords()
+    state.collections = RecordWorkload.collections.map { name in
       definitions.first { $0.content.name == name }.map {
         CollectionSummary(
           name: name, policy: $0.content.policy, agent: $0.content.agent, stamp: $0.stamp)
@@ -118,24 +118,24 @@ struct RecordOracle {
     }
     for name in RecordWorkload.names {
       let policy = definitions.first { $0.content.name == name.collection }?.content.policy
-      let standing = RecordWorkload.elements.map {
-        RecordOracle.standing(events(name, $0), siblings: 1)
+      let surviving = RecordWorkload.elements.map {
+        RecordOracle.surviving(events(name, $0), siblings: 1)
       }
       let isChanged = changes.contains { $0.content.name == name }
-      reading.records.append(
+      state.records.append(
         policy.flatMap { policy in
           guard isChanged else { return nil }
           return RecordSummary(
             record: name.record, policy: policy,
-            writes: RecordOracle.standing(events(name), siblings: 4).map {
+            writes: RecordOracle.surviving(events(name), siblings: 4).map {
               RecordVersion(stamp: $0.stamp, priority: $0.priority, isDelete: $0.isDelete)
-            }, total: total(name), elements: UInt32(standing.count { !$0.isEmpty }))
+            }, total: total(name), elements: UInt32(surviving.count { !$0.isEmpty }))
         })
-      reading.additions += standing.map { events in
+      state.additions += surviving.map { events in
         events.map { RecordDot(lane: $0.stamp.lane, time: $0.stamp.time) }.sorted()
       }
-      reading.requests += RecordWorkload.requestIDs.map { first($0, name)?.stamp }
+      state.requests += RecordWorkload.requestIDs.map { first($0, name)?.stamp }
     }
-    return reading
+    return state
   }
 }

@@ -7,13 +7,13 @@ import Testing
 
 @Suite struct RecordPropertyTests {
   @Test(arguments: UInt64(0)..<40)
-  func `every interleaving of lanes gives the same records`(seed: UInt64) {
+  func `every interleaving of lanes produces the same records`(seed: UInt64) {
     let workload = RecordWorkload(seed: seed)
     let first = Run(workload.interleaved(seed: 0))
-    let reading = RecordReading(of: first.tables)
+    let state = ObservedRecords(of: first.tables)
     for order in UInt64(1)...3 {
       let other = Run(workload.interleaved(seed: order))
-      let isSame = RecordReading(of: other.tables) == reading
+      let isSame = ObservedRecords(of: other.tables) == state
       #expect(isSame)
       let isStoredSame = other.stored == first.stored
       #expect(isStoredSame)
@@ -24,20 +24,20 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<40)
-  func `records are what the rules say of the whole history`(seed: UInt64) {
+  func `records match the reference model`(seed: UInt64) {
     var run = Run([])
     let operations = RecordWorkload(seed: seed).interleaved(seed: 1)
     for (count, placed) in operations.enumerated() {
       run.apply(placed)
       guard count % 31 == 30 || count == operations.count - 1 else { continue }
       let oracle = RecordOracle(Array(operations[...count]))
-      let isSame = RecordReading(of: run.tables) == oracle.reading
+      let isSame = ObservedRecords(of: run.tables) == oracle.state
       #expect(isSame, "after \(count + 1) operations")
     }
   }
 
   @Test(arguments: UInt64(0)..<12)
-  func `changes that come twice change nothing`(seed: UInt64) {
+  func `applying changes is idempotent`(seed: UInt64) {
     let workload = RecordWorkload(seed: seed)
     var run = Run(workload.interleaved(seed: 0))
     let before = run.tables.rowsDigest
@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<20)
-  func `records restored from their rows go on as if never stopped`(seed: UInt64) throws {
+  func `records restored from their rows behave like the originals`(seed: UInt64) throws {
     let operations = RecordWorkload(seed: seed).interleaved(seed: 2)
     let half = operations.count / 2
     var run = Run(Array(operations.prefix(half)))
@@ -60,7 +60,7 @@ import Testing
     var restored = LiveTables()
     for row in rows { try restored.restore(row) }
     try restored.finishRestore()
-    #expect(RecordReading(of: restored) == RecordReading(of: run.tables))
+    #expect(ObservedRecords(of: restored) == ObservedRecords(of: run.tables))
     #expect(restored.rowSet == run.tables.rowSet)
     for placed in operations.suffix(operations.count - half) {
       var expected: [Row] = []
@@ -69,27 +69,27 @@ import Testing
       restored.apply(placed.bytes, at: placed.stamp, into: &rows)
       #expect(rows == expected)
     }
-    #expect(RecordReading(of: restored) == RecordReading(of: run.tables))
+    #expect(ObservedRecords(of: restored) == ObservedRecords(of: run.tables))
     #expect(restored.rowSet == run.tables.rowSet)
   }
 
-  @Test func `the workload reaches every rule`() {
+  @Test func `the workload exercises every rule`() {
     var conflicts = 0
     var resolutions = 0
     var floors = 0
     var repeated = 0
     var present = 0
-    var crowded = 0
+    var atSiblingLimit = 0
     for seed in UInt64(0)..<60 {
       let run = Run(RecordWorkload(seed: seed).interleaved(seed: 0))
-      let reading = RecordReading(of: run.tables)
-      conflicts += reading.records.count { $0?.isConflict == true }
-      present += reading.records.count { ($0?.elements ?? 0) > 0 }
+      let state = ObservedRecords(of: run.tables)
+      conflicts += state.records.count { $0?.isConflict == true }
+      present += state.records.count { ($0?.elements ?? 0) > 0 }
       for row in run.stored.values {
         if row.table == LiveTables.recordWriteSchema.number, row.values.last != .integer(0) {
           resolutions += 1
         }
-        // A clock starts with its floor.
+        // An encoded clock starts with its floor.
         if row.table == LiveTables.recordSchema.number, case .bytes(let clock)? = row.values.last,
           clock.first != 0
         {
@@ -97,7 +97,7 @@ import Testing
         }
         if row.table == LiveTables.recordRequestSchema.number { repeated += 1 }
       }
-      crowded += reading.records.count { record in
+      atSiblingLimit += state.records.count { record in
         Dictionary(grouping: record?.writes ?? [], by: \.stamp.lane).values
           .contains { $0.count == OperationLimits.siblingsPerLane }
       }
@@ -107,20 +107,20 @@ import Testing
     #expect(floors > 10)
     #expect(repeated > 100)
     #expect(present > 100)
-    #expect(crowded > 5)
+    #expect(atSiblingLimit > 5)
   }
 }
 
-/// What a record keeps of its past, from rules 2 on.
+/// Retention of superseded writes, from protocol version 2 on.
 @Suite struct RecordHistoryTests {
-  /// The rows of writes that the rule leaves, by the whole history.
-  private static func kept(_ operations: [Placed]) -> Set<OperationStamp> {
+  /// Computes the stamps of the writes to retain from the full history.
+  private static func kept(_ operations: [StampedOperation]) -> Set<OperationStamp> {
     let oracle = RecordOracle(operations)
     return RecordWorkload.names.reduce(into: []) { kept, name in
       let events = oracle.events(name)
-      let standing = Set(RecordOracle.standing(events, siblings: 4).map(\.stamp))
-      let others = events.map(\.stamp).filter { !standing.contains($0) }.sorted()
-      kept.formUnion(standing)
+      let surviving = Set(RecordOracle.surviving(events, siblings: 4).map(\.stamp))
+      let others = events.map(\.stamp).filter { !surviving.contains($0) }.sorted()
+      kept.formUnion(surviving)
       kept.formUnion(others.suffix(16))
     }
   }
@@ -139,20 +139,20 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<24)
-  func `a record keeps what stands and the latest of what is superseded`(seed: UInt64) throws {
+  func `a record keeps its live and latest superseded writes`(seed: UInt64) throws {
     let workload = RecordWorkload(seed: seed)
     let operations = workload.interleaved(seed: 0)
     let expected = RecordHistoryTests.kept(operations)
     var digests: Set<Digest> = []
     for order in UInt64(0)...2 {
       var run = Run([])
-      // The rules rise at another moment on each node.
-      let rise = Int(order) * operations.count / 2
+      // Each node upgrades at a different point.
+      let upgradeIndex = Int(order) * operations.count / 2
       for (count, placed) in workload.interleaved(seed: order).enumerated() {
-        if count == rise { run.adopt(rules: 2) }
+        if count == upgradeIndex { run.adopt(protocolVersion: 2) }
         run.apply(placed)
       }
-      run.adopt(rules: 2)
+      run.adopt(protocolVersion: 2)
       #expect(RecordHistoryTests.stamps(run) == expected)
       #expect(run.storedHash == run.tables.rowSet)
       digests.insert(run.tables.rowsDigest)
@@ -162,11 +162,11 @@ import Testing
 
   @Test func `three thousand overwrites leave seventeen writes`() {
     var run = Run([])
-    run.adopt(rules: 2)
+    run.adopt(protocolVersion: 2)
     for count in UInt64(1)...3_000 {
       let seen = count == 1 ? [] : [Samples.dot(1, count - 1)]
       run.apply(
-        Placed(
+        StampedOperation(
           .change(Samples.change(.put(value: "\(count)", priority: 0, seen: seen))),
           at: Samples.stamp(count)))
     }

@@ -6,8 +6,8 @@ import SwarmState
 import Testing
 import Wire
 
-/// Tables with a short way to change records of one collection.
-private struct Notes {
+/// `LiveTables` with shorthands for changing the records of one collection.
+private struct CollectionFixture {
   var tables = LiveTables()
   var rows: [Row] = []
 
@@ -36,66 +36,66 @@ private struct Notes {
 
   static let name = RecordName(collection: "notes", key: "first")
 
-  var record: RecordSummary? { tables.record(Notes.name.record) }
-  /// The times of the writes that stand.
-  var standing: [UInt64]? { record?.writes.map(\.stamp.time.milliseconds) }
+  var record: RecordSummary? { tables.record(CollectionFixture.name.record) }
+  /// The timestamps of the writes that are not superseded.
+  var liveTimes: [UInt64]? { record?.writes.map(\.stamp.time.milliseconds) }
 }
 
 @Suite struct RecordTests {
-  @Test func `a write replaces what it saw`() {
-    var notes = Notes(.siblings)
+  @Test func `a write supersedes the versions in its context`() {
+    var notes = CollectionFixture(.siblings)
     notes.put(at: 2)
     notes.put(seen: [Samples.dot(1, 2)], at: 3, lane: 2)
-    #expect(notes.standing == [3])
+    #expect(notes.liveTimes == [3])
     #expect(notes.record?.isConflict == false)
     #expect(notes.record?.seen == [Samples.dot(2, 3)])
     #expect(notes.rows.map(\.table) == [9, 8])
   }
 
-  @Test func `writes that did not see one another stand side by side until one saw both`() {
-    var notes = Notes(.siblings)
+  @Test func `concurrent writes remain siblings until a write supersedes both`() {
+    var notes = CollectionFixture(.siblings)
     notes.put(at: 2)
     notes.put(seen: [Samples.dot(1, 2)], at: 3, lane: 2)
     notes.delete(seen: [Samples.dot(1, 2)], at: 4, lane: 3)
-    #expect(notes.standing == [3, 4])
+    #expect(notes.liveTimes == [3, 4])
     #expect(notes.record?.isConflict == true)
     #expect(notes.record?.writes.last?.isDelete == true)
     notes.put(seen: [Samples.dot(2, 3), Samples.dot(3, 4)], at: 9)
-    #expect(notes.standing == [9])
+    #expect(notes.liveTimes == [9])
     #expect(notes.rows.first?.values.last == .integer(9 << 16))
   }
 
   @Test func `two clients of one node can be concurrent`() {
-    var notes = Notes(.siblings)
+    var notes = CollectionFixture(.siblings)
     notes.put(at: 2)
     notes.put(seen: [Samples.dot(1, 2)], at: 3)
     notes.put(seen: [Samples.dot(1, 2)], at: 4)
-    #expect(notes.standing == [3, 4])
+    #expect(notes.liveTimes == [3, 4])
     #expect(notes.record?.seen == [Samples.dot(1, 3), Samples.dot(1, 4)])
   }
 
-  @Test func `the last writer is shown and the others are a conflict`() {
-    var notes = Notes(.lastWriter)
+  @Test func `the last writer wins and concurrent writes are reported as a conflict`() {
+    var notes = CollectionFixture(.lastWriter)
     notes.put(priority: 9, at: 2)
     notes.put(priority: 1, at: 3, lane: 2)
     #expect(notes.record?.winner?.stamp.time.milliseconds == 3)
     #expect(notes.record?.isConflict == true)
   }
 
-  @Test func `the highest priority is shown among concurrent writes only`() {
-    var notes = Notes(.priority)
+  @Test func `the highest priority wins, but only among concurrent writes`() {
+    var notes = CollectionFixture(.priority)
     notes.put(priority: 5, at: 2)
     notes.put(priority: 5, at: 3, lane: 2)
     notes.put(priority: 1, at: 4, lane: 3)
     #expect(notes.record?.winner?.stamp.time.milliseconds == 3)
     notes.put(priority: 0, seen: [Samples.dot(1, 2), Samples.dot(2, 3)], at: 5)
-    #expect(notes.standing == [4, 5])
+    #expect(notes.liveTimes == [4, 5])
     #expect(notes.record?.winner?.stamp.time.milliseconds == 4)
   }
 
   @Test func `counters add up and count a request once, whichever node it reached first`() {
     let request = RecordRequestID(high: 1, low: 1)
-    var notes = Notes(.counter)
+    var notes = CollectionFixture(.counter)
     notes.apply(.change(Samples.change(.add(delta: 5))), at: 2)
     notes.apply(.change(Samples.change(.add(delta: -7))), at: 3)
     notes.apply(.change(Samples.change(.add(delta: 10), request: request)), at: 9, lane: 2)
@@ -103,29 +103,29 @@ private struct Notes {
     #expect(notes.record?.isConflict == false)
     notes.apply(.change(Samples.change(.add(delta: 10), request: request)), at: 8, lane: 3)
     #expect(notes.record?.total == 8)
-    #expect(notes.tables.request(request, in: Notes.name.record)?.stamp.time.milliseconds == 8)
+    #expect(notes.tables.request(request, in: CollectionFixture.name.record)?.stamp.time.milliseconds == 8)
     notes.apply(.change(Samples.change(.add(delta: 10), request: request)), at: 10)
     #expect(notes.record?.total == 8)
   }
 
-  @Test func `a counter goes beyond 64 bits`() {
-    var notes = Notes(.counter)
-    let most = OperationLimits.deltaMagnitude
+  @Test func `a counter can exceed 64 bits`() {
+    var notes = CollectionFixture(.counter)
+    let deltaMax = OperationLimits.deltaMagnitude
     for index in UInt64(0)..<2_000 {
-      notes.apply(.change(Samples.change(.add(delta: most))), at: 2 + index)
+      notes.apply(.change(Samples.change(.add(delta: deltaMax))), at: 2 + index)
     }
-    #expect(notes.record?.total == Int128(most) * 2_000)
+    #expect(notes.record?.total == Int128(deltaMax) * 2_000)
     #expect((notes.record?.total ?? 0) > Int128(Int64.max))
   }
 
-  @Test func `an addition that a removal did not see keeps the element`() {
-    var notes = Notes(.set)
+  @Test func `an addition wins over a concurrent removal`() {
+    var notes = CollectionFixture(.set)
     notes.apply(.change(Samples.change(.insert(element: "red", seen: []))), at: 2)
     notes.apply(.change(Samples.change(.insert(element: "red", seen: []))), at: 3, lane: 2)
     let remove = RecordAction.remove(element: "red", seen: [Samples.dot(1, 2)])
     notes.apply(.change(Samples.change(remove)), at: 4, lane: 3)
     #expect(notes.record?.elements == 1)
-    #expect(notes.tables.additions(of: "red", in: Notes.name.record) == [Samples.dot(2, 3)])
+    #expect(notes.tables.additions(of: "red", in: CollectionFixture.name.record) == [Samples.dot(2, 3)])
     let removeAll = RecordAction.remove(element: "red", seen: [Samples.dot(2, 3)])
     notes.apply(.change(Samples.change(removeAll)), at: 5)
     #expect(notes.record?.elements == 0)
@@ -133,8 +133,8 @@ private struct Notes {
     #expect(notes.record?.elements == 1)
   }
 
-  @Test func `the earliest definition of a collection counts and loses nothing`() {
-    var notes = Notes(nil)
+  @Test func `the earliest definition of a collection wins, and no write is lost`() {
+    var notes = CollectionFixture(nil)
     notes.put(at: 5)
     notes.apply(.change(Samples.change(.add(delta: 4))), at: 6)
     #expect(notes.record == nil)
@@ -149,39 +149,39 @@ private struct Notes {
     #expect(notes.tables.counts.records == 1)
   }
 
-  @Test func `nobody supersedes what is yet to be written`() {
-    var notes = Notes(.siblings)
+  @Test func `a write cannot supersede a later write`() {
+    var notes = CollectionFixture(.siblings)
     notes.put(seen: [Samples.dot(2, 7), Samples.dot(2, 6), Samples.dot(2, 5)].sorted(), at: 6)
     notes.put(at: 7, lane: 2)
-    #expect(notes.standing == [6, 7])
-    var early = Notes(.siblings)
+    #expect(notes.liveTimes == [6, 7])
+    var early = CollectionFixture(.siblings)
     early.put(seen: [Samples.dot(2, 5)], at: 6)
     early.put(at: 5, lane: 2)
-    #expect(early.standing == [6])
+    #expect(early.liveTimes == [6])
   }
 
-  @Test func `a lane has a bounded number of writes beside one another`() {
-    var notes = Notes(.siblings)
+  @Test func `the number of siblings per lane is bounded`() {
+    var notes = CollectionFixture(.siblings)
     for index in UInt64(0)..<9 { notes.put(at: 2 + index) }
-    #expect(notes.standing == [7, 8, 9, 10])
+    #expect(notes.liveTimes == [7, 8, 9, 10])
     notes.put(seen: [Samples.dot(1, 9)], at: 11)
-    #expect(notes.standing == [10, 11])
+    #expect(notes.liveTimes == [10, 11])
   }
 
-  @Test func `beyond so many lanes the oldest ones are forgotten on every node alike`() {
-    var notes = Notes(.siblings)
+  @Test func `beyond the lane limit, the oldest lanes are dropped deterministically`() {
+    var notes = CollectionFixture(.siblings)
     for lane in UInt64(2)...66 { notes.put(at: lane, lane: lane) }
-    #expect(notes.standing == (3...66).map { $0 })
+    #expect(notes.liveTimes == (3...66).map { $0 })
     notes.put(at: 100)
-    #expect(notes.standing == (4...66).map { $0 } + [100])
-    // At the floor and below nothing stands any more, whoever comes late.
+    #expect(notes.liveTimes == (4...66).map { $0 } + [100])
+    // A late write at or below the floor is already superseded.
     notes.put(at: 3, lane: 70)
-    #expect(notes.standing == (4...66).map { $0 } + [100])
+    #expect(notes.liveTimes == (4...66).map { $0 } + [100])
     #expect(notes.record?.seen.count == OperationLimits.seenCount.upperBound)
   }
 
-  @Test func `a write of more than can be named supersedes all by the last of each lane`() {
-    var notes = Notes(.siblings)
+  @Test func `an oversized context is reduced to each lane's last write and supersedes all`() {
+    var notes = CollectionFixture(.siblings)
     for lane in UInt64(2)...40 {
       notes.put(at: lane, lane: lane)
       notes.put(at: lane + 50, lane: lane)
@@ -189,10 +189,10 @@ private struct Notes {
     let seen = notes.record?.seen ?? []
     #expect(seen.count == 39)
     notes.put(seen: seen, at: 200)
-    #expect(notes.standing == [200])
+    #expect(notes.liveTimes == [200])
   }
 
-  @Test func `names and elements that Swift calls equal are different`() {
+  @Test func `record IDs distinguish Unicode normalization forms and name boundaries`() {
     let composed = RecordName(collection: "notes", key: "\u{e9}")
     let decomposed = RecordName(collection: "notes", key: "e\u{301}")
     #expect(composed.record != decomposed.record)
@@ -201,7 +201,7 @@ private struct Notes {
         != RecordName(collection: "a", key: "bc").record)
   }
 
-  @Test func `the fingerprint of a request leaves out what was seen and nothing else`() {
+  @Test func `a request's fingerprint covers everything except its context`() {
     let put = Samples.change(.put(value: "1", priority: 1, seen: []))
     let others = [
       Samples.change(.put(value: "2", priority: 1, seen: [])),
@@ -213,8 +213,8 @@ private struct Notes {
       Samples.change(.add(delta: -1)), Samples.change(.insert(element: "1", seen: [])),
       Samples.change(.remove(element: "1", seen: [])),
     ]
-    let prints = ([put] + others).map(\.fingerprint)
-    #expect(Set(prints).count == prints.count)
+    let fingerprints = ([put] + others).map(\.fingerprint)
+    #expect(Set(fingerprints).count == fingerprints.count)
     let seen = Samples.change(.put(value: "1", priority: 1, seen: [Samples.dot(1, 1)]))
     #expect(seen.fingerprint == put.fingerprint)
   }

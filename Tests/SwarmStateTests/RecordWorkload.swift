@@ -3,10 +3,11 @@ import Primitives
 import Records
 import SwarmState
 
-/// Random concurrent changes of a few records by three honest nodes and one that lies.
+/// Random concurrent changes to a few records by three honest nodes and a Byzantine one.
 ///
-/// An honest node names what it shows, or what another node showed some time ago; the liar names
-/// lanes that do not exist, times that are yet to come, and operations that others get later.
+/// An honest node uses a context read from itself or, possibly stale, from another node. The
+/// Byzantine node's contexts name nonexistent lanes, future times, and operations that other nodes
+/// receive later.
 struct RecordWorkload {
   static let collections = ["scores", "notes.v1", "Tags"]
   static let keys = ["a", "bé/ü"]
@@ -21,9 +22,9 @@ struct RecordWorkload {
     }
   }
 
-  private(set) var lanes: [[Placed]] = Array(repeating: [], count: 4)
+  private(set) var lanes: [[StampedOperation]] = Array(repeating: [], count: 4)
   private var replicas = Array(repeating: LiveTables(), count: 4)
-  /// How much of each lane each node has applied, and the greatest time in it.
+  /// The number of operations that each node has applied from each lane.
   private var applied = Array(repeating: Array(repeating: 0, count: 4), count: 4)
   private var clocks = Array(repeating: RecordWorkload.start, count: 4)
   private var generator: Xoshiro256
@@ -40,17 +41,17 @@ struct RecordWorkload {
     }
   }
 
-  var all: [Placed] { lanes.flatMap(\.self) }
+  var all: [StampedOperation] { lanes.flatMap(\.self) }
 
   static func lane(_ index: Int) -> LaneID {
     LaneID(digest: Digest(words: UInt64(7 - index), 0, 0, 1))
   }
 
-  /// The lanes woven into one another at random, each in its own order.
-  func interleaved(seed: UInt64) -> [Placed] {
+  /// Returns a random interleaving that preserves each lane's order.
+  func interleaved(seed: UInt64) -> [StampedOperation] {
     var generator = Xoshiro256(seed: seed, purpose: "record interleaving")
     var next = Array(repeating: 0, count: lanes.count)
-    var result: [Placed] = []
+    var result: [StampedOperation] = []
     while result.count < all.count {
       let lane = generator.next(below: lanes.count)
       for _ in 0...generator.next(below: 8) where next[lane] < lanes[lane].count {
@@ -72,7 +73,7 @@ struct RecordWorkload {
     }
   }
 
-  private mutating func apply(_ placed: Placed, at node: Int) {
+  private mutating func apply(_ placed: StampedOperation, at node: Int) {
     var rows: [Row] = []
     replicas[node].apply(placed.bytes, at: placed.stamp, into: &rows)
     clocks[node] = max(clocks[node], placed.stamp.time.raw)
@@ -84,7 +85,7 @@ struct RecordWorkload {
     let stamp = OperationStamp(
       time: HybridTime(raw: clocks[node]), lane: RecordWorkload.lane(node),
       number: UInt64(count / 3 + 1), index: count % 3)
-    let placed = Placed(operation(at: node, before: stamp.time.raw), at: stamp)
+    let placed = StampedOperation(operation(at: node, before: stamp.time.raw), at: stamp)
     if applied[node][node] == count {
       apply(placed, at: node)
       applied[node][node] += 1
@@ -113,13 +114,13 @@ struct RecordWorkload {
   ) -> RecordAction {
     let priority = UInt8(generator.next(below: 10))
     let element = pick(RecordWorkload.elements)
-    // Sometimes the client has read at another node, and sometimes nothing at all.
+    // Sometimes the client has read from another node, or has not read at all.
     let reader = generator.next(below: 4) == 0 ? generator.next(below: 4) : node
     var seen: [RecordDot] = []
     if generator.next(below: 6) > 0 {
       seen = replicas[reader].record(name.record)?.seen ?? []
     }
-    if node == 3 { seen = lies(before: time) }
+    if node == 3 { seen = forgedContext(before: time) }
     switch generator.next(below: 9) {
     case 0..<4: return .put(value: #"{"n":\#(time)}"#, priority: priority, seen: seen)
     case 4: return .delete(priority: priority, seen: seen)
@@ -135,7 +136,7 @@ struct RecordWorkload {
     }
   }
 
-  private mutating func lies(before time: UInt64) -> [RecordDot] {
+  private mutating func forgedContext(before time: UInt64) -> [RecordDot] {
     var dots: Set<RecordDot> = []
     for _ in 0..<generator.next(below: 4) {
       dots.insert(
@@ -144,7 +145,7 @@ struct RecordWorkload {
           time: HybridTime(raw: generator.next(in: 0...(time + 400)))))
     }
     if generator.next(below: 4) == 0 {
-      // Lanes that nobody has, enough of them to raise the floor.
+      // Enough nonexistent lanes to raise the floor.
       for index in 0..<(20 + generator.next(below: 41)) {
         dots.insert(
           RecordDot(

@@ -50,26 +50,26 @@ import Wire
     #expect(RestoreTests.restore([]) == nil)
   }
 
-  @Test func `a row that comes twice is refused`() {
-    // Some rows are not kept in memory: storage has each once, or the set hash differs.
-    let left = LiveTables.diskOnlyTables + [LiveTables.recordWriteSchema.number]
-    for row in RestoreTests.rows where !left.contains(row.table) {
+  @Test func `a duplicate row is rejected`() {
+    // Some rows are not kept in memory; a duplicate of those changes the set hash instead.
+    let skipped = LiveTables.diskOnlyTables + [LiveTables.recordWriteSchema.number]
+    for row in RestoreTests.rows where !skipped.contains(row.table) {
       let error = RestoreTests.restore(RestoreTests.rows + [row])
       #expect(error?.table == row.table)
       #expect(error?.reason == .repeatedKey)
     }
   }
 
-  @Test func `a value of another type is refused by its column`() {
-    for (place, row) in RestoreTests.rows.enumerated() {
+  @Test func `a value of the wrong type is rejected, and the error names its column`() {
+    for (index, row) in RestoreTests.rows.enumerated() {
       // A row with a null key cannot be made, so only the other columns can hold one.
       let keyCount = Samples.schema(row.table).keyColumnCount
       for column in row.values.indices.dropFirst(keyCount) {
         var values = row.values
         values[column] = .null
         var rows = RestoreTests.rows
-        rows[place] = Row(Samples.schema(row.table), values)
-        // Columns that the tables do not keep are storage's own business.
+        rows[index] = Row(Samples.schema(row.table), values)
+        // Columns that are not kept in memory are not validated here.
         guard let error = RestoreTests.restore(rows) else {
           #expect(!RestoreTests.isKept(row.table, column))
           continue
@@ -87,38 +87,38 @@ import Wire
     return !isAnswerValue && !texts.contains(schema.columns[column].name)
   }
 
-  @Test func `numbers out of range are refused`() {
-    for (place, row) in RestoreTests.rows.enumerated() {
+  @Test func `numbers out of range are rejected`() {
+    for (index, row) in RestoreTests.rows.enumerated() {
       let schema = Samples.schema(row.table)
       for name in ["capabilities", "category", "minimum_answers", "confidence", "role", "idx"] {
         guard let column = schema.columns.firstIndex(where: { $0.name == name }) else { continue }
         var values = row.values
         values[column] = .integer(.max)
         var rows = RestoreTests.rows
-        rows[place] = Row(schema, values)
+        rows[index] = Row(schema, values)
         #expect(RestoreTests.restore(rows)?.reason == .badValue(column: column))
       }
     }
   }
 
-  @Test func `scores that are not the sums are refused`() throws {
+  @Test func `scores that do not match the answers are rejected`() throws {
     let number = LiveTables.scoreSchema.number
-    let place = try #require(
+    let index = try #require(
       RestoreTests.rows.firstIndex { $0.table == number && $0.values[2] == .integer(1) })
-    let missing = RestoreTests.rows.filter { $0 != RestoreTests.rows[place] }
+    let missing = RestoreTests.rows.filter { $0 != RestoreTests.rows[index] }
     #expect(RestoreTests.restore(missing)?.reason == .wrongScore)
     for column in 1...3 {
-      var values = RestoreTests.rows[place].values
+      var values = RestoreTests.rows[index].values
       values[column] = .integer(9)
       var rows = RestoreTests.rows
-      rows[place] = Row(LiveTables.scoreSchema, values)
+      rows[index] = Row(LiveTables.scoreSchema, values)
       #expect(RestoreTests.restore(rows)?.reason == .wrongScore)
     }
     let withoutAgents = RestoreTests.rows.filter { $0.table != LiveTables.agentSchema.number }
     #expect(RestoreTests.restore(withoutAgents)?.reason == .wrongScore)
   }
 
-  @Test func `a table that is not ours is refused`() {
+  @Test func `rows of an unknown table or schema are rejected`() {
     let foreign = TableSchema(
       number: 77, name: "foreign", columns: [.init("key", .integer)], keyColumnCount: 1)
     let error = RestoreTests.restore([Row(foreign, [.integer(1)])])

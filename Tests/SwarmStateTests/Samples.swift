@@ -85,7 +85,7 @@ enum Samples {
         posting(metal, choices: ["lead", "gold"], form: AnswerFormat(.choice), isRecurring: true)),
       .answer(answer(to: metal, value: "lead", form: AnswerFormat(.choice))),
       .resolve(resolution(of: metal, value: "gold", form: AnswerFormat(.choice))),
-      .ask(debated), .commit(hidden.commitment), .reveal(hidden),
+      .ask(debated), .commit(reveal.commitment), .reveal(reveal),
       .debate(
         DebateMessage(
           criticizing: alice, to: distance, by: bob, round: 1, text: "That is the way by road.")),
@@ -104,16 +104,16 @@ enum Samples {
           fingerprint: KeyedRequestID(high: 0xf, low: 4), operationCount: 1, result: "1500")),
     ] + memories.map { .memory($0) } + policies
 
-  /// A question with a policy, and what rules 7 add for it.
+  /// A question with a policy, and the related operations of protocol version 7.
   private static let policies: [SwarmOperation] = {
     let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerFormat(.integer).lenient)
     var question = posting(name, form: form)
     question.terms?.policy = QuestionPolicy(closeAfterAnswers: 5, forfeitMillionths: 250_000)
     let holders = [Digest(words: 1, 1, 1, 1), Digest(words: 2, 2, 2, 2)]
     let escrow = AnswerEscrow(
-      SwarmOperation.reveal(hidden).encoded, by: SigningKey(seed: .zero), holders: holders,
+      SwarmOperation.reveal(reveal).encoded, by: SigningKey(seed: .zero), holders: holders,
       threshold: 2)
-    var (escrowed, recovered) = (hidden.commitment, hidden)
+    var (escrowed, recovered) = (reveal.commitment, reveal)
     (escrowed.escrow, recovered.commitStamp) = (escrow, stamp(21))
     return [
       .ask(question), .answer(answer(to: name, value: "$41", form: form)),
@@ -168,7 +168,7 @@ enum Samples {
     }(),
   ]
 
-  /// A question for delegates with a reward, whose answers may be debated.
+  /// A DPoR question with a reward and debate rounds.
   private static let debated: QuestionPosting = {
     var question = posting(distance, form: kilometres)
     question.terms?.mode = .dpor
@@ -178,14 +178,14 @@ enum Samples {
     return question
   }()
 
-  /// An answer that is sealed at first.
-  static let hidden = AnswerReveal(
+  /// A commit-reveal answer.
+  static let reveal = AnswerReveal(
     answer(to: distance, value: "5 km", form: kilometres), salt: AnswerSalt(high: 0x5a, low: 17))
 
   private static let kilometres = AnswerFormat(
     .decimal, unit: "km", toleranceMillionths: 500_000)
 
-  /// The table with a number.
+  /// Returns the schema with the given table number.
   static func schema(_ number: UInt16) -> TableSchema {
     LiveTables.schemas.first { $0.number == number } ?? LiveTables.agentSchema
   }
@@ -205,7 +205,7 @@ enum Samples {
       action: action)
   }
 
-  /// The write at `stamp(milliseconds, lane:)`.
+  /// Returns the dot of the write at `stamp(milliseconds, lane:)`.
   static func dot(_ lane: UInt64, _ milliseconds: UInt64) -> RecordDot {
     let stamp = stamp(milliseconds, lane: lane)
     return RecordDot(lane: stamp.lane, time: stamp.time)

@@ -8,13 +8,13 @@ import Wire
 
 @Suite struct SwarmOperationCodecTests {
   @Test(arguments: Samples.all)
-  func `an operation survives the wire`(operation: SwarmOperation) throws {
+  func `an operation round-trips`(operation: SwarmOperation) throws {
     #expect(operation.validate() == nil)
     #expect(try SwarmOperation(decoding: operation.encoded) == operation)
   }
 
   @Test(arguments: Samples.all)
-  func `every truncation and every trailing byte is refused`(operation: SwarmOperation) {
+  func `truncated operations and trailing bytes are rejected`(operation: SwarmOperation) {
     let bytes = operation.encoded
     for count in bytes.indices {
       #expect(throws: WireError.self) { try SwarmOperation(decoding: Array(bytes[..<count])) }
@@ -23,7 +23,7 @@ import Wire
   }
 
   @Test(arguments: UInt64(0)..<64)
-  func `mutated bytes are refused or are the one form of what they say`(seed: UInt64) {
+  func `mutated bytes are rejected or are a canonical encoding`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed, purpose: "mutation")
     for operation in Samples.all {
       for _ in 0..<40 {
@@ -31,7 +31,7 @@ import Wire
         for _ in 0...generator.next(below: 3) {
           bytes[generator.next(below: bytes.count)] = UInt8(generator.next(below: 256))
         }
-        // A refusal is as good as a canonical reading.
+        // Rejection is acceptable too.
         guard let decoded = try? SwarmOperation(decoding: bytes) else { continue }
         #expect(decoded.encoded == bytes)
       }
@@ -39,26 +39,26 @@ import Wire
   }
 
   @Test(arguments: [UInt8(0), 22, 128, 255])
-  func `an unknown tag is refused`(tag: UInt8) {
+  func `an unknown tag is rejected`(tag: UInt8) {
     var bytes = Samples.all[0].encoded
     bytes[0] = tag
     #expect(throws: WireError.unknownTag(tag)) { try SwarmOperation(decoding: bytes) }
   }
 
-  @Test func `specialties have one order and no repetitions`() throws {
+  @Test func `specialties must be sorted and unique`() throws {
     let registration = Samples.registration(specialties: [.creative, .factual, .creative])
     #expect(registration.specialties == [.factual, .creative])
     var bytes = SwarmOperation.register(registration).encoded
-    let place = try #require(bytes.indices.first { bytes[$0...].starts(with: [2, 1, 4]) })
-    bytes[place + 1] = 4
+    let offset = try #require(bytes.indices.first { bytes[$0...].starts(with: [2, 1, 4]) })
+    bytes[offset + 1] = 4
     #expect(throws: WireError.notCanonical) { try SwarmOperation(decoding: bytes) }
-    bytes[place + 2] = 1
+    bytes[offset + 2] = 1
     #expect(throws: WireError.notCanonical) { try SwarmOperation(decoding: bytes) }
-    bytes[place + 1] = 9
+    bytes[offset + 1] = 9
     #expect(throws: WireError.unknownTag(9)) { try SwarmOperation(decoding: bytes) }
   }
 
-  @Test func `capabilities that mean nothing are refused`() {
+  @Test func `unknown capabilities are rejected`() {
     var registration = Samples.registration()
     registration.capabilities = Capabilities(rawValue: 8)
     #expect(throws: WireError.invalid("unknown capability")) {
@@ -66,7 +66,7 @@ import Wire
     }
   }
 
-  @Test func `texts beyond four bytes for each character are refused before they are read`() {
+  @Test func `decoding rejects strings over four bytes per allowed character`() {
     let long = String(repeating: "n", count: 201)
     #expect(throws: WireError.overLimit) {
       try SwarmOperation(
@@ -79,7 +79,7 @@ import Wire
     }
   }
 
-  @Test func `the longest operation fits the stated bytes`() throws {
+  @Test func `the largest operation fits the size limit`() throws {
     let choices = (0..<64).map { index in
       String(repeating: "\u{1f600}", count: 196) + "\(1_000 + index)"
     }
@@ -92,7 +92,7 @@ import Wire
     #expect(try SwarmOperation(decoding: longest.encoded) == longest)
   }
 
-  @Test func `names of writes have one order and are bounded`() {
+  @Test func `a causal context must be sorted, unique and bounded`() {
     let dots = [Samples.dot(1, 2), Samples.dot(1, 3)]
     for seen in [dots.reversed(), [dots[0], dots[0]]] {
       let change = Samples.change(.delete(priority: 0, seen: seen))
@@ -106,7 +106,7 @@ import Wire
     }
   }
 
-  @Test func `a policy, a flag or a text beyond its bytes is refused`() throws {
+  @Test func `unknown policies, invalid flags and oversized keys are rejected`() throws {
     var definition = SwarmOperation.define(Samples.definition()).encoded
     definition[7] = 6
     #expect(throws: WireError.unknownTag(6)) { try SwarmOperation(decoding: definition) }
@@ -120,7 +120,7 @@ import Wire
   }
 
   @Test(arguments: [1, -1, 9_007_199_254_740_991, .max, .min] as [Int64])
-  func `amounts of either sign survive the wire`(delta: Int64) throws {
+  func `positive and negative deltas round-trip`(delta: Int64) throws {
     let change = SwarmOperation.change(Samples.change(.add(delta: delta)))
     #expect(try SwarmOperation(decoding: change.encoded) == change)
   }
@@ -137,7 +137,7 @@ import Wire
     #expect(try SwarmOperation(decoding: bytes) == .retention(body))
   }
 
-  @Test func `the bytes of operations are fixed for ever`() {
+  @Test func `operation encodings match their golden digests`() {
     let digests = Samples.all.map { Blake2b.hash($0.encoded, .audit).short }
     #expect(
       digests == [
@@ -154,13 +154,13 @@ import Wire
 }
 
 @Suite struct LedgerRuleTests {
-  private static let amount: Int64 = 9_007_199_254_740_991
+  private static let deltaMax: Int64 = 9_007_199_254_740_991
 
   private static func delegates(_ count: UInt64) -> [AgentID] {
     (0..<count).map { AgentID(high: 0, low: $0) }
   }
 
-  /// A question with terms that are changed.
+  /// Returns a question with modified terms.
   private static func asking(_ change: (inout QuestionTerms) -> Void) -> SwarmOperation {
     var terms = QuestionTerms(AnswerFormat(.short))
     change(&terms)
@@ -341,15 +341,15 @@ import Wire
     (.change(Samples.change(.add(delta: 1), in: "a/b")), OperationFault("collection", .notAWord)),
     (
       .change(Samples.change(.add(delta: 0))),
-      OperationFault("delta", .invalidDelta(maximum: amount))
+      OperationFault("delta", .invalidDelta(maximum: deltaMax))
     ),
     (
-      .change(Samples.change(.add(delta: amount + 1))),
-      OperationFault("delta", .invalidDelta(maximum: amount))
+      .change(Samples.change(.add(delta: deltaMax + 1))),
+      OperationFault("delta", .invalidDelta(maximum: deltaMax))
     ),
     (
       .change(Samples.change(.add(delta: .min))),
-      OperationFault("delta", .invalidDelta(maximum: amount))
+      OperationFault("delta", .invalidDelta(maximum: deltaMax))
     ),
     (
       .change(Samples.change(.put(value: "", priority: 0, seen: []))),
@@ -427,12 +427,12 @@ import Wire
   ]
 
   @Test(arguments: faults)
-  func `a broken rule is named with its field`(operation: SwarmOperation, fault: OperationFault) {
+  func `a validation error names its field`(operation: SwarmOperation, fault: OperationFault) {
     #expect(operation.validate() == fault)
     #expect(fault.description.hasPrefix(fault.field.rawValue + " must "))
   }
 
-  @Test func `texts at their limits are accepted`() {
+  @Test func `strings at their length limits are accepted`() {
     let longest = String(repeating: "é", count: 50)
     #expect(SwarmOperation.register(Samples.registration(name: "abc")).validate() == nil)
     #expect(SwarmOperation.register(Samples.registration(name: longest)).validate() == nil)
@@ -460,7 +460,7 @@ import Wire
     "2001:db8::1:80", "[2001:db8::1]", "[]:80", "[host]:80", "[::1:80", "ho st:80", "host:8x",
     "häst:80", "user@host:80", "host/path:80",
   ])
-  func `other addresses are refused`(address: String) {
+  func `malformed addresses are rejected`(address: String) {
     let transport = Samples.announcement(transport: address)
     let api = Samples.announcement(api: "http://" + address)
     #expect(
@@ -470,7 +470,7 @@ import Wire
   }
 
   @Test(arguments: ["host:80", "ftp://host:80", "http:/host:80", "HTTP://host:80", "https://host"])
-  func `an address for agents needs a scheme`(address: String) {
+  func `an API address needs an HTTP scheme and a port`(address: String) {
     let api = Samples.announcement(api: address)
     #expect(SwarmOperation.announce(api).validate() == OperationFault("apiAddress", .notAnAddress))
   }

@@ -6,30 +6,30 @@ import SwarmState
 import Testing
 
 struct TableTests {
-  /// The columns and the rows of a table, as a few digits.
-  private static func mark(of schema: TableSchema, _ rows: [Row]) -> String {
+  /// Returns a short digest of a table's schema and rows.
+  private static func digest(of schema: TableSchema, _ rows: [Row]) -> String {
     let columns = schema.columns.map { "\($0.name) \($0.type)" }
-    let form = "\(schema.name) \(columns) \(schema.keyColumnCount) \(schema.indexes)"
+    let layout = "\(schema.name) \(columns) \(schema.keyColumnCount) \(schema.indexes)"
     let bytes = rows.filter { $0.table == schema.number }.map(\.encoded)
       .sorted { $0.lexicographicallyPrecedes($1) }
-    return Blake2b.hash(Array(form.utf8) + bytes.joined(), .audit).short
+    return Blake2b.hash(Array(layout.utf8) + bytes.joined(), .audit).short
   }
 
-  @Test func `columns and bytes of rows are fixed for ever`() throws {
-    var run = RestingRun()
+  @Test func `schemas and row encodings match their golden digests`() throws {
+    var run = EvictingRun()
     let judge = Samples.registration(Samples.judge, name: "Judge", capabilities: .all)
     for (index, operation) in ([.register(judge)] + Samples.all.prefix(12)).enumerated() {
-      try run.apply(Placed(operation, at: Samples.stamp(UInt64(index) + 1)), effort: 100)
+      try run.apply(StampedOperation(operation, at: Samples.stamp(UInt64(index) + 1)), effort: 100)
     }
-    run.rest(endedBefore: 1 << 48)
+    run.evict(endedBefore: 1 << 48)
     let rows = Array(run.stored.rows.values)
-    let marks = LiveTables.storedSchemas.filter {
+    let digests = LiveTables.storedSchemas.filter {
       $0.number < 27 && !LiveTables.diskOnlyTables.contains($0.number)
     }
-    .map { "\($0.number) \(TableTests.mark(of: $0, rows))" }
+    .map { "\($0.number) \(TableTests.digest(of: $0, rows))" }
     #expect(Set(rows.map(\.table)).isSuperset(of: Array(1...11) + Array(24...26)))
     #expect(
-      marks == [
+      digests == [
         "1 c19ebb4a", "2 7d3513cd", "3 26c186e6", "4 782e7c01", "5 1316ebfb", "6 b0426cec",
         "7 cc9d320b", "8 42f2832f", "9 bf0f45fa", "10 51eec417", "11 a3c89b2a", "24 5367632e",
         "25 024dbbce", "26 08c8d627",

@@ -3,15 +3,15 @@ import Operations
 import SwarmState
 import Testing
 
-/// What questions ask for, beside their rows.
+/// Question terms, which are stored separately from question rows.
 @Suite struct TermsTests {
-  /// The sign of the ohm and the letter omega are one text to Swift, and other bytes.
+  /// Swift treats the ohm sign and the letter omega as equal strings, but their bytes differ.
   @Test(arguments: [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]])
-  func `units are told apart by their bytes, whatever comes first`(order: [Int]) {
-    let postings = ["\u{3a9}", "\u{2126}", "\u{3a9}"].enumerated().map { place, unit in
-      Placed(
+  func `units are compared bytewise, in any arrival order`(order: [Int]) {
+    let postings = ["\u{3a9}", "\u{2126}", "\u{3a9}"].enumerated().map { index, unit in
+      StampedOperation(
         .ask(Samples.posting(form: AnswerFormat(.decimal, unit: unit))),
-        at: Samples.stamp(UInt64(place) + 1))
+        at: Samples.stamp(UInt64(index) + 1))
     }
     let run = Run(order.map { postings[$0] })
     #expect(run.tables.rowSet == Run([postings[0]]).tables.rowSet)

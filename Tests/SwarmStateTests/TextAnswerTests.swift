@@ -6,22 +6,22 @@ import Records
 import SwarmState
 import Testing
 
-/// Answers to a question for texts.
+/// Answers to free-text questions.
 @Suite struct TextAnswerTests {
   private static let form = AnswerFormat(.free)
-  private static let said = [
+  private static let texts = [
     "The sky is blue because of Rayleigh scattering.", "It is the dust.",
     "Because of Rayleigh scattering, the sky is blue.", "It's not the dust.", "That is the dust.",
     "The sky is blue because of Rayleigh scattering!",
   ]
-  private static let agents = said.indices.map { AgentID(high: 0x7e, low: UInt64($0)) }
+  private static let agents = texts.indices.map { AgentID(high: 0x7e, low: UInt64($0)) }
 
-  /// The question with its answers, and its true answer in other words if it is `resolved`.
-  private static func operations(resolved: Bool) -> [Placed] {
-    let registrations = agents.enumerated().map { place, agent in
-      SwarmOperation.register(Samples.registration(agent, token: UInt64(place) + 10))
+  /// Returns the question and its answers, plus a paraphrased ground truth if `resolved`.
+  private static func operations(resolved: Bool) -> [StampedOperation] {
+    let registrations = agents.enumerated().map { index, agent in
+      SwarmOperation.register(Samples.registration(agent, token: UInt64(index) + 10))
     }
-    let answers = zip(agents, said).map { agent, text in
+    let answers = zip(agents, texts).map { agent, text in
       SwarmOperation.answer(Samples.answer(agent, value: text, form: form))
     }
     let truth = Samples.resolution(
@@ -32,19 +32,19 @@ import Testing
         .register(Samples.registration(Samples.judge, capabilities: [.resolve], token: 8)),
         .ask(Samples.posting(form: form)),
       ] + registrations + answers + (resolved ? [.resolve(truth)] : [])).enumerated().map {
-        Placed($1, at: Samples.stamp(UInt64($0) + 1, lane: UInt64($0)))
+        StampedOperation($1, at: Samples.stamp(UInt64($0) + 1, lane: UInt64($0)))
       }
   }
 
-  @Test func `answers in slightly other words count as one, whatever comes first`() throws {
+  @Test func `close paraphrases form one group, in any arrival order`() throws {
     var operations = Self.operations(resolved: false)
     let first = try #require(Run(operations).tables.reading(of: Samples.question)?.explain())
     let groups = first.outcome.outcome.groups
     #expect(groups.map(\.count) == [3, 2, 1])
-    #expect(first.outcome.outcome.winner == Self.form.key(of: Self.said[0]))
+    #expect(first.outcome.outcome.winner == Self.form.key(of: Self.texts[0]))
     #expect(first.keys[2] == first.keys[0] && first.keys[4] == first.keys[1])
     #expect(first.keys[3] != first.keys[1])
-    #expect(first.nearnessMillionths[0] == 1_000_000 && first.nearnessMillionths[2] < 1_000_000)
+    #expect(first.similarityMillionths[0] == 1_000_000 && first.similarityMillionths[2] < 1_000_000)
     var generator = Xoshiro256(seed: 1)
     for _ in 0..<50 {
       generator.shuffle(&operations)
@@ -52,41 +52,41 @@ import Testing
     }
   }
 
-  @Test func `what is right is the same awake, at rest and after a restart`() throws {
-    let right = [true, false, true, false, false, true]
-    var run = RestingRun()
+  @Test func `correctness is the same when resident, evicted or restored`() throws {
+    let expected = [true, false, true, false, false, true]
+    var run = EvictingRun()
     for placed in Self.operations(resolved: true) { try run.apply(placed, effort: 1) }
-    func judged(_ tables: LiveTables) -> [Bool?] {
+    func correctness(_ tables: LiveTables) -> [Bool?] {
       Self.agents.map { tables.answer(Samples.question, $0)?.isCorrect }
     }
     func expectSame(_ tables: LiveTables, _ explained: ExplainedOutcome) throws {
-      #expect(Self.agents.map { tables.score($0)?.correct == 1 } == right)
+      #expect(Self.agents.map { tables.score($0)?.correct == 1 } == expected)
       var read: [CountedAnswers] = []
       let reading = try #require(tables.reading(of: Samples.question))
       #expect(try reading.explain(reading: run.stored, into: &read) == explained)
       #expect(
-        try reading.knowing(read.first).explain(reading: run.stored, into: &read) == explained)
+        try reading.reusing(read.first).explain(reading: run.stored, into: &read) == explained)
     }
     let explained = try #require(run.tables.reading(of: Samples.question)?.explain())
-    #expect(judged(run.tables) == right)
+    #expect(correctness(run.tables) == expected)
     run.store()
-    let awake = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
-    #expect(judged(awake) == right)
-    try expectSame(awake, explained)
+    let resident = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    #expect(correctness(resident) == expected)
+    try expectSame(resident, explained)
 
-    run.rest(endedBefore: 1_000_000)
-    #expect(!run.tables.isAwake(Samples.question))
+    run.evict(endedBefore: 1_000_000)
+    #expect(!run.tables.isResident(Samples.question))
     try expectSame(run.tables, explained)
     let answers = try run.stored.answers(to: Samples.question)
     for answer in answers.list {
-      let place = try #require(Self.agents.firstIndex(of: answer.agent))
-      #expect(run.tables.summary(of: answer).isCorrect == right[place])
+      let index = try #require(Self.agents.firstIndex(of: answer.agent))
+      #expect(run.tables.summary(of: answer).isCorrect == expected[index])
     }
-    var woken = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
-    try expectSame(woken, explained)
-    let isTaken = woken.wake(Samples.question, with: answers)
-    #expect(isTaken)
-    #expect(judged(woken) == right)
-    try expectSame(woken, explained)
+    var reloaded = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    try expectSame(reloaded, explained)
+    let isAccepted = reloaded.loadAnswers(Samples.question, with: answers)
+    #expect(isAccepted)
+    #expect(correctness(reloaded) == expected)
+    try expectSame(reloaded, explained)
   }
 }

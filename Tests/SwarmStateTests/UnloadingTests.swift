@@ -5,7 +5,7 @@ import Records
 import SwarmState
 import Testing
 
-/// Tables that unload questions, against tables that never do.
+/// Differential tests of tables that unload questions against tables that never do.
 @Suite struct UnloadingTests {
   /// Safe: each test has its own, on one thread.
   private final class Store: QuestionStore, @unchecked Sendable {
@@ -19,7 +19,7 @@ import Testing
       return nil
     }
 
-    func commit(_ run: RestingRun) {
+    func commit(_ run: EvictingRun) {
       (stored, committedSequence) = (run.stored, run.batch.sequence - 1)
     }
   }
@@ -27,14 +27,14 @@ import Testing
   @Test(arguments: Workload.seeds)
   func `unloading, late commits and restarts change no read and no row`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed, purpose: "unload")
-    var (plain, run, time) = (Run([]), RestingRun(), UInt64(1) << 46)
+    var (reference, run, time) = (Run([]), EvictingRun(), UInt64(1) << 46)
     let store = Store()
     run.tables.attach(store, cachedMax: 0)
     for placed in Workload(seed: seed).interleaved(seed: 4) {
-      plain.apply(placed)
+      reference.apply(placed)
       try run.apply(placed, effort: 1 + random.next(below: 12))
       time += 20_000
-      if random.next(below: 3) > 0 { run.rest(endedBefore: time) }
+      if random.next(below: 3) > 0 { run.evict(endedBefore: time) }
       if random.next(below: 3) > 0 { store.commit(run) }
       run.tables.unloadEnded(FinalPhases())
       if random.next(below: 12) == 0 {
@@ -42,28 +42,28 @@ import Testing
         store.commit(run)
         run.tables = try LiveTables(
           restoring: run.stored, rowSet: run.tables.rowSet.bytes, cachedMax: Int(seed % 2))
-        run.tables.follow(.all)
+        run.tables.activate(.all)
         run.tables.attach(store, cachedMax: 0)
-        run.known = KnownAnswers()
+        run.cache = AnswerCache()
         run.store()
       }
-      #expect(try run.reading() == Reading(of: plain.tables))
+      #expect(try run.state() == ObservedState(of: reference.tables))
     }
     run.store()
-    #expect(run.stored.rows.filter { !(24...26).contains($0.value.table) } == plain.stored)
-    #expect(run.tables.rowSet == plain.tables.rowSet && store.lookups > 0)
+    #expect(run.stored.rows.filter { !(24...26).contains($0.value.table) } == reference.stored)
+    #expect(run.tables.rowSet == reference.tables.rowSet && store.lookups > 0)
   }
 
   @Test func `memory stays flat, and a new question needs no lookup`() throws {
-    var run = RestingRun()
+    var run = EvictingRun()
     let store = Store()
     run.tables.attach(store, cachedMax: 10)
     for number in UInt64(1)...500 {
       try run.apply(
-        Placed(
+        StampedOperation(
           .ask(Samples.posting(QuestionID(high: 0x90, low: number))), at: Samples.stamp(number)),
         effort: 100)
-      run.rest(endedBefore: 1 << 48)
+      run.evict(endedBefore: 1 << 48)
       store.commit(run)
       run.tables.unloadEnded(FinalPhases())
       #expect(run.tables.loadedQuestionCount == min(Int(number), 10))

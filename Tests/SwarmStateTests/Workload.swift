@@ -6,8 +6,8 @@ import Records
 import Wire
 import TestTier
 
-/// An operation with its place: what a lane delivers.
-struct Placed: Hashable {
+/// An operation with its stamp, as a lane delivers it.
+struct StampedOperation: Hashable {
   let operation: SwarmOperation?
   let bytes: [UInt8]
   let stamp: OperationStamp
@@ -18,8 +18,8 @@ struct Placed: Hashable {
     self.stamp = stamp
   }
 
-  /// Whether it shows a sealed answer.
-  var isOpening: Bool { if case .reveal? = operation { true } else { false } }
+  /// Whether it reveals a committed answer.
+  var isReveal: Bool { if case .reveal? = operation { true } else { false } }
 
   init(garbage: [UInt8], at stamp: OperationStamp) {
     operation = nil
@@ -32,20 +32,21 @@ struct Placed: Hashable {
 ///
 /// Timestamps mostly extend causality, but a quarter of the lanes is malicious: their time jumps in
 /// both directions. Operations name agents and questions from small pools, whether those exist by
-/// then, later or never; keys collide often; agents lack capabilities; some bytes are no operation.
+/// then, later or never; keys collide often; agents lack capabilities; some operations are
+/// undecodable.
 struct Workload {
   static let agentCount: UInt64 = 7
   static let questionCount: UInt64 = 5
   static let nodeCount: UInt64 = 3
   static let start: UInt64 = 1_000_000
-  /// The seeds that tests of whole workloads try.
+  /// The seeds for tests that run complete workloads.
   static let seeds = Tier.seeds(80)
 
   static let agents = (1...agentCount).map { AgentID(high: 0xa, low: $0) }
   static let questions = (1...questionCount).map { QuestionID(high: 0xb, low: $0) }
   static let nodes = (1...nodeCount).map { NodeID(key: Digest(words: 0xc, 0, 0, $0)) }
   static let tokens = (1...agentCount).map { Digest(words: 0xd, 0, 0, $0) }
-  /// Values, the class that each belongs to, and that in a question for a short text.
+  /// Answer values, each with its canonical value without a form and for the `short` form.
   static let values = [
     ("Yes", "yes", "yes"), (" yes.", "yes", "yes"), ("No", "no", "no"), ("NO", "no", "no"),
     ("+07.0", "7", "07"), ("7", "7", "7"), ("maybe", "maybe", "maybe"),
@@ -57,7 +58,7 @@ struct Workload {
     terms.mode = .bft
     return terms
   }()
-  /// What questions ask for, with words that are answers to them.
+  /// Question templates, with candidate answer values.
   private static let kinds: [(terms: QuestionTerms?, choices: [String], words: [String])] = [
     (nil, [], values.map(\.0)), (nil, ["YES", "no"], values.map(\.0)),
     (debated, [], values.map(\.0)),
@@ -76,17 +77,16 @@ struct Workload {
     ),
   ]
 
-  private(set) var lanes: [[Placed]] = []
-  /// Answers that were sealed, and may be opened, once or twice, by the lane that sealed them or by
-  /// another one.
-  private var sealed: [AnswerReveal] = []
+  private(set) var lanes: [[StampedOperation]] = []
+  /// Committed answers, which any lane may reveal, possibly more than once.
+  private var committed: [AnswerReveal] = []
   private var generator: Xoshiro256
-  /// Decides on ends of sessions.
-  private var ends: Xoshiro256
+  /// A separate random stream for session revocations.
+  private var revocationGenerator: Xoshiro256
 
   init(seed: UInt64) {
     generator = Xoshiro256(seed: seed, purpose: "ledger workload")
-    ends = Xoshiro256(seed: seed, purpose: "ends of sessions")
+    revocationGenerator = Xoshiro256(seed: seed, purpose: "ends of sessions")
     let laneCount = 2 + generator.next(below: 3)
     lanes = Array(repeating: [], count: laneCount)
     var clock = Workload.start
@@ -106,18 +106,18 @@ struct Workload {
     }
   }
 
-  var all: [Placed] { lanes.flatMap(\.self) }
+  var all: [StampedOperation] { lanes.flatMap(\.self) }
 
-  /// The lanes woven into one another at random, each in its own order.
-  func interleaved(seed: UInt64) -> [Placed] {
+  /// Returns a random interleaving that preserves each lane's order.
+  func interleaved(seed: UInt64) -> [StampedOperation] {
     var generator = Xoshiro256(seed: seed, purpose: "interleaving")
     var next = Array(repeating: 0, count: lanes.count)
-    var result: [Placed] = []
+    var result: [StampedOperation] = []
     var open = lanes.indices.filter { !lanes[$0].isEmpty }
     while !open.isEmpty {
       let choice = generator.next(below: open.count)
       let lane = open[choice]
-      // Runs, so that one lane is sometimes far ahead of another.
+      // Deliver in bursts, so that one lane is sometimes far ahead of another.
       for _ in 0...generator.next(below: 6) where next[lane] < lanes[lane].count {
         result.append(lanes[lane][next[lane]])
         next[lane] += 1
@@ -127,21 +127,21 @@ struct Workload {
     return result
   }
 
-  private mutating func random(at stamp: OperationStamp) -> Placed {
+  private mutating func random(at stamp: OperationStamp) -> StampedOperation {
     // Early on mostly agents and questions, later mostly answers and resolutions.
     let isEarly = stamp.time.milliseconds < Workload.start + 40
     switch generator.next(below: 24) {
-    case 0..<(isEarly ? 8 : 2): return Placed(.register(registration()), at: stamp)
-    case 0..<(isEarly ? 15 : 4): return Placed(.ask(question()), at: stamp)
-    case 0..<(isEarly ? 18 : 10): return Placed(.answer(answer()), at: stamp)
-    case 0..<(isEarly ? 20 : 14): return Placed(sealing(), at: stamp)
-    case 0..<(isEarly ? 20 : 18): return Placed(.debate(word()), at: stamp)
-    case 0..<(isEarly ? 20 : 21): return Placed(.resolve(resolution()), at: stamp)
+    case 0..<(isEarly ? 8 : 2): return StampedOperation(.register(registration()), at: stamp)
+    case 0..<(isEarly ? 15 : 4): return StampedOperation(.ask(question()), at: stamp)
+    case 0..<(isEarly ? 18 : 10): return StampedOperation(.answer(answer()), at: stamp)
+    case 0..<(isEarly ? 20 : 14): return StampedOperation(commitOrReveal(), at: stamp)
+    case 0..<(isEarly ? 20 : 18): return StampedOperation(.debate(debateMessage()), at: stamp)
+    case 0..<(isEarly ? 20 : 21): return StampedOperation(.resolve(resolution()), at: stamp)
     case 21..<23:
       let announcement = announcement()
-      return Placed(sessionsEnd(at: stamp.time) ?? .announce(announcement), at: stamp)
+      return StampedOperation(revocation(at: stamp.time) ?? .announce(announcement), at: stamp)
     default:
-      return Placed(
+      return StampedOperation(
         garbage: (0..<generator.next(below: 9)).map { _ in UInt8(generator.next(below: 256)) },
         at: stamp)
     }
@@ -151,7 +151,7 @@ struct Workload {
     elements[generator.next(below: elements.count)]
   }
 
-  /// Mostly that of the question, by its number.
+  /// Returns the question's own template, or a random one 10% of the time.
   private mutating func kind(
     of question: QuestionID
   ) -> (terms: QuestionTerms?, choices: [String], words: [String]) {
@@ -192,21 +192,21 @@ struct Workload {
       confidenceMillionths: UInt32(generator.next(below: 1_050_000)), stakeMillionths: 5)
   }
 
-  /// Seals an answer, or opens one that was sealed.
-  private mutating func sealing() -> SwarmOperation {
-    if let opened = sealed.last, generator.next(below: 2) == 0 {
-      if generator.next(below: 3) > 0 { sealed.removeLast() }
-      return .reveal(opened)
+  /// Commits to a new answer, or reveals a committed one.
+  private mutating func commitOrReveal() -> SwarmOperation {
+    if let revealed = committed.last, generator.next(below: 2) == 0 {
+      if generator.next(below: 3) > 0 { committed.removeLast() }
+      return .reveal(revealed)
     }
     var posting = answer()
     posting.form = posting.form ?? AnswerFormat(.short)
     let answer = AnswerReveal(
       posting, salt: AnswerSalt(high: 0, low: UInt64(generator.next(below: 1_000))))
-    sealed.insert(answer, at: generator.next(below: sealed.count + 1))
+    committed.insert(answer, at: generator.next(below: committed.count + 1))
     return .commit(answer.commitment)
   }
 
-  private mutating func word() -> DebateMessage {
+  private mutating func debateMessage() -> DebateMessage {
     let question = pick(Array(Workload.questions[1...3]))
     let (agent, other) = (pick(Workload.agents), pick(Workload.agents))
     let round = UInt8(generator.next(in: 1...3))
@@ -234,11 +234,12 @@ struct Workload {
       value: pick(Array(kind.words.prefix(2))))
   }
 
-  /// Now and then the end of an agent's sessions, up to a moment that may be much too late.
-  private mutating func sessionsEnd(at time: HybridTime) -> SwarmOperation? {
-    guard ends.next(below: 2) == 0 else { return nil }
-    let agent = Workload.agents[ends.next(below: Workload.agents.count)]
-    let before = time.milliseconds + ends.next(in: 0...4_000)
+  /// Returns a session revocation half of the time, with a cutoff that may be too far in the
+  /// future.
+  private mutating func revocation(at time: HybridTime) -> SwarmOperation? {
+    guard revocationGenerator.next(below: 2) == 0 else { return nil }
+    let agent = Workload.agents[revocationGenerator.next(below: Workload.agents.count)]
+    let before = time.milliseconds + revocationGenerator.next(in: 0...4_000)
     return .revokeSessions(SessionRevocation(agent: agent, beforeMilliseconds: before))
   }
 

@@ -41,7 +41,7 @@ extension World {
       validators.index(of: $0.id) != nil && $0.disk.held(operation.bundle) != nil
         && time(at: $0.index) ?? 0 <= deadline + 250
     }
-    let hasWatermark = nodes[index].chain?.ledger.activeVersions.number ?? 0 >= Tick.protocolVersion
+    let hasWatermark = nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
     guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
     else { return }
     questions.courses[number]?.promises.append((answer, index, nodes[index].life))

@@ -50,7 +50,7 @@ extension World {
         corrected.resolution = nil
       }
     }
-    guard let life = summary.questions.life(of: corrected, at: node.wallMilliseconds(at: now))
+    guard let life = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
     else {
       return nil
     }
@@ -79,7 +79,7 @@ extension World {
           }), let live, let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
           live.answersCounted == executed.answersCounted
         else { continue }
-        let life = live.life(at: time, outcome: outcome)
+        let life = live.lifecycle(at: time, outcome: outcome)
         if life.phase != final.phase || life.winner != final.winner {
           return (
             node.index,

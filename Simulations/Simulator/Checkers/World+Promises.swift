@@ -130,7 +130,7 @@ extension World {
   /// must not depend on the order in which each node happened to apply them.
   func checkOrderOfApplication() {
     guard liars.isEmpty, let first = members.first,
-      let (rowsDigest, rules) = first.withSwarm({ ($0.tables.rowsDigest, $0.tables.rules) })
+      let (rowsDigest, rules) = first.withSwarm({ ($0.tables.rowsDigest, $0.tables.protocolVersion) })
     else { return }
     var all: [(stamp: OperationStamp, bytes: [UInt8])] = []
     for lane in first.disk.lanes.entries {
@@ -147,7 +147,7 @@ extension World {
     }
     all.sort { $0.stamp < $1.stamp }
     var tables = LiveTables()
-    tables.adopt(rules: rules)
+    tables.adopt(protocolVersion: rules)
     var rows: [Row] = []
     if scenario.retentionSeconds != nil {
       // The tombstones come first here, and last at the nodes. A page that fails shows in the rows.

@@ -34,7 +34,7 @@ extension World {
     if !recovery.withheld.isEmpty { probes[.answersFoundAgain] += 1 }
     recovery.tables = found.tables
     // Some nodes apply operations in steps that others apply at once: nobody must see a difference.
-    if index % 2 == 1 { recovery.tables.atOnceMax = 0 }
+    if index % 2 == 1 { recovery.tables.inlineAnswersMax = 0 }
     recovery.nextBatch = found.replayed > 0 ? 2 : 1
     recovery.finality = recoverFinality(index)
     do {
@@ -311,7 +311,7 @@ extension World {
       at: now + delay)
   }
 
-  private func find(_ wanted: [AnswersWanted], at index: Int) {
+  private func find(_ wanted: [LoadRequest], at index: Int) {
     probes[.answersWoken] += 1
     nodes[index].disk.settleRows()
     do {

@@ -52,7 +52,7 @@ extension WriteKind {
     let end = SessionRevocation(agent: agent, beforeMilliseconds: write.milliseconds - 60_000)
     write.submit([registration(of: agent), .revokeSessions(end)]) {
       write.acknowledge(inTables: {
-        $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
+        $0.agent(agent) != nil && $0.sessionCutoff(of: agent) == end.beforeMilliseconds
       })
     }
   }

@@ -154,7 +154,7 @@ extension World {
           ($0.tables.question(question), $0.tables.reading(of: question))
         }),
         let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
-        let life = live?.life(at: time, outcome: outcome), life.isOver
+        let life = live?.lifecycle(at: time, outcome: outcome), life.isOver
       else { continue }
       questions.courses[number]?.record.tentative.append(life.outcomeText)
     }

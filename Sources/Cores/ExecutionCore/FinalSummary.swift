@@ -13,7 +13,7 @@ package struct FinalSummary: Sendable {
   /// The phase of each question.
   package private(set) var questions = FinalPhases()
   /// The outcomes of questions with a form; others have theirs in their lifecycle.
-  var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
+  var outcomes = ChunkedMap<QuestionID, RecordedOutcome>()
   /// The current delegates of each category; empty while too few agents have a track record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
   /// The panels and their open consultations.
@@ -47,7 +47,7 @@ package struct FinalSummary: Sendable {
   }
 
   /// The outcome of a question with a form.
-  package func outcome(of question: QuestionID) -> KeptOutcome? {
+  package func outcome(of question: QuestionID) -> RecordedOutcome? {
     outcomes[question] ?? questions.unloaded(question)?.outcome
   }
 

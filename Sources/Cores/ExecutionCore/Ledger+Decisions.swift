@@ -38,7 +38,7 @@ extension Ledger {
     for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
       put(Row(Ledger.decisionPartSchema, [key, .integer(Int64(part)), .bytes(bytes)]))
     }
-    summary.update { $0.noteDecision(of: question, answersCounted: UInt32(figures.answersCounted)) }
+    summary.update { $0.recordDecision(of: question, answersCounted: UInt32(figures.answersCounted)) }
     return figures
   }
 
@@ -54,6 +54,6 @@ extension Ledger {
     let question: QuestionID = try columns.identifier(0)
     acceptedCounts[question] = UInt32(try columns.count(2, limit: Int64(UInt32.max)))
     let count = UInt32(try columns.count(1, limit: Int64(UInt32.max)))
-    summary.update { $0.noteDecision(of: question, answersCounted: count) }
+    summary.update { $0.recordDecision(of: question, answersCounted: count) }
   }
 }

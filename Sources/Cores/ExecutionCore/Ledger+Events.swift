@@ -47,7 +47,7 @@ extension Ledger {
     {
       return (LiveTables.answerSchema.number, [.bytes(question.bytes), .bytes(agent.bytes)])
     }
-    return tables.firstRevision(saying: key, to: question).map {
+    return tables.firstRevision(matching: key, to: question).map {
       (LiveTables.debateSchema.number, $0)
     }
   }

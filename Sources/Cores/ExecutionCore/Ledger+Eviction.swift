@@ -14,7 +14,7 @@ extension Ledger {
       questions[index].isEvicted = true
       questions[index].answers = []
       evicted.append(questions[index].question)
-      tables.forget(answersTo: questions[index].question)
+      tables.discard(answersTo: questions[index].question)
     }
     ended = []
   }
@@ -47,7 +47,7 @@ extension Ledger {
     guard let index = questionIndexes[resolution.question], questions[index].isEvicted,
       questions[index].lifecycle.phase != .verified
     else { return false }
-    return tables.offers(resolution.question, resolution.key)
+    return tables.allowsAnswer(resolution.question, resolution.key)
   }
 
   /// The agents that bundles may register with the capability to resolve.
@@ -90,7 +90,7 @@ extension Ledger {
       } else if row.table == LiveTables.answerSchema.number {
         try answers.append(answer: row)
       } else if row.table == LiveTables.debateSchema.number {
-        answers.append(try StoredWord(row))
+        answers.append(try StoredDebateMessage(row))
       }
     }
     let isComplete =
@@ -103,7 +103,7 @@ extension Ledger {
     }
     questions[index].isEvicted = false
     ended.append(index)
-    tables.remember(answers, to: question)
+    tables.reload(answers, to: question)
     try attach(stakes)
     attachUnstaked(to: index)
   }

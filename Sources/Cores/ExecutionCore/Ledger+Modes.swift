@@ -20,10 +20,10 @@ extension Ledger {
     let posting = answer.posting
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
     guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else { return .closed }
-    guard tables.isSealed(answer, in: stamp.lane),
+    guard tables.hasCommitment(answer, in: stamp.lane),
       answer.commitStamp.map({ $0.time < stamp.time }) != false
     else { return .exists }
-    return tables.offers(posting.question, posting.key) ? .accepted : .notAChoice
+    return tables.allowsAnswer(posting.question, posting.key) ? .accepted : .notAChoice
   }
 
   func admit(_ message: DebateMessage, at stamp: OperationStamp) -> ResultCode {
@@ -33,14 +33,14 @@ extension Ledger {
     }
     let allowed = authorize(message.agent, .answer)
     guard allowed == .accepted else { return allowed }
-    guard tables.asks(message.agent, message.question) else { return .notAllowed }
-    if tables.has(message) { return .exists }
+    guard tables.mayAnswer(message.agent, message.question) else { return .notAllowed }
+    if tables.contains(message) { return .exists }
     let isKnown =
       switch message.kind {
       case .critique: tables.hasAnswered(message.question, message.answerOf, upTo: message.round)
-      case .revision: tables.offers(message.question, message.key)
+      case .revision: tables.allowsAnswer(message.question, message.key)
       case .vote:
-        tables.hasAnswered(message.question, message.answerOf, saying: message.key, upTo: message.round)
+        tables.hasAnswered(message.question, message.answerOf, matching: message.key, upTo: message.round)
       }
     return isKnown ? .accepted : .notAChoice
   }
@@ -107,7 +107,7 @@ extension Ledger {
       let isOpen = state.lifecycle.phase == .open
       // Until then, an unknown set of agents may still answer.
       if terms.mode == .bft, isOpen, !isFull, !haveAllAnswered(state, question.asker) { continue }
-      if question.answersSealed > 0 {
+      if question.answersUnrevealed > 0 {
         // Every timely reveal counts, so the decision waits for the reveal phase.
         guard isOpen else { continue }
         due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil

@@ -9,7 +9,7 @@ internal import SwarmState
 /// Operation execution. An operation is either accepted, or rejected with a code and no effect.
 extension Ledger {
   mutating func execute(
-    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under versions: RulesInForce
+    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under versions: ActiveVersions
   )
     -> ResultCode
   {
@@ -17,7 +17,7 @@ extension Ledger {
     // An operation from a later protocol version was invalid to the validators of this block. The
     // check uses the stamp, because live tables have no blocks and must agree.
     guard let operation = prepared.operation, let header = prepared.header,
-      versions.counts(header.protocolVersion, at: stamp.time) == true
+      versions.accepts(header.protocolVersion, at: stamp.time) == true
     else { return .invalid }
     // The live tables keep nothing of these, so their refusals need no row.
     if case .retention(let body) = operation { return execute(body, of: node) }
@@ -74,7 +74,7 @@ extension Ledger {
       if questions[index].lifecycle.phase == .verified { return .closed }
       let allowed = authorize(resolution.resolver, .resolve)
       guard allowed == .accepted else { return allowed }
-      return tables.offers(resolution.question, resolution.key)
+      return tables.allowsAnswer(resolution.question, resolution.key)
         ? .accepted : .notAChoice
     case .define(let definition):
       if tables.collection(definition.name) != nil { return .exists }
@@ -102,7 +102,7 @@ extension Ledger {
     let code = admit(
       posting.question, posting.agent, stakeMillionths: posting.stakeMillionths, at: stamp)
     guard code == .accepted || code == .insufficientStake else { return code }
-    return tables.offers(posting.question, key ?? posting.key) ? code : .notAChoice
+    return tables.allowsAnswer(posting.question, key ?? posting.key) ? code : .notAChoice
   }
 
   /// Checks whether an agent may answer a question now, regardless of the answer's content.
@@ -118,7 +118,7 @@ extension Ledger {
     }
     let allowed = authorize(agent, .answer)
     guard allowed == .accepted else { return allowed }
-    guard tables.asks(agent, question) else { return .notAllowed }
+    guard tables.mayAnswer(agent, question) else { return .notAllowed }
     if tables.answerKey(question, agent) != nil { return .exists }
     return canStake(agent, stakeMillionths) ? .accepted : .insufficientStake
   }

@@ -26,7 +26,7 @@ extension Ledger {
   /// Stores a question's outcome, if the question has a form.
   mutating func storeOutcome(_ outcome: TentativeOutcome, of question: QuestionID) {
     guard tables.question(question)?.form != nil, let first = outcome.groups.first else { return }
-    let final = KeptOutcome(
+    let final = RecordedOutcome(
       height: height, answer: first.key, certaintyMillionths: first.shareMillionths)
     summary.outcomes[question] = final
     put(
@@ -48,7 +48,7 @@ extension Ledger {
     }
     let tally = summary.calibration.record(
       outcome.certaintyMillionths, in: category,
-      isCorrect: tables.says(outcome.answer, what: resolution))
+      isCorrect: tables.matches(outcome.answer, truthOf: resolution))
     summary.markChanged()
     put(
       Row(
@@ -60,10 +60,10 @@ extension Ledger {
   }
 
   /// Decodes a row of `outcomeSchema`.
-  package static func outcome(_ row: Row) throws(RestoreError) -> KeptOutcome {
+  package static func outcome(_ row: Row) throws(RestoreError) -> RecordedOutcome {
     let columns = FinalColumns(row: row)
     try columns.expect(outcomeSchema)
-    return KeptOutcome(
+    return RecordedOutcome(
       height: UInt64(try columns.count(1)), answer: try columns.identifier(2),
       certaintyMillionths: UInt32(try columns.count(3, limit: 1_000_000)))
   }

@@ -44,7 +44,7 @@ extension Ledger {
   ) {
     guard protocolVersion >= Tick.protocolVersion else { return ([], []) }
     let earliest = time - min(time, Self.gapMax)
-    let running = summary.questions.underWay.filter { _, lifecycle in
+    let running = summary.questions.inProgress.filter { _, lifecycle in
       lifecycle.ends > time
         && (lifecycle.phase == .opening || !lifecycle.isClosedEarly && lifecycle.ends > earliest + lifecycle.window)
     }

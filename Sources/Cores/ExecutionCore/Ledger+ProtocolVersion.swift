@@ -28,45 +28,45 @@ extension Ledger {
   }
 
   /// The active protocol version, with the activation times.
-  package var activeVersions: RulesInForce {
+  package var activeVersions: ActiveVersions {
     let number = protocolVersion
-    guard number >= AnswerFormat.protocolVersion, activations.last.map({ $0.rules < number }) ?? true else {
-      return RulesInForce(number: number, rises: activations)
+    guard number >= AnswerFormat.protocolVersion, activations.last.map({ $0.version < number }) ?? true else {
+      return ActiveVersions(current: number, activations: activations)
     }
-    return RulesInForce(number: number, rises: activations + [activation(to: number)])
+    return ActiveVersions(current: number, activations: activations + [activation(to: number)])
   }
 
   /// Returns an activation as of the last block. Its time is not before any executed operation, and
   /// is after every operation that an older binary may have skipped.
-  private func activation(to number: UInt16) -> RulesInForce.Rise {
+  private func activation(to number: UInt16) -> ActiveVersions.Activation {
     let time = HybridTime(milliseconds: timestamp, counter: 0)
-    return RulesInForce.Rise(
-      rules: number, time: heads.entries.reduce(time) { max($0, $1.value.lastTime) })
+    return ActiveVersions.Activation(
+      version: number, time: heads.entries.reduce(time) { max($0, $1.value.lastTime) })
   }
 
   /// Persists the activation time if the next block is the first under its protocol version.
   mutating func recordActivation() {
-    guard let activation = activeVersions.rises.last, activations.last != activation else { return }
-    if activation.rules >= RetentionOperation.protocolVersion, activations.last?.rules ?? 0 < RetentionOperation.protocolVersion {
+    guard let activation = activeVersions.activations.last, activations.last != activation else { return }
+    if activation.version >= RetentionOperation.protocolVersion, activations.last?.version ?? 0 < RetentionOperation.protocolVersion {
       record(.legacy, [], [height, timestamp, 0])
     }
     put(activation)
   }
 
-  mutating func put(_ activation: RulesInForce.Rise) {
+  mutating func put(_ activation: ActiveVersions.Activation) {
     activations.append(activation)
     put(
       Row(
         Ledger.activationSchema,
-        [.integer(Int64(activation.rules)), .integer(Int64(bitPattern: activation.time.raw))]))
+        [.integer(Int64(activation.version)), .integer(Int64(bitPattern: activation.time.raw))]))
   }
 
   mutating func restoreActivation(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.activationSchema)
-    let activation = RulesInForce.Rise(
-      rules: UInt16(try columns.count(0, limit: Int64(UInt16.max))),
+    let activation = ActiveVersions.Activation(
+      version: UInt16(try columns.count(0, limit: Int64(UInt16.max))),
       time: HybridTime(raw: try columns.bitPattern(1)))
-    activations.insert(activation, at: activations.firstIndex { $0.rules > activation.rules } ?? activations.count)
+    activations.insert(activation, at: activations.firstIndex { $0.version > activation.version } ?? activations.count)
   }
 
   mutating func setVersion(_ version: UInt16, from epoch: UInt64) {
@@ -92,7 +92,7 @@ extension Ledger {
   }
 }
 
-extension RulesInForce {
+extension ActiveVersions {
   /// Whether the active protocol version is greater than `number`.
-  package static func > (activeVersions: RulesInForce, number: UInt16) -> Bool { activeVersions.number > number }
+  package static func > (activeVersions: ActiveVersions, number: UInt16) -> Bool { activeVersions.current > number }
 }

@@ -83,7 +83,7 @@ extension Ledger {
       }
       guard let index = questionIndexes[item.question] else { continue }
       closing.append(index)
-      load += 1 + questions[index].answers.count + tables.wordCount(in: item.question)
+      load += 1 + questions[index].answers.count + tables.messageCount(in: item.question)
     }
     guard !closing.isEmpty else { return }
     // Removed in bulk: each single removal would shift the remaining entries.
@@ -100,7 +100,7 @@ extension Ledger {
       return settle(index)
     }
     let question = questions[index].question
-    if questions[index].lifecycle.phase == .open, (tables.question(question)?.answersSealed ?? 0) > 0 {
+    if questions[index].lifecycle.phase == .open, (tables.question(question)?.answersUnrevealed ?? 0) > 0 {
       questions[index].lifecycle.beginOpening(at: timestamp)
       return settle(index)
     }
@@ -135,7 +135,7 @@ extension Ledger {
   /// Copies a question's lifecycle to the summary that readers use.
   mutating func publishLifecycle(of index: Int) {
     let state = questions[index]
-    summary.update { $0.note(state.lifecycle, of: state.question) }
+    summary.update { $0.record(state.lifecycle, of: state.question) }
   }
 
   mutating func verify(_ resolution: Resolution) {
@@ -188,7 +188,7 @@ extension Ledger {
     let forfeit = tables.policy(of: question)?.forfeitMillionths ?? 0
     openRefusalCount -= summary.questions.refusals(of: question).count
     openAnswerRowCount -= questions[index].answerRowCount
-    openMessageCount -= tables.wordCount(in: question)
+    openMessageCount -= tables.messageCount(in: question)
     for (slot, answer) in questions[index].answers.enumerated()
     where questions[index].hasStakeRow(answer) {
       guard let account = accountIndexes[answer.agent] else { continue }

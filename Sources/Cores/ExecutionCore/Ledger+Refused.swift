@@ -78,7 +78,7 @@ extension Ledger {
     guard earlier.allSatisfy({ stamp.time < $0 }) else { return }
     if existing == nil { openRefusalCount += 1 }
     let refusal = RefusedAnswer(time: stamp.time, code: code.rawValue)
-    summary.update { $0.note(refusal, of: agent, to: question) }
+    summary.update { $0.record(refusal, of: agent, to: question) }
     put(
       Row(
         Ledger.refusedAnswerSchema,
@@ -94,7 +94,7 @@ extension Ledger {
       let accepted = tables.answer(question, agent), accepted.stamp.time < refusal.time
     else { return }
     openRefusalCount -= 1
-    summary.update { $0.note(nil, of: agent, to: question) }
+    summary.update { $0.record(nil, of: agent, to: question) }
     put(
       Row(
         removing: [.bytes(question.bytes), .bytes(agent.bytes)], from: Ledger.refusedAnswerSchema))
@@ -107,7 +107,7 @@ extension Ledger {
     )
     let refusal = RefusedAnswer(
       time: HybridTime(raw: try columns.bitPattern(2)), code: UInt8(try columns.count(3, limit: 255)))
-    summary.update { $0.note(refusal, of: agent, to: question) }
+    summary.update { $0.record(refusal, of: agent, to: question) }
   }
 }
 

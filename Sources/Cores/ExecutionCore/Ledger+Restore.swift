@@ -122,7 +122,7 @@ extension Ledger {
   private mutating func restoreLane(_ columns: FinalColumns) throws(RestoreError) {
     let head = try Ledger.head(columns)
     heads[head.lane] = head
-    tables.note(head.node, of: head.lane)
+    tables.recordOwner(head.node, of: head.lane)
   }
 
   /// The head of a lane that a row of the final state holds; `nil` for rows of other tables.

@@ -72,7 +72,7 @@ extension Ledger {
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
-    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, KeptOutcome?) = (nil, nil, nil)
+    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (nil, nil, nil)
     for row in rows {
       if row.table == LiveTables.tombstoneSchema.number {
         return QuestionSettlement(try Tombstone(decoding: row))
@@ -84,7 +84,7 @@ extension Ledger {
       }
     }
     guard let lifecycle, lifecycle.isOver else { return nil }
-    return QuestionSettlement(life: lifecycle, answersCounted: counted, outcome: stored)
+    return QuestionSettlement(lifecycle: lifecycle, answersCounted: counted, outcome: stored)
   }
 
   /// The tables in which a loaded question's row may be stale or missing. A current state row rules

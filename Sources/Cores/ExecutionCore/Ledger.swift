@@ -78,7 +78,7 @@ package struct Ledger: Sendable {
   /// The protocol version that is active from each epoch.
   var versionsByEpoch = SortedMap<UInt64, UInt16>()
   /// The activation times of protocol versions that added operations, ascending.
-  var activations: [RulesInForce.Rise] = []
+  var activations: [ActiveVersions.Activation] = []
   /// The first change of validators or protocol version in the latest epoch that had one.
   package internal(set) var change: ChangeHeight?
   /// The rows that the current block has written.
@@ -104,7 +104,7 @@ package struct Ledger: Sendable {
     install(set, epoch: epoch)
     if protocolVersion > ProtocolVersion.initial { setVersion(protocolVersion, from: epoch) }
     // Nothing was written before.
-    if protocolVersion >= AnswerFormat.protocolVersion { put(RulesInForce.Rise(rules: protocolVersion, time: .zero)) }
+    if protocolVersion >= AnswerFormat.protocolVersion { put(ActiveVersions.Activation(version: protocolVersion, time: .zero)) }
     writeChain()
     updateWatermark()
     do throws(ExecutionError) {
@@ -162,13 +162,13 @@ package struct Ledger: Sendable {
     height = block.height
     let previous = exchange(&timestamp, with: block.timestamp)
     updateWatermark(with: newHeads)
-    if tables.rules < protocolVersion { tables.adopt(rules: protocolVersion) }
+    if tables.protocolVersion < protocolVersion { tables.adopt(protocolVersion: protocolVersion) }
     expire(by: block, into: &changes)
     pauseWindows(since: previous)
     if protocolVersion < Tick.protocolVersion { renewDelegates() }
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier protocol versions relied on debates for this.
-    for head in newHeads { tables.note(head.node, of: head.lane) }
+    for head in newHeads { tables.recordOwner(head.node, of: head.lane) }
     let hasCommonLifecycle = protocolVersion >= QuestionLifecycle.unifiedCountingVersion
     if !hasCommonLifecycle { closeDueQuestions() }
     let results = executeOperations(of: block.prepared)

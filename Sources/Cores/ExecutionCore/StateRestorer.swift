@@ -120,7 +120,7 @@ package struct StateRestorer {
     ledger.openRefusalCount = ledger.activeQuestions.reduce(0) {
       $0 + ledger.summary.questions.refusals(of: $1).count
     }
-    ledger.openMessageCount = ledger.activeQuestions.reduce(0) { $0 + ledger.tables.wordCount(in: $1) }
+    ledger.openMessageCount = ledger.activeQuestions.reduce(0) { $0 + ledger.tables.messageCount(in: $1) }
     while ledger.sets.count > 3, let oldest = ledger.sets.entries.first?.key {
       ledger.sets[oldest] = nil
     }
@@ -153,7 +153,7 @@ package struct StateRestorer {
     ledger.tables = tables.withoutHash
     ledger.evictAnswers()
     try tables.restore(tombstones)
-    if !tombstones.isEmpty { tables.noteExpiry(before: ledger.height + 1, into: &changes) }
+    if !tombstones.isEmpty { tables.recordExpiry(before: ledger.height + 1, into: &changes) }
     // Each lane must be applied in order (I8 of the tables); the order across lanes is free.
     unapplied.sort { $0.stamp < $1.stamp }
     for entry in unapplied { tables.apply(entry.operation, at: entry.stamp, into: &changes) }

@@ -8,7 +8,7 @@ struct CompactStamp: Equatable {
   let lane: UInt32
   let index: UInt32
 
-  /// The order of `OperationStamp`; `lanes` are those that stamps name.
+  /// Compares like `OperationStamp`; `lanes` maps lane indices to IDs.
   func precedes(_ other: CompactStamp, _ lanes: [LaneID]) -> Bool {
     if time != other.time { return time < other.time }
     if lane != other.lane { return lanes[Int(lane)] < lanes[Int(other.lane)] }
@@ -17,17 +17,17 @@ struct CompactStamp: Equatable {
   }
 }
 
-/// The lanes that stamps have named, by dense index, and their owners. An index never changes, and
-/// no order of stamps depends on it.
+/// The lanes that stamps reference, by dense index, and their owners. An index never changes, and
+/// stamp order does not depend on it.
 struct LaneDirectory {
   private(set) var ids: [LaneID] = []
   /// For each lane, the first lane of the same node; itself until its node is known.
   private(set) var owners: [UInt32] = []
-  // For lookup alone.
+  // Used only for lookup.
   private var firstLanes: [NodeID: UInt32] = [:]
   private var indexes: [LaneID: UInt32] = [:]
 
-  /// The index of a lane, which is a new one when it was not named before.
+  /// Returns the index of a lane, allocating one on first use.
   mutating func index(of lane: LaneID) -> UInt32 {
     if let known = indexes[lane] { return known }
     let index = UInt32(ids.count)
@@ -61,6 +61,6 @@ struct LaneDirectory {
       index: Int(stamp.index))
   }
 
-  /// The order of `OperationStamp`, on the compact form.
+  /// Compares compact stamps like `OperationStamp`.
   func precedes(_ left: CompactStamp, _ right: CompactStamp) -> Bool { left.precedes(right, ids) }
 }

@@ -6,11 +6,11 @@ package import Records
 /// The tentative live state of a swarm, a CRDT of agents, questions, answers, scores, members and
 /// records. This module holds it, its stored rows and the outcomes computed from it.
 ///
-/// Lanes are applied as they come, so two nodes see the operations of concurrent lanes in different
-/// orders, and a malicious lane may name things that arrive later or never. The tables are
-/// therefore a function of the *set* of applied operations: every conflict is settled by the
-/// operations' stamps and never by the order of arrival (a join in the sense of Shapiro, Preguiça,
-/// Baquero and Zawirski, "Conflict-free replicated data types", 2011).
+/// Lanes are applied as they arrive, so two nodes see the operations of concurrent lanes in
+/// different orders, and a malicious lane may reference entities that arrive later or never. The
+/// tables are therefore a function of the *set* of applied operations: every conflict is resolved
+/// by the operations' stamps and never by the order of arrival (a join in the sense of Shapiro,
+/// Preguiça, Baquero and Zawirski, "Conflict-free replicated data types", 2011).
 ///
 /// ```
 ///  operation ── decode, validate ──► fact (smallest stamp wins) ──► row, set hash
@@ -24,32 +24,31 @@ package import Records
 ///   the one with the smallest stamp is kept. A node keeps the role of its smallest announcement
 ///   and the addresses of its largest.
 /// - **I2** A resolution is effective if its question is posted, its resolver is registered and may
-///   resolve, its value is one of the choices (if there are choices), and no smaller one is such.
+///   resolve, its value is one of the choices (if there are choices), and no earlier one qualifies.
 /// - **I3** An answer counts if its question is posted, by an agent that is registered and may ask,
-///   its own agent is registered and may answer, and is a delegate if there are any, it is not
-///   sealed, or opened too late, and one of the choices (if there are choices), its timestamp is
-///   not after the deadline, and its stamp is smaller than that of the effective resolution, if
-///   any.
+///   its own agent is registered and may answer, and is a delegate if there are any, it is neither
+///   unrevealed nor revealed too late, it is one of the choices (if there are choices), its
+///   timestamp is not after the deadline, and its stamp is smaller than that of the effective
+///   resolution, if any.
 /// - **I4** A counted answer counts toward accuracy if the question has an effective resolution by
-///   another agent; it is right if the canonical keys are equal, or the texts are near each other
-///   where the question asks for texts.
+///   another agent; it is correct if the canonical keys are equal, or the texts of a free-text
+///   question are similar.
 /// - **I5** An agent's score is the sum over its answers. Every registered agent has a score row.
 /// - **I6** The set hash covers exactly the newest row of every key.
 /// - **I7** The definition of a collection with the smallest stamp counts; its policy chooses what
-///   records show and nothing else. A record is what `RecordClock` makes of its writes, the sum of
-///   its additions, a request being counted once, and the elements with an addition that stands.
-/// - **I8** Changes of records are applied in the order of their lane, each once: lanes are
-///   delivered so. A place that does not come after the last one of this run changes nothing.
+///   records show and nothing else. A record consists of its live writes (`RecordClock`), the sum
+///   of its increments with each request counted once, and the elements with a live addition.
+/// - **I8** Record changes are applied exactly once and in lane order, which is the delivery order.
+///   A change at or before the last position applied since startup is ignored.
 ///
-/// In this order sealed answers are opened, too.
-/// - **I9** An operation is seen whole or not at all, also by who reads while it is applied in
-///   steps.
+/// Commitments are revealed in the same order.
+/// - **I9** An operation is atomic to readers, even while it is applied in steps.
 /// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to
 ///   questions that have a form.
-/// - **I11** An operation that came with later rules than the first counts if it is stamped after
-///   these came into force, see `ActiveVersions`.
-/// - **I12** Of the moments at which an agent ended its sessions the latest counts.
-/// - **I13** Of what is said about memories every operation has its row, whatever it comes to.
+/// - **I11** An operation introduced after the first protocol version counts if it is stamped after
+///   its version was activated, see `ActiveVersions`.
+/// - **I12** An agent's latest session revocation wins.
+/// - **I13** Every memory operation has a row, regardless of its result.
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 ///
@@ -57,14 +56,14 @@ package import Records
 /// See also `IncrementalApplyTests` (I9), `PostponedTests` (I11), `SessionRevocationTests` (I12),
 /// `MemoryFactTests` (I13) and `RetentionTests` (I14).
 ///
-/// A stamp must name one operation: lanes are checked for that before they are applied. Texts of
-/// answers are in storage only. An answer is applied in O(log answers to its question); a
+/// A stamp must identify one operation: lanes are checked for that before they are applied. Texts
+/// of answers are in storage only. An answer is applied in O(log answers to its question); a
 /// resolution in O(answers to its question); a registration that changes what an agent may do in
 /// O(questions, and answers to those that it asked, answered or resolved). The latter two can be
 /// applied in steps.
 ///
-/// Answers to questions that are over leave the memory, and come back when something needs them:
-/// see `rest`. What the tables say does not change by that.
+/// Answers to ended questions are evicted, and reloaded on demand: see `rest`. Eviction does not
+/// change query results.
 package struct LiveTables: Sendable {
   // Facts, by dense index.
   var agents = ChunkedList<AgentEntry>()
@@ -79,19 +78,19 @@ package struct LiveTables: Sendable {
   var indexes = FactIndexes()
   var totals = Totals()
   var rowHash: RowHash
-  /// Of the answers in memory to questions for texts, by question, what tells their texts apart.
+  /// The text features of resident answers to free-text questions, by question.
   var texts = ChunkedMap<UInt32, AnswerTexts>()
-  /// What declared truths have taught (I10).
-  var lessons = AccuracyStatistics()
-  /// How often they changed, a score, or what was asked of whom.
-  var grounds = OutcomeGrounds()
-  /// How much agents have written lately.
+  /// The accuracy learned from ground truth (I10).
+  var statistics = AccuracyStatistics()
+  /// Change counters for the statistics, scores, postings and agents that outcomes depend on.
+  var revisions = OutcomeRevisions()
+  /// Per-agent write counts for rate limiting.
   package var recentWrites = RecentWrites()
 
-  /// The rules by which rows are kept, see `ProtocolVersion`.
-  package internal(set) var rules = ProtocolVersion.initial
-  /// The rules that say which operations count.
-  var inForce = RulesInForce.all
+  /// The protocol version that decides which rows are kept, see `ProtocolVersion`.
+  package internal(set) var protocolVersion = ProtocolVersion.initial
+  /// The version activations that decide which operations count.
+  var activeVersions = ActiveVersions.all
   /// Operations deferred until their protocol version is active.
   var postponed = PostponedOperations()
 
@@ -103,29 +102,29 @@ package struct LiveTables: Sendable {
   var unloading = Unloading()
   var expiry = Expiry()
   var restoration = Restoration()
-  /// Operations that concern no more answers are applied at once in any case.
-  package var atOnceMax: UInt32 = 256
-  /// Whether rows of scores wait for `writeDeferredScores`, so that many truths write each once.
+  /// Operations that affect at most this many answers are always applied in one step.
+  package var inlineAnswersMax: UInt32 = 256
+  /// Whether score rows wait for `writeDeferredScores`, so that many resolutions write each once.
   package var defersScores = false
   /// Whether an answer that loses to an earlier one gets a row in `displacedAnswerSchema`.
   package var keepsDisplacedAnswers = false
 
-  /// What the rows are of each table that nodes agree on, in the order of their numbers.
-  static let agreedRows: [any LiveRow.Type] = [
+  /// The row types of the tables that all nodes agree on, ordered by table number.
+  static let replicatedRows: [any LiveRow.Type] = [
     AgentRow.self, QuestionRow.self, AnswerRow.self, ResolutionRow.self, ScoreRow.self,
     MemberRow.self, CollectionRow.self, RecordRow.self, WriteRow.self, ElementRow.self,
     RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
-    PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self, CredentialRow.self,
+    PolicyRow.self, AliasRow.self, ErrorsRow.self, RevocationRow.self, CredentialRow.self,
     TrackBase.self, Tombstone.self,
   ]
 
-  /// Makes empty tables. Whoever commits to the rows in another way needs no hash of their set.
+  /// Creates empty tables. A caller that commits to the rows in another way needs no set hash.
   package init(hashesRows: Bool = true) {
     rowHash = RowHash(isEnabled: hashesRows)
   }
 
-  /// The same tables for somebody who commits to the rows in another way.
+  /// A copy without the set hash, for a caller that commits to the rows in another way.
   package var withoutHash: LiveTables {
     var copy = self
     copy.rowHash = RowHash(isEnabled: false)
@@ -136,27 +135,27 @@ package struct LiveTables: Sendable {
   /// The hash of the set of all rows (I6).
   package var rowSet: LatticeHash { rowHash.set }
 
-  /// The digest of the set of all rows: equal on nodes that applied the same operations; of no
-  /// meaning when rows are not hashed.
+  /// The digest of the set of all rows: equal on nodes that applied the same operations;
+  /// meaningless when rows are not hashed.
   package var rowsDigest: Digest { rowHash.set.digest }
 
   /// The number of registered agents that may answer.
   package var registeredAnswerers: Int { totals.registeredAnswerers }
 
-  /// Applies one operation and appends the rows that change to `rows`.
+  /// Applies one operation and appends the changed rows to `rows`.
   ///
-  /// Bytes that are no operation, or break a rule of `SwarmOperation.validate()`, change nothing
-  /// and are counted. Applying an operation again at the same stamp changes nothing.
+  /// Bytes that fail decoding or `SwarmOperation.validate()` are counted and ignored. Applying an
+  /// operation again at the same stamp changes nothing.
   package mutating func apply(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) {
     _ = begin(PreparedOperation(operation, at: stamp), into: &rows)
-    var effort = Int.max
-    _ = goOn(within: &effort, into: &rows)
+    var budget = Int.max
+    _ = resume(within: &budget, into: &rows)
     precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
   }
 
-  /// Takes an operation in; what follows from it is left to do. Gives what that has cost.
+  /// Starts applying an operation and queues its dependent updates. Returns the cost so far.
   mutating func begin(
     _ prepared: PreparedOperation, into rows: inout [Row]
   ) -> Int {
@@ -166,12 +165,12 @@ package struct LiveTables: Sendable {
       "I9: an operation was applied before the last one was")
     totals.appliedOperations += 1
     let (operation, stamp) = (prepared.bytes, prepared.stamp)
-    switch prepared.header.map({ inForce.counts($0.protocolVersion, at: stamp.time) }) ?? false {
+    switch prepared.header.map({ activeVersions.accepts($0.protocolVersion, at: stamp.time) }) ?? false {
     case true?:
       if let decoded = prepared.operation {
         recentWrites.count(decoded, at: stamp.time)
-        if case .reveal = decoded, hasPostponed, !isTakingUp {
-          // What it opens may have been sealed by an operation that still waits.
+        if case .reveal = decoded, hasPostponed, !isReplaying {
+          // The commitment that it reveals may still be postponed.
           postponeAgain(operation, at: stamp, into: &rows)
         } else {
           dispatch(prepared, into: &rows)
@@ -180,13 +179,13 @@ package struct LiveTables: Sendable {
     case false?: totals.ignoredOperations += 1
     case nil: postpone(operation, at: stamp, into: &rows)
     }
-    // What breaks a rule may do so only after it was compared.
+    // An invalid operation may fail only after canonicalization, so it is charged in full.
     let compared = prepared.header?.comparedByteCount ?? operation.count
     return StepCost.operation + compared / StepCost.comparedBytes
   }
 
-  /// Applies an operation that keeps the rules; rows of scores follow with `writeScores`. All
-  /// answers that it concerns must be awake.
+  /// Applies a valid operation; `writeScores` writes the score rows later. All affected answers
+  /// must be resident.
   package mutating func settle(_ operation: PreparedOperation, into rows: inout [Row]) {
     dispatch(operation, into: &rows)
     reviewAll()
@@ -217,18 +216,18 @@ package struct LiveTables: Sendable {
     case .answer(let posting):
       answer(
         PreparedAnswer(posting, at: stamp, CanonicalFormCache.compute(posting)), stamp, into: &rows)
-    case .commit(let answer): seal(answer, stamp, compact, into: &rows)
-    case .reveal(let answer): open(answer, stamp, compact, into: &rows)
-    case .debate(let word): speak(word, stamp, compact, into: &rows)
+    case .commit(let answer): commit(answer, stamp, compact, into: &rows)
+    case .reveal(let answer): reveal(answer, stamp, compact, into: &rows)
+    case .debate(let message): postMessage(message, stamp, compact, into: &rows)
     case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
     case .close, .share, .panel, .retention, .tick: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
-    case .revokeSessions(let end): self.end(end, stamp, into: &rows)
+    case .revokeSessions(let end): self.revokeSessions(end, stamp, into: &rows)
     case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
-    case .memory(let operation): note(operation, stamp, into: &rows)
-    case .request(let record): note(record, stamp, into: &rows)
+    case .memory(let operation): store(operation, stamp, into: &rows)
+    case .request(let record): store(record, stamp, into: &rows)
     }
   }
 }
@@ -236,21 +235,21 @@ package struct LiveTables: Sendable {
 // MARK: - Dense indices
 
 /// The dense indices of facts by their keys. An index differs from node to node, and is reused once
-/// its question is unloaded. For lookup alone: their order never reaches a result.
+/// its question is unloaded. Used only for lookup: their order never affects a result.
 struct FactIndexes {
   var agents = ShardedDictionary<AgentID, UInt32>()
   var questions = ShardedDictionary<QuestionID, UInt32>()
-  /// By `LiveTables.pair`.
+  /// Keyed by `LiveTables.pair`.
   var resolutions = ShardedDictionary<UInt64, UInt32>()
-  /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
+  /// The earliest registered agent with each token: the head of a linked list of all that share it.
   var tokens = ShardedDictionary<Digest, UInt32>()
   /// The number of loaded questions with each list of choices.
   var listUses = ChunkedMap<ChoiceListID, Int>()
-  /// The lists of which a truth was declared.
+  /// The choice lists that have ground truth.
   var choiceLists = ShardedDictionary<ChoiceListID, UInt32>()
 }
 
-/// Counts of facts, placeholders aside, and of the operations since the tables were made.
+/// Counts of facts, excluding placeholders, and of operations since the tables were created.
 struct Totals {
   var registeredAgents = 0
   var registeredAnswerers = 0
@@ -263,7 +262,7 @@ struct Totals {
 }
 
 extension LiveTables {
-  /// The index of an agent, as a placeholder when it is new.
+  /// Returns the index of an agent, adding a placeholder if it is unknown.
   mutating func index(of agent: AgentID) -> UInt32 {
     if let index = indexes.agents[agent] { return index }
     let index = UInt32(agents.count)
@@ -272,7 +271,7 @@ extension LiveTables {
     return index
   }
 
-  /// The index of a question that is about to change: loaded, or a placeholder when it is new.
+  /// Returns the index of a question that is about to change, loading it or adding a placeholder.
   mutating func index(of question: QuestionID) -> UInt32 {
     if let index = indexes.questions[question] {
       questions[Int(index)].batch = unloading.batch
@@ -282,15 +281,15 @@ extension LiveTables {
     return indexes.questions[question] ?? addQuestion(question)
   }
 
-  /// The key of a question with a resolver in the lookup table.
+  /// Returns the lookup key of a question and a resolver.
   static func pair(_ question: UInt32, _ agent: UInt32) -> UInt64 {
     UInt64(question) << 32 | UInt64(agent)
   }
 
-  /// Takes note whose lane it is: who registers agents is held to what one owner's answers may
-  /// weigh, see `OwnerShares`.
-  package mutating func note(_ node: NodeID, of lane: LaneID) {
-    if lanes.assign(lane, to: node) { grounds.agents += 1 }
+  /// Records the node that owns a lane. Agents registered at one node share one owner's weight cap,
+  /// see `OwnerShares`.
+  package mutating func recordOwner(_ node: NodeID, of lane: LaneID) {
+    if lanes.assign(lane, to: node) { revisions.agents += 1 }
   }
 }
 

@@ -1,80 +1,78 @@
 internal import Operations
 internal import Records
 
-/// How many operations each agent has written in the last minute, in whatever lane: by their
-/// stamps, so that every node with the same lanes counts the same.
+/// A sliding-window count of each agent's operations in the last minute, across all lanes. It uses
+/// their stamps, so nodes with the same lanes have the same counts.
 ///
-/// Time goes in steps of five seconds, and each step has a table of its own, which leaves as a
-/// whole: an operation costs one look, and of an agent that falls silent nothing is left after a
-/// minute. The present step and the eleven before count, so a minute has 55 to 60 seconds. One step
-/// more is kept for lanes whose clocks are ahead; what comes later than a minute is not counted.
+/// Each five-second bucket has its own table, which is dropped as a whole: an operation costs one
+/// lookup, and an idle agent uses no memory after a minute. The current bucket and the previous
+/// eleven count, so the window is 55 to 60 seconds. One more bucket is kept for lanes whose clocks
+/// are ahead; operations that arrive over a minute late are not counted.
 ///
-/// While nothing is limited nothing is counted.
+/// Nothing is counted without a rate limit.
 package struct RecentWrites: Sendable {
-  /// The length of a step.
-  static let stepMilliseconds: UInt64 = 5_000
-  /// The steps that count, without those that are yet to come.
-  static let stepsOfMinute = 12
-  /// Agents that are counted in one step; what others write in it is not.
+  static let bucketMilliseconds: UInt64 = 5_000
+  /// The number of buckets in the window, excluding the future one.
+  static let bucketsPerMinute = 12
+  /// The maximum number of agents per bucket; writes of further agents are not counted.
   package static let writersMax = 65_536
 
-  /// What an agent may write in a minute that has no record to speak for it; 0: any number.
+  /// The rate limit for an agent without a track record; 0 means unlimited.
   package private(set) var perMinute: UInt64 = 0
-  /// The number of the first step, counted from 1970.
+  /// The number of the first bucket, counted from the Unix epoch.
   private var first: UInt64 = 0
-  /// For lookup alone. Empty while nothing is limited.
-  private var steps: [[AgentID: UInt32]] = []
+  /// Used only for lookup. Empty without a rate limit.
+  private var buckets: [[AgentID: UInt32]] = []
 
-  /// Limits what agents may write, or ends that.
+  /// Sets the rate limit; 0 disables it.
   package mutating func limit(to perMinute: UInt64) {
     self.perMinute = perMinute
-    if perMinute == 0 { steps = [] }
+    if perMinute == 0 { buckets = [] }
   }
 
-  /// Forgets what no longer counts at a time, in milliseconds since 1970.
+  /// Drops the buckets that have expired at a time, in Unix milliseconds.
   package mutating func advance(to milliseconds: UInt64) {
     guard perMinute > 0 else { return }
-    let oldest = RecentWrites.oldestStep(at: milliseconds)
-    guard oldest != first || steps.isEmpty else { return }
-    if oldest > first, oldest - first < UInt64(steps.count) {
-      steps.removeFirst(Int(oldest - first))
+    let oldest = RecentWrites.oldestBucket(at: milliseconds)
+    guard oldest != first || buckets.isEmpty else { return }
+    if oldest > first, oldest - first < UInt64(buckets.count) {
+      buckets.removeFirst(Int(oldest - first))
     } else {
-      // The time goes back only when it was wrong, and then the stamps were.
-      steps = []
+      // The clock goes back only if it was wrong, and then so were the stamps.
+      buckets = []
     }
     first = oldest
-    while steps.count <= RecentWrites.stepsOfMinute { steps.append([:]) }
+    while buckets.count <= RecentWrites.bucketsPerMinute { buckets.append([:]) }
   }
 
   /// Counts an operation that was applied.
   mutating func count(_ operation: SwarmOperation, at time: HybridTime) {
     guard perMinute > 0 else { return }
     guard let writer = operation.writer,
-      let step = place(of: RecentWrites.step(at: time.milliseconds)),
-      steps[step].count < RecentWrites.writersMax || steps[step][writer] != nil
+      let bucket = index(of: RecentWrites.bucket(at: time.milliseconds)),
+      buckets[bucket].count < RecentWrites.writersMax || buckets[bucket][writer] != nil
     else { return }
-    // Nobody applies 2^32 operations within a minute.
-    steps[step][writer, default: 0] += 1
+    // Cannot overflow: no node applies 2^32 operations in a minute.
+    buckets[bucket][writer, default: 0] += 1
   }
 
-  /// How many writes of an agent count at a time: by step, the oldest first, and the present one as
-  /// the last but one.
+  /// Returns an agent's write counts by bucket, oldest first; the current bucket is second to last.
   func counts(of agent: AgentID, at milliseconds: UInt64) -> [UInt64] {
-    let oldest = RecentWrites.oldestStep(at: milliseconds)
-    return (0...UInt64(RecentWrites.stepsOfMinute)).map { step in
-      place(of: oldest + step).flatMap { steps[$0][agent] }.map(UInt64.init) ?? 0
+    let oldest = RecentWrites.oldestBucket(at: milliseconds)
+    return (0...UInt64(RecentWrites.bucketsPerMinute)).map { bucket in
+      index(of: oldest + bucket).flatMap { buckets[$0][agent] }.map(UInt64.init) ?? 0
     }
   }
 
-  private func place(of step: UInt64) -> Int? {
-    step >= first && step - first < UInt64(steps.count) ? Int(step - first) : nil
+  private func index(of bucket: UInt64) -> Int? {
+    bucket >= first && bucket - first < UInt64(buckets.count) ? Int(bucket - first) : nil
   }
 
-  private static func step(at milliseconds: UInt64) -> UInt64 { milliseconds / stepMilliseconds }
+  private static func bucket(at milliseconds: UInt64) -> UInt64 { milliseconds / bucketMilliseconds }
 
-  /// The first step that counts at a time.
-  static func oldestStep(at milliseconds: UInt64) -> UInt64 {
-    let before = UInt64(stepsOfMinute - 1)
-    return max(step(at: milliseconds), before) - before
+  /// Returns the first bucket in the window at a time.
+  static func oldestBucket(at milliseconds: UInt64) -> UInt64 {
+    let before = UInt64(bucketsPerMinute - 1)
+    return max(bucket(at: milliseconds), before) - before
   }
 }

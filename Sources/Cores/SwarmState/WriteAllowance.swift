@@ -1,33 +1,33 @@
 internal import AnswerCore
 package import Records
 
-/// What an agent may write in a minute, why, and how much of that it has written.
+/// An agent's per-minute write rate limit, its basis, and the current usage.
 package struct WriteAllowance: Hashable, Sendable {
-  /// From this accuracy on, in millionths and exclusive, an agent may write twice as much.
+  /// The accuracy above which an agent's limit doubles.
   package static let trustedMillionths: UInt32 = 800_000
 
-  /// What the operator allows an agent without a record.
+  /// The configured limit for an agent without a track record.
   package let perMinute: UInt64
-  /// How accurate the agent is at least, as far as its record shows, in millionths.
+  /// A lower bound on the agent's accuracy, in millionths.
   package let accuracyBound: UInt32
-  /// How many writes count at present.
+  /// The number of writes in the current window.
   package let counted: UInt64
-  /// When there is room for one more, in milliseconds since 1970; not in the future while there is.
-  package let roomAtMilliseconds: UInt64
+  /// The Unix time at which another write is allowed; not in the future while under the limit.
+  package let retryAtMilliseconds: UInt64
 
-  /// How many writes may count at once: one to five times what the operator allows, and twice that
-  /// for an agent with a very good record.
+  /// The maximum writes per window: one to five times the configured limit, doubled for an agent
+  /// with a very good track record.
   package var limit: UInt64 { WriteAllowance.limit(perMinute, accuracyBound) }
 
-  /// For how many more writes there is room.
-  package var room: Int { Int(clamping: limit - min(limit, counted)) }
+  /// The number of writes still allowed.
+  package var remaining: Int { Int(clamping: limit - min(limit, counted)) }
 
   private static func limit(_ perMinute: UInt64, _ accuracyBound: UInt32) -> UInt64 {
     let limit = perMinute * (1_000_000 + 4 * UInt64(accuracyBound)) / 1_000_000
     return accuracyBound > trustedMillionths ? 2 * limit : limit
   }
 
-  /// Judges the writes of each step, as `RecentWrites.counts` gives them for a time.
+  /// Computes the allowance from the per-bucket counts that `RecentWrites.counts` returns.
   init(perMinute: UInt64, accuracyBound: UInt32, counts: [UInt64], at milliseconds: UInt64) {
     precondition(perMinute > 0, "an allowance of nothing")
     self.perMinute = perMinute
@@ -35,27 +35,27 @@ package struct WriteAllowance: Hashable, Sendable {
     counted = counts.reduce(0, +)
     let limit = WriteAllowance.limit(perMinute, accuracyBound)
     var left = counted
-    var leaving = RecentWrites.oldestStep(at: milliseconds)
+    var oldest = RecentWrites.oldestBucket(at: milliseconds)
     for count in counts {
       guard left >= limit else { break }
       left -= count
-      leaving += 1
+      oldest += 1
     }
-    // The step before this one leaves when the twelfth after it begins.
-    let step = leaving + UInt64(RecentWrites.stepsOfMinute - 1)
-    roomAtMilliseconds = step * RecentWrites.stepMilliseconds
+    // The bucket before `oldest` expires when the twelfth bucket after it begins.
+    let bucket = oldest + UInt64(RecentWrites.bucketsPerMinute - 1)
+    retryAtMilliseconds = bucket * RecentWrites.bucketMilliseconds
   }
 }
 
 extension LiveTables {
-  /// What an agent may write at a time, in milliseconds since 1970; `nil`: any number. `queued`
-  /// operations of it are on their way into the tables.
+  /// Returns an agent's allowance at a time, in Unix milliseconds; `nil` if unlimited. `queued` is
+  /// the number of its operations that are not applied yet.
   package func writeAllowance(
     of agent: AgentID, queued: Int = 0, at milliseconds: UInt64
   ) -> WriteAllowance? {
     guard recentWrites.perMinute > 0 else { return nil }
     var counts = recentWrites.counts(of: agent, at: milliseconds)
-    counts[RecentWrites.stepsOfMinute - 1] += UInt64(queued)
+    counts[RecentWrites.bucketsPerMinute - 1] += UInt64(queued)
     let score = score(agent)
     return WriteAllowance(
       perMinute: recentWrites.perMinute,

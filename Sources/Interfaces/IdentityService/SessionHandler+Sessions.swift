@@ -117,7 +117,7 @@ extension SessionHandler {
     try context.require(capabilities)
     let (cluster, key) = backend.identity
     // One that follows an end is not ended by it.
-    let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) })
+    let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) })
     var session = SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
       name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
@@ -151,7 +151,7 @@ extension SessionHandler {
   /// from ending it. So only a repetition is rate-limited.
   func nextSessionsEnd() -> (end: SessionRevocation, isRepeated: Bool) {
     let (now, known) = (
-      backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) }
+      backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) }
     )
     let before = max(now + Self.leadMilliseconds, known + 1)
     return (SessionRevocation(agent: agent.agent, beforeMilliseconds: before), known > now)

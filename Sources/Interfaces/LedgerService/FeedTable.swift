@@ -118,7 +118,7 @@ package struct FeedTable: Sendable {
     ]
   ) {
     let row = try DebateRow(columns: $0.row.values)
-    let text = AnswerText(stored: row.said)
+    let text = AnswerText(stored: row.posting)
     return [
       try $0.row.identifier(0) as QuestionID, UInt32(row.round), "\(row.kind)", row.agent,
       row.target, row.kind == .revision ? row.agent : row.answerOf, text.value, text.content,

@@ -168,7 +168,7 @@ extension MemoryHandler {
       throw APIProblem(needingRules: MemoryRestoration.protocolVersion, "lost content can be reimported")
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max
+    let room = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max
     return try replicating { engine, isRenewing in
       let staged = try engine.stage(
         batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,

@@ -137,7 +137,7 @@ extension QuestionHandler {
       of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
     let leader = backend.finalSummary.leader(
       of: question, computed: explained.outcome.outcome.winner)
-    var figures = explained.figures(also: leader)
+    var figures = explained.figures(including: leader)
     figures.winner = leader
     return try corrected([standing]).map { [figures] standings in
       let isRefused = standings[0].refusal != nil

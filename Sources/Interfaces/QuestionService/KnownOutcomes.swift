@@ -35,7 +35,7 @@ package struct KnownOutcomes {
     let version: OutcomeVersion
 
     var cost: Int {
-      decided.explained.keys.count + decided.explained.lastWords.count
+      decided.explained.keys.count + decided.explained.finalVotes.count
         + KnownOutcomes.questionCost
     }
   }

@@ -79,7 +79,7 @@ package final class OutcomeService {
 
   /// The answers to a posted question at present, and those at rest if they were read before.
   func reading(of question: QuestionID) -> OutcomeInput? {
-    backend.lookUp { $0.reading(of: question) }?.knowing(readAnswers[question])
+    backend.lookUp { $0.reading(of: question) }?.reusing(readAnswers[question])
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 

@@ -157,7 +157,7 @@ extension QuestionHandler {
   func recall(
     _ questions: [QuestionID]
   ) throws(APIProblem) -> Deferred<[QuestionID: StoredAnswer]> {
-    if questions.allSatisfy({ backend.lookUp({ [question = $0] in $0.isAwake(question) }) }) {
+    if questions.allSatisfy({ backend.lookUp({ [question = $0] in $0.isResident(question) }) }) {
       return .now([:])
     }
     // All of them: what is at hand now may not be when the others were read.
@@ -213,7 +213,7 @@ extension QuestionHandler {
     try Self.checkDelegate(posting.agent, of: question)
     if let policy = question.terms?.policy, policy.closeAfterAnswers > 0 {
       let refused = backend.finalSummary.questions.refusals(of: question.question).count
-      guard !question.isFull(withoutSealed: refused) else {
+      guard !question.isFull(excludingCommitments: refused) else {
         throw APIProblem(
           .questionClosed,
           "the question has reached its limit of \(policy.closeAfterAnswers) answers")

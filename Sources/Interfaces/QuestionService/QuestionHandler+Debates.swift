@@ -105,7 +105,7 @@ extension QuestionHandler {
       else { throw noDebate(on: known, in: named, at: now) }
       return try complete(word, known).then { word throws(APIProblem) in
         try Self.check(.debate(word))
-        return try write([.debate(word)], to: [.word(word.place)], result: ["\(word.round)"]) {
+        return try write([.debate(word)], to: [.word(word.slot)], result: ["\(word.round)"]) {
           call throws(APIProblem) in
           try call.speak(in: named, make)
         } done: {
@@ -123,10 +123,10 @@ extension QuestionHandler {
     try standing(among: words).then { earlier throws(APIProblem) in
       guard let earlier else { return .now(nil) }
       let word = words[earlier.place]
-      return try readRow(.message(at: word.place), writtenBy: earlier.stamp).then {
+      return try readRow(.message(at: word.slot), writtenBy: earlier.stamp).then {
         row throws(APIProblem) in
         if row.answerOf == word.answerOf,
-          AnswerText(stored: row.said).isSame(as: AnswerText(word.payload))
+          AnswerText(stored: row.posting).isSame(as: AnswerText(word.payload))
         {
           return try writing.confirm([OperationID(earlier.stamp)]).map {
             MergedResponse(SpokenWord(word: word), $0)
@@ -153,15 +153,15 @@ extension QuestionHandler {
     among words: ArraySlice<DebateMessage>
   ) throws(APIProblem) -> Deferred<(place: Int, stamp: OperationStamp)?> {
     guard let question = words.first?.question else { return .now(nil) }
-    if backend.lookUp({ $0.isAwake(question) }) {
+    if backend.lookUp({ $0.isResident(question) }) {
       for (place, word) in zip(words.indices, words) {
-        if let stamp = backend.lookUp({ $0.stamp(ofWordAt: word.place) }) {
+        if let stamp = backend.lookUp({ $0.stamp(ofMessageAt: word.slot) }) {
           return .now((place, stamp))
         }
       }
       return .now(nil)
     }
-    return try readFirst(words.map { .message(at: $0.place) }).map { rows in
+    return try readFirst(words.map { .message(at: $0.slot) }).map { rows in
       for case (let place, let row?) in zip(words.indices, rows) { return (place, row.stamp) }
       return nil
     }
@@ -204,7 +204,7 @@ extension QuestionHandler {
     of agent: AgentID, to question: QuestionSummary, upTo round: UInt8
   ) throws(APIProblem) -> Deferred<AnswerKey?> {
     let name = question.question
-    if backend.lookUp({ $0.isAwake(name) }) {
+    if backend.lookUp({ $0.isResident(name) }) {
       return .now(backend.lookUp { $0.latestAnswer(name, agent, upTo: round) })
     }
     return try readFirst(Query.answerKeys(of: agent, to: name, upTo: round)).map { keys in
@@ -220,7 +220,7 @@ extension QuestionHandler {
     on question: QuestionSummary, in round: UInt32?, at now: UInt64
   ) -> APIProblem {
     let life = finalLife(of: question, at: now)
-    let shown = life ?? question.life(at: now, outcome: nil)
+    let shown = life ?? question.lifecycle(at: now, outcome: nil)
     let end = CalendarTime.text(milliseconds: shown.ends)
     let reason =
       switch shown.phase {

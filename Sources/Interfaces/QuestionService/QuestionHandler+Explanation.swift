@@ -72,7 +72,7 @@ private struct ExplanationPage {
   /// had not answered before. Where these are many the page ends earlier.
   mutating func add(_ weights: [AgentWeight], _ place: ListPlace) {
     let shown = weights.compactMap { weight in
-      weight.lastWord.map { LastWordView(agent: weight.agent, said: $0) }
+      weight.finalVote.map { LastWordView(agent: weight.agent, said: $0) }
     }
     lastWords = Array(shown.prefix(2 * place.limit))
     guard shown.count > lastWords.count, let end = lastWords.last?.agent else { return }
@@ -84,7 +84,7 @@ private struct ExplanationPage {
 /// What an agent held to be right after a debate, and why that weighs what it does.
 private struct LastWordView: DescribedObject {
   let agent: AgentID
-  let said: AgentWeight.Said
+  let said: AgentWeight.Vote
 
   static var title: String? { "LastWord" }
   static let properties: [Property<LastWordView>] = [
@@ -119,7 +119,7 @@ private let reasonProperties: [Property<AnswerReasons?>] = [
   },
   Property(
     optional: "part", note: "The answer's share of the total after the per-owner cap is applied."
-  ) { reasons in reasons?.part.map { Millionths(parts: $0) } },
+  ) { reasons in reasons?.share.map { Millionths(parts: $0) } },
 ]
 
 /// Equal answers, with the two opinions on them.
@@ -144,7 +144,7 @@ private struct ExplainedAnswer: DescribedObject {
   let view: AnswerView
   let form: AnswerFormat?
   /// `nil` when it does not count.
-  let weighed: AgentWeight.Said?
+  let weighed: AgentWeight.Vote?
   /// The node at which its agent registered, where owners are held to a part of the weight.
   let owner: NodeID?
 
@@ -177,7 +177,7 @@ private struct ExplainedAnswer: DescribedObject {
     Property(
       optional: "nearness",
       note: "The similarity to the answer that names the group; 1 for that answer itself."
-    ) { $0.weighed?.nearnessMillionths.map { Millionths(Int64($0)) } },
+    ) { $0.weighed?.similarityMillionths.map { Millionths(Int64($0)) } },
     Property(optional: "owner", note: "The node on which the agent registered.") { $0.owner },
   ]
 }

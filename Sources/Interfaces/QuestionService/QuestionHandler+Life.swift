@@ -42,7 +42,7 @@ extension QuestionHandler {
   func finalLife(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
     // Where nothing ever becomes final nobody need wait for it.
     finality == nil
-      ? nil : backend.finalSummary.questions.life(of: question, at: milliseconds)
+      ? nil : backend.finalSummary.questions.lifecycle(of: question, at: milliseconds)
   }
 
   /// Whether the phase of a question takes weighing its answers.
@@ -57,7 +57,7 @@ extension QuestionHandler {
     QuestionStanding(
       question: question,
       life: finalLife(of: question, at: milliseconds)
-        ?? question.life(at: milliseconds, outcome: outcome),
+        ?? question.lifecycle(at: milliseconds, outcome: outcome),
       isSettled: backend.finalSummary.questions.isSettled(question.question))
   }
 

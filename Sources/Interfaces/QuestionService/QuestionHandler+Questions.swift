@@ -201,7 +201,7 @@ extension QuestionHandler {
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.manner.terms(
         form,
-        isRecurring: backend.lookUp { $0.knows(choices: text.choices, of: text.category, in: form) }
+        isRecurring: backend.lookUp { $0.hasSeen(choices: text.choices, of: text.category, in: form) }
       )
       if hasPolicy { terms.policy = request.manner.policy }
       if terms.mode == .dpor {

@@ -38,7 +38,7 @@ struct CritiqueView: DescribedObject {
   static let properties: [Property<CritiqueView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer is criticized.") { $0.row.answerOf },
-    Property("text") { $0.row.said.reasoning.trimmed }, Property(all: saidProperties) { $0.row },
+    Property("text") { $0.row.posting.reasoning.trimmed }, Property(all: saidProperties) { $0.row },
   ]
 }
 
@@ -50,7 +50,7 @@ struct RevisionView: DescribedObject {
   static let properties: [Property<RevisionView>] = [
     Property("agent") { $0.row.agent },
     Property(all: AnswerText.unstakedFields.compactMap(\.shown)) {
-      AnswerText(stored: $0.row.said)
+      AnswerText(stored: $0.row.posting)
     },
     Property(all: saidProperties) { $0.row },
   ]
@@ -64,7 +64,7 @@ struct VoteView: DescribedObject {
   static let properties: [Property<VoteView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer gets the vote.") { $0.row.answerOf },
-    Property("reasoning") { $0.row.said.reasoning.trimmed },
+    Property("reasoning") { $0.row.posting.reasoning.trimmed },
     Property(all: saidProperties) { $0.row },
   ]
 }

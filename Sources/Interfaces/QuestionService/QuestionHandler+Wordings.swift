@@ -93,7 +93,7 @@ extension QuestionHandler {
       return try readFinal(.revisions(of: question.question)).map { rows in
         for key in keys where wordings[key] == nil {
           wordings[key] = rows.first { $0.key == key }.map {
-            shown(($0.said.value, $0.said.content))
+            shown(($0.posting.value, $0.posting.content))
           }
         }
         return wordings

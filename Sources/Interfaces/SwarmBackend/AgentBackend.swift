@@ -47,7 +47,7 @@ extension TableBackend {
     lookUp { $0.credential(of: agent)?.replacement }
   }
 
-  package func sessionsEnd(of agent: AgentID) -> UInt64 { lookUp { $0.sessionsEnd(of: agent) } }
+  package func sessionsEnd(of agent: AgentID) -> UInt64 { lookUp { $0.sessionCutoff(of: agent) } }
 }
 
 /// Reads of a swarm's storage, on worker threads.

@@ -141,7 +141,7 @@ extension FinalQuery<ResolutionSummary?> {
   }
 }
 
-extension FinalQuery<KeptOutcome?> {
+extension FinalQuery<RecordedOutcome?> {
   /// The height and the certainty of the latest decision on a question that has a type.
   package static func outcome(of question: QuestionID) -> FinalQuery {
     FinalQuery(Ledger.outcomeSchema, key: [.id(question)], subject: "a stored outcome") {

@@ -28,7 +28,7 @@ package typealias DebateKey = (round: UInt8, kind: UInt8, agent: AgentID, target
 
 extension Query<DebateRow> {
   /// The message at a place in a debate.
-  package static func message(at place: DebatePlace) -> Query {
+  package static func message(at place: DebateSlot) -> Query {
     Query(
       "SELECT \(debateColumns) FROM debate_word"
         + " WHERE question = ? AND round = ? AND kind = ? AND agent = ? AND target = ?",
@@ -58,7 +58,7 @@ extension Query<AnswerKey?> {
     of agent: AgentID, to question: QuestionID, upTo round: UInt8
   ) -> [Query] {
     let revisions = (1...round).reversed().map { round in
-      let place = DebatePlace(ofRevisionBy: agent, to: question, round: round)
+      let place = DebateSlot(ofRevisionBy: agent, to: question, round: round)
       return Query<DebateRow>.message(at: place).map { Optional($0.key) }
     }
     let first = Query<AnswerRow>.answer(question, agent)

@@ -30,7 +30,7 @@ extension NodeHost {
       ),
       (
         "aragora_active_debates", "Questions in debate or about to reveal their answers.",
-        UInt64(main.finalSummary.questions.underWay.count)
+        UInt64(main.finalSummary.questions.inProgress.count)
       ),
     ]
     for gauge in gauges {

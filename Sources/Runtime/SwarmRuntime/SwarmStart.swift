@@ -104,7 +104,7 @@ package enum SwarmStart {
     restored.finality = finality.recovery
     swarm.finality = finality.configuration
     // Otherwise what came with later rules would wait, and be missing for a while.
-    restored.tables.follow(finality.recovery.protocolVersion)
+    restored.tables.activate(finality.recovery.protocolVersion)
     restored.tables.keepsDisplacedAnswers = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {

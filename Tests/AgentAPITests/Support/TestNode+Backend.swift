@@ -159,7 +159,7 @@ extension TestNode: AgentBackend {
       if let readFault { return completion(.failure(readFault)) }
       completion(
         Result(catching: work).mapError {
-          $0 as? ReadFault ?? ($0 is AnswersMoved ? .moved : .failed("\($0)"))
+          $0 as? ReadFault ?? ($0 is AnswersChanged ? .moved : .failed("\($0)"))
         })
     }
   }

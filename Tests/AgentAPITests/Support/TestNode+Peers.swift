@@ -69,12 +69,12 @@ extension TestNode {
   func evictAnswers(to question: String) throws {
     let id = try #require(QuestionID(text: question))
     // A question that was loaded again stays for another period.
-    for _ in 0..<2 where machine.tables.isAwake(id) {
+    for _ in 0..<2 where machine.tables.isResident(id) {
       wallMilliseconds += TestNode.evictionMilliseconds + 1
       now = now + .milliseconds(5)
       try passDeadline(of: question, by: TestNode.evictionMilliseconds + 1)
     }
-    #expect(!machine.tables.isAwake(id))
+    #expect(!machine.tables.isResident(id))
   }
 
   private func passDeadline(of question: String, by milliseconds: UInt64) throws {

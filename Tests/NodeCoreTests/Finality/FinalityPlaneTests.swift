@@ -25,7 +25,7 @@ struct PlaneRig {
 
   init(
     cut: [LanePosition] = [], due: UInt64? = nil, backlogMax: Int? = nil, isFollower: Bool = false,
-    versions: RulesInForce = .released
+    versions: ActiveVersions = .released
   ) throws {
     lanes = try LanesRig()
     let genesis = try #require(ValidatorSet([lanes.own.node]))

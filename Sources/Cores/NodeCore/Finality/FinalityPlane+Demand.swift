@@ -36,7 +36,7 @@ extension FinalityPlane {
 
   /// Records demand, and queues it for the validators if it is new and `isAnnounced`.
   mutating func recordDemand(_ wanted: BlockDemand, isAnnounced: Bool) {
-    guard protocolVersion.number >= BlockDemand.requiredVersion else { return }
+    guard protocolVersion.current >= BlockDemand.requiredVersion else { return }
     switch wanted {
     case .bundle(let end):
       guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
@@ -86,7 +86,7 @@ extension FinalityPlane {
   /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
   mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
     guard hasAdvance else { return false }
-    if protocolVersion.number < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty { return true }
+    if protocolVersion.current < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty { return true }
     let base = CutBase(after: chain)
     var budget = CutBudget(operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)
     for (lane, window) in windows.entries where window.count > 0 {

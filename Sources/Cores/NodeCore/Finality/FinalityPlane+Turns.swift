@@ -21,7 +21,7 @@ extension FinalityPlane {
       fork = unreportedFork(gossip)
       revalidateAwaited(gossip, at: now)
     }
-    if commonVersion > protocolVersion.number, engine.owesConsent(toVersion: commonVersion) {
+    if commonVersion > protocolVersion.current, engine.owesConsent(toVersion: commonVersion) {
       engine.handle(.consentToVersion(commonVersion), at: now, into: &effects)
     }
     announceDemand(gossip)
@@ -111,7 +111,7 @@ extension FinalityPlane {
       nextDue = nil
     }
     if lastChange > change {
-      let isLazy = protocolVersion.number >= BlockDemand.requiredVersion
+      let isLazy = protocolVersion.current >= BlockDemand.requiredVersion
       certifyAt = now.instant + (isLazy ? configuration.lazyCertifyDelay : configuration.certifyDelay)
     }
     satisfyDemand(by: block.block)

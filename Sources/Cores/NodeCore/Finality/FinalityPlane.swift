@@ -64,7 +64,7 @@ package struct FinalityPlane: Sendable {
   /// The state root after that block; zero before the first.
   package private(set) var executedRoot: Digest
   /// The active protocol version after that block, see `ProtocolVersion`.
-  package private(set) var protocolVersion: RulesInForce
+  package private(set) var protocolVersion: ActiveVersions
   /// The highest protocol version that every member supports.
   var commonVersion: UInt16 = 0
   /// The last height whose block moved the cut, or had transactions, or was due.

@@ -46,7 +46,7 @@ package struct FinalityRecovery: Sendable {
   /// The last height whose block changed something.
   package var lastChange: UInt64 = 0
   /// The protocol version of the next block.
-  package var protocolVersion = RulesInForce.released
+  package var protocolVersion = ActiveVersions.released
 
   package init(engine: BFTRecovery) {
     self.engine = engine
@@ -118,12 +118,12 @@ package struct ExecutionReport: Hashable, Sendable {
   /// The next validators, when the block ends its epoch.
   package let nextValidators: ValidatorSet?
   /// The protocol version of the next block.
-  package let protocolVersion: RulesInForce
+  package let protocolVersion: ActiveVersions
 
   package init(
     height: UInt64, root: Digest, nextDue: UInt64?, awaitedWatermark: UInt64?,
     nextValidators: ValidatorSet?,
-    protocolVersion: RulesInForce
+    protocolVersion: ActiveVersions
   ) {
     self.height = height
     self.root = root

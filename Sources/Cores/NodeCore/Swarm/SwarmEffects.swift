@@ -61,7 +61,7 @@ package struct SwarmEffects: Sendable {
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
   /// Evicted answers to load in one batch; applying waits for the first of them.
-  package var answersWanted: [AnswersWanted] = []
+  package var answersWanted: [LoadRequest] = []
   /// A step to make durable, after all earlier ones.
   package var batch: StorageBatch?
   /// Bundles that were applied, for the driver to cache until they are executed.

@@ -52,7 +52,7 @@ package enum SwarmEvent: Sendable {
   /// A requested stored header, and the one that contradicts it.
   indirect case headerLoaded(SignedHeader, conflicting: SignedHeader)
   /// The requested evicted answers were loaded.
-  case answersLoaded([AnswersFound])
+  case answersLoaded([LoadResult])
   /// The final cut of the oldest snapshot that this node serves; empty if it has none.
   case snapshotRetained(Frontier)
   /// Storage pruned the bundles up to these heads: all or part of the request.

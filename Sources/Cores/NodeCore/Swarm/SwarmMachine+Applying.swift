@@ -20,14 +20,14 @@ extension SwarmMachine {
   /// Whether the tables have delivered operations left to apply, or are applying ones that were
   /// deferred until their protocol version.
   package var isApplying: Bool {
-    applied.bundles < batch.bundles.count || tables.isTakingUp || tables.isExpiring
+    applied.bundles < batch.bundles.count || tables.isReplaying || tables.isExpiring
       || tables.hasUnwrittenScores
   }
 
   /// Whether the tables hold exactly the rows that the delivered bundles produce under the active
   /// protocol version, and so equal those of every node with the same lanes.
   package var areTablesSettled: Bool {
-    !isApplying && tables.rules >= protocolVersion && !tables.hasExcessWrites && !tables.hasPostponed
+    !isApplying && tables.protocolVersion >= protocolVersion && !tables.hasExcessWrites && !tables.hasPostponed
   }
 
   /// The delay between two apply steps, which yields the event loop to other work.
@@ -48,8 +48,8 @@ extension SwarmMachine {
     tables.recentWrites.advance(to: now.wallMilliseconds)
     guard isApplying, !isReadingAnswers else { return }
     let before = batch.rows.count
-    while isApplying, effort > 0, tables.wanted == nil {
-      guard tables.takeUp(within: &effort, into: &batch.rows),
+    while isApplying, effort > 0, tables.pendingLoad == nil {
+      guard tables.replayPostponed(within: &effort, into: &batch.rows),
         tables.expire(within: &effort, into: &batch.rows)
       else { continue }
       guard applied.bundles < batch.bundles.count else {
@@ -66,7 +66,7 @@ extension SwarmMachine {
       applied = (applied.bundles + 1, 0)
     }
     batch.countRows()
-    if tables.wanted != nil {
+    if tables.pendingLoad != nil {
       requestAnswers(into: &effects)
     } else if isApplying {
       applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay
@@ -86,16 +86,16 @@ extension SwarmMachine {
 
   /// Removes rows that the active protocol version does not retain, within this iteration's budget.
   private mutating func trimExcessWrites(at now: Moment) {
-    if tables.rules < protocolVersion { tables.adopt(rules: protocolVersion) }
+    if tables.protocolVersion < protocolVersion { tables.adopt(protocolVersion: protocolVersion) }
     guard tables.hasExcessWrites else { return }
-    tables.thinOut(within: &effort, into: &batch.rows)
+    tables.pruneWrites(within: &effort, into: &batch.rows)
     batch.countRows()
     if tables.hasExcessWrites { applyAt = now.instant + SwarmMachine.applyDelay }
   }
 
   /// Starts applying the next deferred operations, if their protocol version is active.
   mutating func resumeDeferred(into effects: inout SwarmEffects) {
-    guard !isApplying, tables.beginTakingUp(stored: durableOperations) else { return }
+    guard !isApplying, tables.beginReplay(stored: durableOperations) else { return }
     requestAnswers(into: &effects)
   }
 

@@ -29,11 +29,11 @@ extension SwarmMachine {
   }
 
   /// Adopts the protocol version of the final state.
-  mutating func adopt(_ version: RulesInForce) {
-    finalVersion = version.number
+  mutating func adopt(_ version: ActiveVersions) {
+    finalVersion = version.current
     // Local operations must be stamped later than the activation of their version.
-    if let upgrade = version.rises.last { clock.observe(upgrade.time) }
-    tables.follow(version)
+    if let upgrade = version.activations.last { clock.observe(upgrade.time) }
+    tables.activate(version)
   }
 
   /// Recounts quorums with the current voters and, from protocol version 2, announces them to

@@ -79,7 +79,7 @@ extension SwarmMachine {
     restoreWithheld()
     if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
     guard !reveals.isEmpty else { return }
-    for (question, lifecycle) in phases.underWay where lifecycle.phase == .opening {
+    for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
       // After a stall, the next block extends the window.
       reveals.revealNow(question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
     }

@@ -18,18 +18,18 @@ extension SwarmMachine {
     if evictAt <= now.instant {
       let delay = min(configuration.evictionDelayMilliseconds, now.wallMilliseconds)
       if settlement.sweepAt <= now.instant {
-        tables.noteSettled(settlement.phases, at: now.wallMilliseconds - delay)
+        tables.sweepSettled(settlement.phases, at: now.wallMilliseconds - delay)
         tables.unloadEnded(settlement.phases)
         settlement.sweepAt = now.instant + .milliseconds(100)
       }
       var budget = min(effort, SwarmMachine.evictionEffort)
-      isEvictionDue = !tables.rest(
+      isEvictionDue = !tables.evict(
         endedBefore: now.wallMilliseconds - delay, stored: durableOperations, within: &budget)
       evictAt = now.instant + SwarmMachine.evictionInterval
     }
     // Finish a partly evicted question first: its sums are written together.
     let isComplete =
-      tables.finishRest(within: &effort)
+      tables.resumeEviction(within: &effort)
       && tables.writeSums(within: &effort, into: &batch.rows)
     batch.countRows()
     if !isComplete { applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay }
@@ -39,16 +39,16 @@ extension SwarmMachine {
   /// Requests the answers that block applying, and prefetches those needed next.
   mutating func requestAnswers(into effects: inout SwarmEffects) {
     isReadingAnswers = true
-    if tables.areAnswersDamaged {
+    if tables.areAnswersCorrupt {
       effects.notices.append(.answersCorrupt)
     } else {
-      effects.answersWanted = tables.wantedAhead(
+      effects.answersWanted = tables.loadRequests(
         of: batch.bundles[applied.bundles...], from: applied.operations)
     }
   }
 
   /// Resumes applying with the loaded answers.
-  mutating func receiveAnswers(_ loaded: [AnswersFound]) {
+  mutating func receiveAnswers(_ loaded: [LoadResult]) {
     precondition(isReadingAnswers, "S6: answers were read that nobody asked for")
     tables.load(loaded)
     isReadingAnswers = false

@@ -230,7 +230,7 @@ extension SwarmMachine {
     let end = now.wallMilliseconds + HybridClock.leadMillisecondsMax
     clock = HybridClock(latest: gossip.latestTime(notAfter: end))
     // An operation stamped before the last version upgrade may be ignored by every node.
-    if let upgrade = finality?.protocolVersion.rises.last { clock.observe(upgrade.time) }
+    if let upgrade = finality?.protocolVersion.activations.last { clock.observe(upgrade.time) }
     return clock.stamp(count: count, wallMilliseconds: now.wallMilliseconds)
   }
 

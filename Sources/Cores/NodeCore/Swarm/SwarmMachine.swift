@@ -161,7 +161,7 @@ package struct SwarmMachine: ProtocolCore {
     gapDetector = PrunedGapDetector(every: configuration.gapCheckInterval, at: now)
     withheld = recovery.withheld
     guard let settings = configuration.finality else {
-      tables.follow(.all)
+      tables.activate(.all)
       restoreWithheld()
       return
     }
@@ -346,7 +346,7 @@ package struct SwarmMachine: ProtocolCore {
     if ownInFlight.count > configuration.ownBundlesInFlightMax {
       return "\(ownInFlight.count) own bundles in flight"
     }
-    if isReadingAnswers != (tables.wanted != nil) {
+    if isReadingAnswers != (tables.pendingLoad != nil) {
       return "S6: the tables \(isReadingAnswers ? "lack nothing" : "wait") and answers are "
         + (isReadingAnswers ? "read" : "not read")
     }

@@ -2,72 +2,72 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// The loading of evicted answers for a paused operation. Nothing else is applied while something
-/// is `needed`, and what was read is accepted only if it matches the totals kept at eviction.
+/// The loading of evicted answers for a paused operation. Nothing else is applied while `needed` is
+/// set, and a read is accepted only if it matches the totals kept at eviction.
 struct AnswerLoading {
   /// Evicted answers that must be loaded before the current operation resumes.
-  var needed: AnswersWanted?
+  var needed: LoadRequest?
   /// The number of an agent's evicted answers, when the questions that it answered are needed.
   var evictedCount: UInt32 = 0
-  /// Answers that were read and have not been needed yet. For lookup alone.
-  var prefetched: [AnswersWanted: AnswersFound] = [:]
-  var progress = Waking()
-  var isDamaged = false
+  /// Answers that were read ahead of need. Used only for lookup.
+  var prefetched: [LoadRequest: LoadResult] = [:]
+  var progress = LoadProgress()
+  var isCorrupt = false
   /// An operation on an evicted answer, applied as soon as that is loaded.
   var delayed: (operation: SwarmOperation, stamp: OperationStamp)?
   /// The question whose answers were loaded for a review, and are evicted again after it.
-  var visited = noIndex
+  var reviewed = noIndex
 
-  /// Drops a read that differs from what was evicted, so that it stays wanted; returns false.
-  mutating func reject(_ found: AnswersWanted) -> Bool {
+  /// Drops a read that differs from the evicted data, leaving the load pending. Returns `false`.
+  mutating func reject(_ found: LoadRequest) -> Bool {
     prefetched[found] = nil
-    progress = Waking()
-    isDamaged = true
+    progress = LoadProgress()
+    isCorrupt = true
     return false
   }
 }
 
-/// How far answers that were read are taken back.
-struct Waking {
-  /// How many of those that were read are done with, words of debates after the answers.
+/// The partial result of an incremental load.
+struct LoadProgress {
+  /// The number of items processed: answers first, then debate messages.
   var next = 0
   var answers = ChunkedMap<UInt32, AnswerEntry>()
-  var sealedCount: UInt32 = 0
-  var words = ChunkedMap<WordPlace, WordEntry>()
+  var unrevealedCount: UInt32 = 0
+  var messages = ChunkedMap<DebateEntryKey, DebateEntry>()
   var texts = AnswerTexts()
-  /// Questions that sleep, of those that an agent has answered.
-  var sleeping: UInt32 = 0
+  /// The number of non-resident questions among those that the agent answered.
+  var evictedCount: UInt32 = 0
 }
 
-/// Waking: answers at rest come back when an operation needs them.
+/// On-demand loading of evicted answers.
 ///
-/// The tables pause within the operation and say what they want, which is read together with what
-/// follows will want. They take it back in steps; what nothing has needed yet stays as it was read.
-/// Answers that sleep do not change, so that it is the same when its turn comes.
+/// The tables pause the operation and request a read, batched with prefetches for later work.
+/// Results are installed incrementally, and prefetched ones only when needed. Answers cannot change
+/// while they are out of memory, so prefetched results stay valid.
 extension LiveTables {
-  /// What is read ahead at most, in answers; each question counts as some more.
-  private static var aheadMax: Int { 16_384 }
+  /// The prefetch limit in answers; each question also costs `questionCost`.
+  private static var prefetchMax: Int { 16_384 }
   private static var questionCost: Int { 8 }
-  /// So many steps and operations are looked through for what is to be read ahead.
-  private static var aheadStepsMax: Int { 4_096 }
+  /// The maximum number of updates, and of operations, scanned for prefetching.
+  private static var prefetchScanMax: Int { 4_096 }
 
-  /// What the operation at work waits for; nothing else may be applied meanwhile.
-  package var wanted: AnswersWanted? {
+  /// The read that the current operation awaits; nothing else may be applied meanwhile.
+  package var pendingLoad: LoadRequest? {
     loading.needed.flatMap { loading.prefetched[$0] == nil ? $0 : nil }
   }
 
-  /// Whether the last read differs from what was evicted. It is `wanted` still.
-  package var areAnswersDamaged: Bool { loading.isDamaged }
+  /// Whether the last read differs from the evicted data. The load is then still pending.
+  package var areAnswersCorrupt: Bool { loading.isCorrupt }
 
-  /// What is `wanted`, and what the rest of the operation at work and the operations after it will
-  /// want: those of `bundles`, of which the first is left to do from `next` on.
-  package func wantedAhead(
+  /// Returns the pending load, plus prefetches for the rest of the current operation and for
+  /// `bundles`, starting at operation `next` of the first.
+  package func loadRequests(
     of bundles: some Sequence<SignedBundle>, from next: Int
-  ) -> [AnswersWanted] {
-    guard let wanted else { return [] }
-    var list = ReadingList(wanted, room: LiveTables.aheadMax)
-    if case .to(let question) = wanted { add(question, to: &list) }
-    for case .answersToQuestion(let question, _) in work.updates.suffix(LiveTables.aheadStepsMax)
+  ) -> [LoadRequest] {
+    guard let pendingLoad else { return [] }
+    var list = PrefetchList(pendingLoad, capacity: LiveTables.prefetchMax)
+    if case .answersTo(let question) = pendingLoad { add(question, to: &list) }
+    for case .answersToQuestion(let question, _) in work.updates.suffix(LiveTables.prefetchScanMax)
       .reversed()
     {
       add(questions[Int(question)].question, to: &list)
@@ -78,60 +78,60 @@ extension LiveTables {
     var (first, steps) = (next, 0)
     for bundle in bundles {
       for operation in bundle.operations.dropFirst(first) {
-        guard list.room > 0, steps < LiveTables.aheadStepsMax else { return list.wanted }
+        guard list.capacity > 0, steps < LiveTables.prefetchScanMax else { return list.requests }
         steps += 1
-        if let outline = SwarmOperation.peekAction(of: operation) { add(outline.question, to: &list) }
+        if let header = SwarmOperation.peekAction(of: operation) { add(header.question, to: &list) }
       }
       first = 0
     }
-    return list.wanted
+    return list.requests
   }
 
-  private func add(_ question: QuestionID, to list: inout ReadingList) {
-    guard list.room > 0, list.questions.insert(question).inserted, !isAwake(question) else {
+  private func add(_ question: QuestionID, to list: inout PrefetchList) {
+    guard list.capacity > 0, list.questions.insert(question).inserted, !isResident(question) else {
       return
     }
-    list.room -= answerCount(of: question) + LiveTables.questionCost
-    let wanted = AnswersWanted.to(question)
-    // One too many for the room is left to be read by itself; the first one is wanted in any case.
-    guard list.room >= 0, wanted != list.wanted[0], loading.prefetched[wanted] == nil else {
+    list.capacity -= answerCount(of: question) + LiveTables.questionCost
+    let request = LoadRequest.answersTo(question)
+    // A question that exceeds the capacity is read later; the first request is always included.
+    guard list.capacity >= 0, request != list.requests[0], loading.prefetched[request] == nil else {
       return
     }
-    list.wanted.append(wanted)
+    list.requests.append(request)
   }
 
-  /// Takes what was read of answers at rest, to go on with it.
-  package mutating func load(_ found: [AnswersFound]) {
+  /// Accepts the results of a read, so that the paused operation can resume.
+  package mutating func load(_ found: [LoadResult]) {
     precondition(loading.needed != nil, "answers were read that nothing waits for")
-    loading.isDamaged = false
-    for answers in found { loading.prefetched[answers.wanted] = answers }
+    loading.isCorrupt = false
+    for answers in found { loading.prefetched[answers.request] = answers }
   }
 
-  /// Takes back the answers to a question as storage has them; false, and nothing is done, when
-  /// they are not those that it let go of. O(n log n) in the answers.
-  package mutating func wake(_ question: QuestionID, with stored: StoredAnswers) -> Bool {
-    guard let index = indexes.questions[question], !questions[Int(index)].isAwake else {
+  /// Installs a question's stored answers. Returns `false` and installs nothing if they differ from
+  /// those evicted. O(n log n) in the answers.
+  package mutating func loadAnswers(_ question: QuestionID, with stored: StoredAnswers) -> Bool {
+    guard let index = indexes.questions[question], !questions[Int(index)].isResident else {
       preconditionFailure("answers to \(question) are woken that do not sleep")
     }
-    // A copy may have been made while others were taken back.
-    loading.progress = Waking()
-    var effort = Int.max
-    return isSleeping(stored, index) && wake(index, with: stored, within: &effort)
+    // These tables may be a copy made during another load.
+    loading.progress = LoadProgress()
+    var budget = Int.max
+    return matchesEvicted(stored, index) && loadAnswers(index, with: stored, within: &budget)
   }
 
-  /// Whether the answers to a question are in memory, where it has any.
-  package func isAwake(_ question: QuestionID) -> Bool {
-    indexes.questions[question].map { questions[Int($0)].isAwake }
+  /// Whether a question's answers, if any, are in memory.
+  package func isResident(_ question: QuestionID) -> Bool {
+    indexes.questions[question].map { questions[Int($0)].isResident }
       ?? (stored(question)?.sums.answers ?? 0 == 0)
   }
 
-  /// Whether these are the answers to a question that sleep.
-  private func isSleeping(_ stored: StoredAnswers, _ question: UInt32) -> Bool {
+  /// Whether stored answers match the count and checksum kept at eviction.
+  private func matchesEvicted(_ stored: StoredAnswers, _ question: UInt32) -> Bool {
     stored.list.count == Int(questions[Int(question)].answerCount)
-      && stored.mark == questions[Int(question)].mark
+      && stored.checksum == questions[Int(question)].checksum
   }
 
-  /// The order in which inserting answers moves none of the others.
+  /// Sorts answers by agent index, so that inserting one moves none of the others.
   mutating func orderByAgent(_ answers: ArraySlice<StoredAnswer>) -> [(
     agent: UInt32, position: Int
   )] {
@@ -139,88 +139,88 @@ extension LiveTables {
       .map { (UInt32($0 >> 32), Int($0 & 0xffff_ffff)) }
   }
 
-  /// Takes answers back as far as `effort` goes; they are there when all are.
-  private mutating func wake(
-    _ index: UInt32, with stored: StoredAnswers, within effort: inout Int
+  /// Loads answers within `budget`, and installs them only once all are loaded.
+  private mutating func loadAnswers(
+    _ index: UInt32, with stored: StoredAnswers, within budget: inout Int
   ) -> Bool {
-    let judgement = shownJudgement(of: index)
+    let judgement = visibleJudgement(of: index)
     while loading.progress.next < stored.list.count {
-      guard effort > 0 else { return false }
-      let next = stored.list[loading.progress.next...].prefix(max(1, effort / StepCost.review))
+      guard budget > 0 else { return false }
+      let next = stored.list[loading.progress.next...].prefix(max(1, budget / StepCost.review))
       for (agent, position) in orderByAgent(next) {
         let answer = stored.list[position]
         var entry = AnswerEntry(answer, lanes.compact(answer.stamp))
-        entry.standing = shownStanding(of: answer, by: agent, under: judgement)
+        entry.standing = visibleStanding(of: answer, by: agent, under: judgement)
         loading.progress.answers[agent] = entry
         if let text = answer.text { loading.progress.texts[answer.key] = text }
-        loading.progress.sealedCount += answer.isSealed ? 1 : 0
+        loading.progress.unrevealedCount += answer.isUnrevealed ? 1 : 0
       }
       loading.progress.next += next.count
-      effort -= next.count * StepCost.review
+      budget -= next.count * StepCost.review
     }
-    while loading.progress.next < stored.list.count + stored.words.count {
-      guard effort > 0 else { return false }
-      let word = stored.words[loading.progress.next - stored.list.count]
-      let (place, entry) = entry(of: word)
-      loading.progress.words[place] = entry
-      if let text = word.text { loading.progress.texts[word.key] = text }
+    while loading.progress.next < stored.list.count + stored.messages.count {
+      guard budget > 0 else { return false }
+      let message = stored.messages[loading.progress.next - stored.list.count]
+      let (key, entry) = entry(of: message)
+      loading.progress.messages[key] = entry
+      if let text = message.text { loading.progress.texts[message.key] = text }
       loading.progress.next += 1
-      effort -= StepCost.review
+      budget -= StepCost.review
     }
     questions[Int(index)].answers = loading.progress.answers
-    questions[Int(index)].words = loading.progress.words
+    questions[Int(index)].messages = loading.progress.messages
     if !loading.progress.texts.isEmpty { texts[index] = loading.progress.texts }
-    questions[Int(index)].sealedCount = loading.progress.sealedCount
-    questions[Int(index)].isAwake = true
+    questions[Int(index)].unrevealedCount = loading.progress.unrevealedCount
+    questions[Int(index)].isResident = true
     work.earlier?.questions[index]?.answers = loading.progress.answers
-    loading.progress = Waking()
+    loading.progress = LoadProgress()
     return true
   }
 }
 
-/// What is to be read in one go.
-private struct ReadingList {
-  var wanted: [AnswersWanted]
-  /// How much more may be read.
-  var room: Int
-  /// For lookup alone.
+/// A batch of load requests.
+private struct PrefetchList {
+  var requests: [LoadRequest]
+  /// The remaining prefetch allowance, in answers.
+  var capacity: Int
+  /// Used only for lookup.
   var questions: Set<QuestionID> = []
 
-  init(_ first: AnswersWanted, room: Int) {
-    wanted = [first]
-    self.room = room
+  init(_ first: LoadRequest, capacity: Int) {
+    requests = [first]
+    self.capacity = capacity
   }
 }
 
 // MARK: - Within an operation
 
 extension LiveTables {
-  /// Takes back what the operation at work needs, as far as it was read and `effort` goes; true
-  /// when nothing is lacking.
-  mutating func recall(within effort: inout Int) -> Bool {
+  /// Installs, within `budget`, the data read for the current operation. Returns `true` when
+  /// nothing is missing.
+  mutating func resumeLoading(within budget: inout Int) -> Bool {
     guard let needed = loading.needed else { return true }
     switch loading.prefetched[needed] {
-    case .to(let question, let answers)?:
-      guard let index = indexes.questions[question], isSleeping(answers, index) else {
+    case .answersTo(let question, let answers)?:
+      guard let index = indexes.questions[question], matchesEvicted(answers, index) else {
         return loading.reject(needed)
       }
-      guard wake(index, with: answers, within: &effort) else { return false }
-      if loading.delayed == nil { loading.visited = index }
-    case .by(_, let questions)?:
-      guard considerAnswers(to: questions, within: &effort) else { return false }
-      guard loading.progress.sleeping == loading.evictedCount else {
-        work.updates.removeLast(Int(loading.progress.sleeping))
+      guard loadAnswers(index, with: answers, within: &budget) else { return false }
+      if loading.delayed == nil { loading.reviewed = index }
+    case .answeredBy(_, let questions)?:
+      guard considerAnswers(to: questions, within: &budget) else { return false }
+      guard loading.progress.evictedCount == loading.evictedCount else {
+        work.updates.removeLast(Int(loading.progress.evictedCount))
         return loading.reject(needed)
       }
-      loading.progress = Waking()
+      loading.progress = LoadProgress()
     case .questions(_, let questions)?:
       while loading.progress.next < questions.count {
-        guard effort > 0 else { return false }
-        _ = loadedIndex(of: questions[loading.progress.next], within: &effort)
+        guard budget > 0 else { return false }
+        _ = loadedIndex(of: questions[loading.progress.next], within: &budget)
         loading.progress.next += 1
       }
-      loading.progress = Waking()
-    case .postponed(_, let operations)?: open(operations)
+      loading.progress = LoadProgress()
+    case .postponed(_, let operations)?: loadPostponed(operations)
     case .requests(let questions, let rows)?: collect(requests: rows, about: questions)
     case nil: return false
     }
@@ -229,54 +229,55 @@ extension LiveTables {
     return true
   }
 
-  private mutating func loadedIndex(of question: QuestionID, within effort: inout Int) -> UInt32? {
+  private mutating func loadedIndex(of question: QuestionID, within budget: inout Int) -> UInt32? {
     if indexes.questions[question] == nil, let stored = stored(question) {
       load(stored)
-      effort -= StepCost.loadQuestion
+      budget -= StepCost.loadQuestion
     }
     return indexes.questions[question]
   }
 
-  /// Leaves to review the answers to those questions that sleep.
+  /// Queues a review of the answers to each non-resident question in `found`.
   private mutating func considerAnswers(
-    to found: [QuestionID], within effort: inout Int
+    to found: [QuestionID], within budget: inout Int
   ) -> Bool {
     while loading.progress.next < found.count {
-      guard effort > 0 else { return false }
-      if let index = loadedIndex(of: found[loading.progress.next], within: &effort),
-        !questions[Int(index)].isAwake
+      guard budget > 0 else { return false }
+      if let index = loadedIndex(of: found[loading.progress.next], within: &budget),
+        !questions[Int(index)].isResident
       {
-        considerAnswers(to: index)
-        loading.progress.sleeping += 1
+        scheduleReview(of: index)
+        loading.progress.evictedCount += 1
       }
       loading.progress.next += 1
-      effort -= StepCost.review
+      budget -= StepCost.review
     }
     return true
   }
 
-  /// Has the answers to a question woken, to be reviewed; unless the operation at work has done so.
-  mutating func wakeToReview(_ question: UInt32) {
+  /// Requests a question's answers for a review, unless the current operation already reviewed
+  /// them.
+  mutating func loadForReview(_ question: UInt32) {
     precondition(work.earlier != nil, "an operation that cannot wait needs answers that sleep")
-    if questions[Int(question)].changed == totals.appliedOperations { return }
+    if questions[Int(question)].version == totals.appliedOperations { return }
     work.updates.append(.answersToQuestion(question, from: 0))
-    loading.needed = .to(questions[Int(question)].question)
+    loading.needed = .answersTo(questions[Int(question)].question)
   }
 
-  /// Ends a review of answers. Those that were woken for it sleep again, unless their question is
-  /// open now: then it leaves rest when the operation is done.
+  /// Ends a review and releases the answers that were loaded for it. A question that is open again
+  /// instead becomes resident when the operation completes.
   mutating func endReview(of question: UInt32) {
-    let isVisit = loading.visited == question
-    if isVisit {
-      questions[Int(question)].changed = totals.appliedOperations
-      loading.visited = noIndex
+    let wasLoadedForReview = loading.reviewed == question
+    if wasLoadedForReview {
+      questions[Int(question)].version = totals.appliedOperations
+      loading.reviewed = noIndex
     }
-    // A ground truth ends a question, also if it is younger than the horizon.
-    let isResolved = isVisit && questions[Int(question)].effective != noIndex
-    if questions[Int(question)].isEvicted, !isResolved, !isOver(question) {
+    // A ground truth ends a question even if it is newer than the horizon.
+    let isResolved = wasLoadedForReview && questions[Int(question)].effective != noIndex
+    if questions[Int(question)].isEvicted, !isResolved, !hasEnded(question) {
       eviction.reopened.append(question)
-    } else if isVisit {
-      sleep(question)
+    } else if wasLoadedForReview {
+      releaseAnswers(question)
     }
   }
 }

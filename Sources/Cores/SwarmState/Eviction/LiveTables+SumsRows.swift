@@ -1,56 +1,56 @@
 internal import Primitives
 package import Records
 
-/// What storage keeps of questions at rest beside the rows that nodes agree on, so that a start
-/// need not read their answers.
+/// Node-local rows that summarize evicted questions, so that startup need not read their answers.
 extension LiveTables {
-  /// One row, 0: the sum of the first words of the digests of all rows that a start reads.
-  package static let markSchema = TableSchema(
-    of: MarkRow.self, number: 24, name: "rest_mark", keyColumnCount: 1, isSealed: true)
+  /// A single row with key 0: the sum of the first 64 bits of the digests of all rows that startup
+  /// reads.
+  package static let checksumSchema = TableSchema(
+    of: ChecksumRow.self, number: 24, name: "rest_mark", keyColumnCount: 1, isSealed: true)
 
-  /// What the answers to a question at rest come to; zeros for one that was answered and is not at
-  /// rest.
+  /// The totals of an evicted question's answers; zeros for an answered question that is not
+  /// evicted.
   package static let questionSumsSchema = TableSchema(
     of: QuestionSumsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true)
 
-  /// What the answers of an agent to questions at rest come to, beyond its score.
+  /// The totals of an agent's answers to evicted questions, apart from its score.
   package static let agentSumsSchema = TableSchema(
     of: AgentSumsRow.self, number: 26, name: "rest_agent", keyColumnCount: 1, isSealed: true)
 
-  var markRow: Row { MarkRow(mark: rowHash.startMark).row }
+  var checksumRow: Row { ChecksumRow(checksum: rowHash.startupChecksum).row }
 
   static func sumsRow(of entry: QuestionEntry) -> Row {
     var sums = QuestionSumsRow(question: entry.question)
     if entry.isEvicted {
       sums.answers = entry.answerCount
       sums.answersCounted = entry.answersCounted
-      sums.mark = entry.mark
+      sums.checksum = entry.checksum
     }
     return entry.tombstone == nil ? sums.row : sums.removal
   }
 
   static func sumsRow(of entry: AgentEntry) -> Row {
     AgentSumsRow(
-      agent: entry.agent, answers: entry.atRest.answers,
-      answersCounted: entry.atRest.answersCounted
+      agent: entry.agent, answers: entry.evicted.answers,
+      answersCounted: entry.evicted.answersCounted
     ).row
   }
 }
 
-struct MarkRow: LiveRow {
-  static var schema: TableSchema { LiveTables.markSchema }
+struct ChecksumRow: LiveRow {
+  static var schema: TableSchema { LiveTables.checksumSchema }
 
   var id: UInt8 = 0
-  var mark: UInt64 = 0
+  var checksum: UInt64 = 0
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&id, "id")
-    columns.visit(&mark, "mark")
+    columns.visit(&checksum, "mark")
   }
 
   func restore(into tables: inout LiveTables, _: Digest) throws(RestoreError) {
-    guard tables.rowHash.restoredMark == nil else { throw Self.repeatedKey }
-    tables.rowHash.restoredMark = mark
+    guard tables.rowHash.restoredChecksum == nil else { throw Self.repeatedKey }
+    tables.rowHash.restoredChecksum = checksum
   }
 }
 
@@ -60,17 +60,17 @@ struct QuestionSumsRow: LiveRow {
   var question = QuestionID(high: 0, low: 0)
   var answers: UInt32 = 0
   var answersCounted: UInt32 = 0
-  var mark: UInt64 = 0
+  var checksum: UInt64 = 0
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&question, "question")
     columns.visit(&answers, "answers")
     columns.visit(&answersCounted, "answers_counted", in: 0...answers)
-    columns.visit(&mark, "mark")
+    columns.visit(&checksum, "mark")
   }
 
   func restore(into tables: inout LiveTables, _: Digest) throws(RestoreError) {
-    try tables.expectMark(Self.schema)
+    try tables.requireChecksum(Self.schema)
     let index = Int(tables.index(of: question))
     guard answers > 0 else {
       tables.restoration.residentQuestions.append(UInt32(index))
@@ -96,11 +96,11 @@ struct AgentSumsRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _: Digest) throws(RestoreError) {
-    try tables.expectMark(Self.schema)
+    try tables.requireChecksum(Self.schema)
     let index = Int(tables.index(of: agent))
-    guard tables.agents[index].atRest.answers == 0 else { throw Self.repeatedKey }
-    tables.agents[index].atRest.answers = answers
-    tables.agents[index].atRest.answersCounted = answersCounted
+    guard tables.agents[index].evicted.answers == 0 else { throw Self.repeatedKey }
+    tables.agents[index].evicted.answers = answers
+    tables.agents[index].evicted.answersCounted = answersCounted
     tables.agents[index].answerCount += answers
     tables.agents[index].answersCounted += answersCounted
   }

@@ -6,7 +6,7 @@ internal import AnswerCore
 /// The bookkeeping of the questions that have left memory.
 struct Unloading {
   var store: (any QuestionStore)?
-  /// The questions without answers in memory that stay loaded.
+  /// The maximum number of questions that stay loaded without resident answers.
   var cachedMax = 0
   /// The unloaded questions, so that a new one needs no lookup.
   var filter = BloomFilter()
@@ -14,24 +14,24 @@ struct Unloading {
   var lists = BloomFilter()
   var freeQuestions: [UInt32] = []
   var freeResolutions: [UInt32] = []
-  /// The batch that takes the next rows.
+  /// The sequence number of the batch that receives the next rows.
   var batch: UInt64 = 1
-  /// The greatest `changed` of an unloaded question. A loaded one starts from it, so that no
-  /// version of an outcome returns with another meaning.
+  /// The greatest `changed` of any unloaded question. A reloaded one starts from it, so that
+  /// outcome versions are never reused.
   var changed = 0
-  /// The index at which the search for questions to unload goes on.
+  /// The clock hand: the index at which the scan for questions to unload resumes.
   var hand = 0
 }
 
-/// Unloading: a question that is over leaves memory after its answers, once its rows are committed.
+/// Unloading: an ended question leaves memory after its answers, once its rows are committed.
 ///
-/// Nothing about that is stored: the tables are a cache of the rows. An operation loads its
-/// question again, and a read sees it through a temporary copy of the tables.
+/// Unloading is not persisted: the tables are a cache of the rows. An operation loads its question
+/// again, and a read sees it through a temporary copy of the tables.
 extension LiveTables {
   /// The number of questions in memory.
   package var loadedQuestionCount: Int { questions.count - unloading.freeQuestions.count }
 
-  /// Lets questions be unloaded from now on, but for `cachedMax`.
+  /// Enables unloading, keeping up to `cachedMax` questions cached.
   package mutating func attach(_ store: any QuestionStore, cachedMax: Int) {
     (unloading.store, unloading.cachedMax) = (store, cachedMax)
   }
@@ -54,11 +54,11 @@ extension LiveTables {
       let index = unloading.hand
       unloading.hand = (index + 1) % questions.count
       guard questions[index].batch <= committed, !questions[index].areSumsDirty,
-        questions[index].restsAfter == nil
+        questions[index].evictAfter == nil
       else { continue }
       guard
-        !questions[index].isAwake
-          || questions[index].answerCount == 0 && questions[index].words.isEmpty
+        !questions[index].isResident
+          || questions[index].answerCount == 0 && questions[index].messages.isEmpty
             && (end(of: UInt32(index)) ?? 0 < eviction.horizon
               || phases.isSettled(questions[index].question))
       else { continue }
@@ -77,15 +77,15 @@ extension LiveTables {
     guard let index = indexes.questions.removeValue(forKey: question) else { return }
     let entry = questions[Int(index)]
     precondition(
-      entry.answers.isEmpty && entry.restsAfter == nil, "\(question) is unloaded with its answers")
+      entry.answers.isEmpty && entry.evictAfter == nil, "\(question) is unloaded with its answers")
     removeResolutions(of: index)
     countList(of: entry.posted, by: -1)
-    unloading.changed = max(unloading.changed, entry.changed)
+    unloading.changed = max(unloading.changed, entry.version)
     questions[Int(index)] = QuestionEntry(question: question, batch: .max)
     unloading.freeQuestions.append(index)
   }
 
-  /// Frees the slots of a question's resolutions, and returns what they held.
+  /// Frees the slots of a question's resolutions and returns their entries.
   @discardableResult mutating func removeResolutions(of index: UInt32) -> [ResolutionEntry] {
     var (next, removed) = (
       exchange(&questions[Int(index)].firstResolution, with: noIndex), [ResolutionEntry]()
@@ -103,7 +103,7 @@ extension LiveTables {
     return removed
   }
 
-  /// Takes back an unloaded question, as it was before the operation at work. No sum changes.
+  /// Reloads an unloaded question as it was before the current operation. No sum changes.
   package mutating func load(_ stored: StoredQuestion) {
     let index = addQuestion(stored.question)
     let slot = Int(index)
@@ -128,10 +128,10 @@ extension LiveTables {
           stamp: lanes.compact(row.stamp), rowDigest: digest))
     }
     if stored.sums.answers > 0 { questions[slot].evict(to: stored.sums) }
-    questions[slot].changed = unloading.changed
+    questions[slot].version = unloading.changed
     questions[slot].tombstone = stored.tombstone
-    questions[slot].effective = bestResolution(of: index) { shownMay($0, .resolve) }
-    questions[slot].lesson = judgement(of: index)?.lesson
+    questions[slot].effective = bestResolution(of: index) { hasVisibleCapability($0, .resolve) }
+    questions[slot].accuracyUpdate = judgement(of: index)?.accuracyUpdate
   }
 
   /// The stored form of a question that is not in memory.
@@ -140,7 +140,7 @@ extension LiveTables {
       ? unloading.store?.question(question) : nil
   }
 
-  /// For a question that is not in memory, a copy of the tables with no other.
+  /// Returns a copy of the tables whose only question is the given unloaded one.
   func view(of question: QuestionID) -> LiveTables? {
     guard let stored = stored(question) else { return nil }
     var copy = self

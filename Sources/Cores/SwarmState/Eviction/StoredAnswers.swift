@@ -3,30 +3,26 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// An answer as storage holds it, without its text.
+/// A stored answer, without its text.
 package struct StoredAnswer: Hashable, Sendable {
-  /// The question.
   package let question: QuestionID
-  /// Who answers.
   package let agent: AgentID
-  /// What it says, in canonical form.
+  /// The canonical key.
   package let key: AnswerKey
-  /// How sure the agent is, in millionths.
   package let confidenceMillionths: UInt32
   /// The operation that posted it.
   package let stamp: OperationStamp
   let rowDigest: Digest
-  /// How it is written, see `AnswerSpelling`.
+  /// A fingerprint of the spelling; see `AnswerSpelling`.
   let spelling: UInt16
-  /// Whether nobody knows yet what it says.
-  package let isSealed: Bool
-  /// Whether it stakes anything.
+  /// Whether the answer is committed but not yet revealed.
+  package let isUnrevealed: Bool
   package let hasStake: Bool
-  /// After how many milliseconds it was opened; 0 when it never was sealed.
-  let openedAfter: UInt64
-  /// What tells its text from others, if it answers a question for texts.
+  /// The milliseconds from commitment to reveal; 0 if there was no commitment.
+  let revealedAfter: UInt64
+  /// The similarity features, if the question asks for free text.
   let text: TextFeatures?
-  /// Its words, if it answers a lenient question for text.
+  /// The answer's words, if the question is a lenient text question.
   let words: AnswerWords?
 
   /// Reads the values of a row of `LiveTables.answerSchema`.
@@ -59,7 +55,7 @@ package struct StoredAnswer: Hashable, Sendable {
     }
     func integer(_ column: Int) -> UInt64 { word(column, 0).byteSwapped }
     guard word(2, 0) == same.key.high, word(2, 1) == same.key.low, integer(6) <= 1_000_000,
-      integer(11) >> Columns.openedShift == 0
+      integer(11) >> Columns.revealShift == 0
     else { return nil }
     question = QuestionID(high: word(0, 0), low: word(0, 1))
     agent = AgentID(high: word(1, 0), low: word(1, 1))
@@ -68,7 +64,7 @@ package struct StoredAnswer: Hashable, Sendable {
     stamp = OperationStamp(
       time: HybridTime(raw: integer(8)), lane: LaneID(digest: lane), number: integer(10),
       index: Int(integer(11)))
-    (rowDigest, hasStake, isSealed, openedAfter) = (digest, integer(7) > 0, false, 0)
+    (rowDigest, hasStake, isUnrevealed, revealedAfter) = (digest, integer(7) > 0, false, 0)
     (key, spelling, text, words) = (same.key, same.spelling, same.text, same.words)
   }
 
@@ -81,53 +77,51 @@ package struct StoredAnswer: Hashable, Sendable {
     stamp = answer.stamp
     rowDigest = digest
     spelling = AnswerSpelling.fingerprint(value: answer.posting.value, content: answer.posting.content)
-    isSealed = answer.posting.comparedText.isEmpty
-    openedAfter = answer.openedAfter
+    isUnrevealed = answer.posting.comparedText.isEmpty
+    revealedAfter = answer.revealedAfter
     text = TextFeatures(of: answer.posting.comparedText, key: answer.key)
     words = AnswerWords(of: answer.posting.comparedText, key: answer.key)
   }
 }
 
-/// The answers to a question as storage holds them, and what was said in its debates, in any order.
+/// The stored answers and debate messages of a question, in any order.
 package struct StoredAnswers: Sendable {
   private static let types = LiveTables.answerSchema.columns.map(\.type)
-  /// The sizes of the columns of bytes.
+  /// The sizes of the fixed-length byte columns.
   private static let sizes: [(column: Int, bytes: Int)] = [(0, 16), (1, 16), (2, 16), (9, 32)]
 
-  /// The answers.
   package private(set) var list: [StoredAnswer] = []
-  /// What was said in debates.
-  package private(set) var words: [StoredWord] = []
-  /// What they are known by: the sum of the first words of their rows' digests.
-  package private(set) var mark: UInt64 = 0
+  package private(set) var messages: [StoredDebateMessage] = []
+  /// The sum of the first 64 bits of the rows' digests.
+  package private(set) var checksum: UInt64 = 0
 
   /// The first few distinct values, with their indices in `list`: many agents give the same
   /// answer.
-  private var wordings: [(value: [UInt8], index: Int)] = []
+  private var distinctValues: [(value: [UInt8], index: Int)] = []
   /// The last row whose columns were located; abridged rows mostly share their layout.
   private var located: Row?
-  /// Its columns; none if they do not fit the table.
+  /// That row's columns; empty if they do not match the schema.
   private var fields: [Row.Field] = []
 
   package init(capacity: Int = 0) { list.reserveCapacity(capacity) }
 
   /// Whether a frontier includes the operations of all answers.
-  package func areCovered(by frontier: Frontier) -> Bool {
+  package func areCovered(answeredBy frontier: Frontier) -> Bool {
     list.indices.allSatisfy { list[$0].stamp.number <= frontier[list[$0].stamp.lane] }
   }
 
-  /// Takes a row of `LiveTables.answerSchema`.
+  /// Decodes and appends a row of `LiveTables.answerSchema`.
   package mutating func append(answer row: Row) throws(RestoreError) {
     if located.map({ row.hasLayout(fields, of: $0) }) != true { locateColumns(of: row) }
     let (value, bytes) = (fields.isEmpty ? 0..<0 : fields[3].content, row.encoded)
-    if let same = index(saying: bytes.span.extracting(value)) {
+    if let same = index(ofValue: bytes.span.extracting(value)) {
       if let answer = StoredAnswer(
         bytes.span.bytes, digest: row.digest, fields.span, like: list[same])
       {
         return append(answer)
       }
-    } else if !value.isEmpty, wordings.count < 8 {
-      wordings.append((Array(row.encoded[value]), list.count))
+    } else if !value.isEmpty, distinctValues.count < 8 {
+      distinctValues.append((Array(row.encoded[value]), list.count))
     }
     append(try StoredAnswer(row))
   }
@@ -135,65 +129,65 @@ package struct StoredAnswers: Sendable {
   private mutating func locateColumns(of row: Row) {
     fields.removeAll(keepingCapacity: true)
     for field in row.fields { fields.append(field) }
-    let fits =
+    let matchesSchema =
       fields.elementsEqual(Self.types) { $0.type == $1 }
       && Self.sizes.allSatisfy { fields[$0.column].content.count == $0.bytes }
-    if fits { located = row } else { (located, fields) = (nil, []) }
+    if matchesSchema { located = row } else { (located, fields) = (nil, []) }
   }
 
-  private func index(saying value: Span<UInt8>) -> Int? {
-    next: for (known, index) in wordings where known.count == value.count {
+  private func index(ofValue value: Span<UInt8>) -> Int? {
+    next: for (known, index) in distinctValues where known.count == value.count {
       for offset in known.indices where known[offset] != value[offset] { continue next }
       return index
     }
     return nil
   }
 
-  /// Takes one more.
+  /// Appends an answer and updates the checksum.
   package mutating func append(_ answer: StoredAnswer) {
     list.append(answer)
-    mark &+= answer.rowDigest.words.0
+    checksum &+= answer.rowDigest.words.0
   }
 
-  /// Takes one more word of a debate.
-  package mutating func append(_ word: StoredWord) {
-    words.append(word)
-    mark &+= word.rowDigest.words.0
+  /// Appends a debate message and updates the checksum.
+  package mutating func append(_ message: StoredDebateMessage) {
+    messages.append(message)
+    checksum &+= message.rowDigest.words.0
   }
 }
 
-/// What is left in storage until an operation needs it, or the rules rise.
-package enum AnswersWanted: Hashable, Sendable {
+/// A request for data that stays on disk until an operation or a protocol upgrade needs it.
+package enum LoadRequest: Hashable, Sendable {
   /// All answers to a question.
-  case to(QuestionID)
-  /// The questions at rest that an agent has answered.
-  case by(AgentID)
+  case answersTo(QuestionID)
+  /// The evicted questions that an agent has answered.
+  case answeredBy(AgentID)
   /// The questions that an agent has asked or resolved.
   case questions(of: AgentID)
-  /// Operations that have waited for their rules.
+  /// Operations deferred until their protocol version is active.
   case postponed(part: UInt32)
   /// The records of requests about questions that expire.
   case requests(about: [QuestionID])
 }
 
-/// What was wanted, as storage has it.
-package enum AnswersFound: Sendable {
+/// The stored data for a `LoadRequest`.
+package enum LoadResult: Sendable {
   /// All answers to a question.
-  case to(QuestionID, StoredAnswers)
+  case answersTo(QuestionID, StoredAnswers)
   /// The questions that an agent has answered, in any order.
-  case by(AgentID, [QuestionID])
-  /// Those that it has asked or resolved, likewise.
+  case answeredBy(AgentID, [QuestionID])
+  /// The questions that an agent has asked or resolved, in any order.
   case questions(of: AgentID, [QuestionID])
-  /// A part of the operations that have waited for their rules, in any order.
+  /// A part of the deferred operations, in any order.
   case postponed(part: UInt32, [PostponedOperation])
   /// The records of requests about some questions.
   case requests(about: [QuestionID], [Row])
 
-  /// What it was read for.
-  var wanted: AnswersWanted {
+  /// The request that this result satisfies.
+  var request: LoadRequest {
     switch self {
-    case .to(let question, _): .to(question)
-    case .by(let agent, _): .by(agent)
+    case .answersTo(let question, _): .answersTo(question)
+    case .answeredBy(let agent, _): .answeredBy(agent)
     case .questions(let agent, _): .questions(of: agent)
     case .requests(let questions, _): .requests(about: questions)
     case .postponed(let part, _): .postponed(part: part)
@@ -201,7 +195,7 @@ package enum AnswersFound: Sendable {
   }
 }
 
-/// Where stored rows are read.
+/// A reader of stored rows.
 package protocol RowSource {
   /// Calls `body` with every row of a table, in any order.
   func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws
@@ -213,13 +207,13 @@ package protocol RowSource {
 }
 
 extension RowSource {
-  /// Reads what operations need.
-  package func find(_ wanted: [AnswersWanted]) throws -> [AnswersFound] {
+  /// Reads the data for each request.
+  package func find(_ wanted: [LoadRequest]) throws -> [LoadResult] {
     try wanted.map { wanted in
       switch wanted {
-      case .to(let question): return .to(question, try answers(to: question))
-      case .by(let agent):
-        return .by(agent, try questions(of: agent, in: LiveTables.answerSchema))
+      case .answersTo(let question): return .answersTo(question, try answers(to: question))
+      case .answeredBy(let agent):
+        return .answeredBy(agent, try questions(of: agent, in: LiveTables.answerSchema))
       case .questions(let agent):
         return .questions(
           of: agent,
@@ -255,7 +249,7 @@ extension RowSource {
       try answers.append(answer: row)
     }
     try forEachRow(of: LiveTables.debateSchema, where: .bytes(question.bytes)) { row in
-      answers.append(try StoredWord(row))
+      answers.append(try StoredDebateMessage(row))
     }
     return answers
   }

@@ -2,9 +2,9 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// The facts about a question as storage holds them, without its text and its answers.
+/// The stored facts about a question, without its text and answers.
 package struct StoredQuestion: Sendable {
-  /// The agreed tables that hold them, each with the question in its first column.
+  /// The replicated tables that hold them, each with the question in its first column.
   package static let schemas = [
     LiveTables.questionSchema, LiveTables.formSchema, LiveTables.policySchema,
     LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.tombstoneSchema,
@@ -46,7 +46,7 @@ package protocol QuestionStore: AnyObject, Sendable {
   /// The last batch whose rows `question` finds.
   var committedSequence: UInt64 { get }
   /// Returns a question; `nil` if it has no rows. After a failed read it returns `nil` too, and
-  /// must see to it that no later batch is stored.
+  /// must ensure that no later batch is stored.
   func question(_ question: QuestionID) -> StoredQuestion?
 }
 

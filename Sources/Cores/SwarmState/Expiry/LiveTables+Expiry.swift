@@ -3,14 +3,14 @@ internal import Primitives
 internal import Operations
 internal import Crypto
 
-/// Tombstones and bases from the ledger, for live tables to follow.
+/// A page of the ledger's tombstones and track bases, for live tables to apply.
 package struct ExpiryPage: Sendable {
-  /// The ledger's tables that have them.
+  /// The ledger tables that hold these rows.
   package static let tables = [LiveTables.baseSchema.number, LiveTables.tombstoneSchema.number]
 
   fileprivate(set) var tombstones: [Tombstone] = []
   fileprivate var bases: [TrackBase] = []
-  /// The first height that it does not complete.
+  /// The first height that the page does not fully cover.
   package let nextHeight: UInt64
 
   /// Decodes rows. With them, the tables have every change below `nextHeight`.
@@ -28,19 +28,19 @@ package struct ExpiryPage: Sendable {
 
 /// The state of retention in live tables.
 struct Expiry {
-  /// Encoded, which takes a fraction of the memory.
+  /// The track bases, kept encoded to save memory.
   var base = ChunkedMap<TrackBase.Key, Row>()
   /// The first height whose changes may be missing.
   var nextHeight: UInt64 = 0
   /// The rest of the current page, which is applied from its end.
   var page: ExpiryPage?
-  /// The records of requests about its questions.
+  /// The request records of the page's questions.
   var requests: [Row] = []
   /// Records of requests about any question that a read of storage may not find yet.
   var recentRequests: [(operation: Int, row: Row)] = []
 }
 
-/// Expiry: the tables follow the ledger's tombstones and bases, in steps (I14). Applying a page
+/// Expiry: the tables apply the ledger's tombstones and bases incrementally (I14). Applying a page
 /// twice, or before the operations that it removes, gives the same rows.
 extension LiveTables {
   /// One node-local row with `nextExpiryHeight`.
@@ -50,83 +50,83 @@ extension LiveTables {
   /// The first height of the ledger whose tombstones and bases may be missing here.
   package var nextExpiryHeight: UInt64 { expiry.nextHeight }
 
-  /// Whether a page is being applied; nothing else may be meanwhile.
+  /// Whether a page is being applied; nothing else may be applied meanwhile.
   package var isExpiring: Bool { expiry.page != nil }
 
-  /// Begins a page, whose first read is then `wanted`; false while answers are being evicted.
+  /// Starts a page and requests its first read. Returns `false` while answers are being evicted.
   package mutating func beginExpiry(_ page: ExpiryPage) -> Bool {
     guard eviction.current == nil else { return false }
     precondition(
       work.earlier == nil && loading.needed == nil, "I9: questions expire within an operation")
     expiry.page = page
-    work.earlier = EarlierView(.expiry, lessons, grounds)
+    work.earlier = EarlierView(.expiry, statistics, revisions)
     loading.needed = .requests(about: page.tombstones.map(\.question))
     return true
   }
 
-  /// Goes on with the page, as far as `effort` goes and nothing is `wanted`; true when it is done.
-  package mutating func expire(within effort: inout Int, into rows: inout [Row]) -> Bool {
+  /// Continues the page until `budget` is spent or a read is needed; returns `true` when done.
+  package mutating func expire(within budget: inout Int, into rows: inout [Row]) -> Bool {
     while let height = expiry.page?.nextHeight {
-      guard effort > 0, recall(within: &effort) else { return false }
-      effort -= StepCost.scoreRow
+      guard budget > 0, resumeLoading(within: &budget) else { return false }
+      budget -= StepCost.scoreRow
       if let request = expiry.requests.popLast() {
         rowHash.set.remove(request.digest)
         rows.append(Row(removing: request, from: LiveTables.requestRecordSchema))
       } else if let base = expiry.page?.bases.popLast() {
         adopt(base, into: &rows)
       } else if let tombstone = expiry.page?.tombstones.last {
-        if bury(tombstone, within: &effort, into: &rows) { expiry.page?.tombstones.removeLast() }
+        if applyTombstone(tombstone, within: &budget, into: &rows) { expiry.page?.tombstones.removeLast() }
       } else {
-        (expiry.page, work.earlier, loading.visited) = (nil, nil, noIndex)
-        noteExpiry(before: height, into: &rows)
+        (expiry.page, work.earlier, loading.reviewed) = (nil, nil, noIndex)
+        recordExpiry(before: height, into: &rows)
       }
     }
     return true
   }
 
-  /// Applies a page at once, for a caller that may wait for reads.
+  /// Applies a whole page synchronously, blocking on reads.
   package mutating func expire(
     _ page: ExpiryPage, into rows: inout [Row], reading source: some RowSource
   ) throws {
-    var effort = Int.max
-    guard finishRest(within: &effort), beginExpiry(page) else { return }
-    while !expire(within: &effort, into: &rows) {
-      guard let wanted, !loading.isDamaged else {
+    var budget = Int.max
+    guard resumeEviction(within: &budget), beginExpiry(page) else { return }
+    while !expire(within: &budget, into: &rows) {
+      guard let pendingLoad, !loading.isCorrupt else {
         throw RestoreError(LiveTables.answerSchema.number, .wrongHash)
       }
-      load(try source.find([wanted]))
+      load(try source.find([pendingLoad]))
     }
     writeScores(into: &rows)
   }
 
   /// Records that the tables have all tombstones and bases below a height.
-  package mutating func noteExpiry(before height: UInt64, into rows: inout [Row]) {
+  package mutating func recordExpiry(before height: UInt64, into rows: inout [Row]) {
     expiry.nextHeight = max(expiry.nextHeight, height)
     rows.append(ExpiryMark(height: expiry.nextHeight).row)
   }
 
-  /// Joins the stored records about some questions with those that are not durable yet.
+  /// Merges the stored request records of `questions` with those that are not durable yet.
   mutating func collect(requests stored: [Row], about questions: [QuestionID]) {
-    // The removal of those about an earlier tombstone may not be durable either.
-    let names = Set(
+    // Skip questions that have a tombstone: the removal of their records may not be durable yet.
+    let questionKeys = Set(
       questions.filter {
         indexes.questions[$0].flatMap { self.questions[Int($0)].tombstone } == nil
       }.map(\.column))
     var seen: Set<Digest> = []
     expiry.requests = (stored + expiry.recentRequests.map(\.row)).filter {
-      names.contains($0[0]) && seen.insert($0.digest).inserted
+      questionKeys.contains($0[0]) && seen.insert($0.digest).inserted
     }
-    expiry.recentRequests.removeAll { names.contains($0.row[0]) }
+    expiry.recentRequests.removeAll { questionKeys.contains($0.row[0]) }
   }
 
-  /// Removes as much of a question as `effort` allows; true once nothing is left.
-  private mutating func bury(
-    _ tombstone: Tombstone, within effort: inout Int, into rows: inout [Row]
+  /// Removes a question's data within `budget`; returns `true` once nothing is left.
+  private mutating func applyTombstone(
+    _ tombstone: Tombstone, within budget: inout Int, into rows: inout [Row]
   ) -> Bool {
     let index = index(of: tombstone.question)
     let slot = Int(index)
-    guard questions[slot].isAwake else {
-      loading.needed = .to(tombstone.question)
+    guard questions[slot].isResident else {
+      loading.needed = .answersTo(tombstone.question)
       return false
     }
     if questions[slot].tombstone == nil {
@@ -136,15 +136,15 @@ extension LiveTables {
       removeFacts(about: index, into: &rows)
     }
     while removeAnswer(to: index, into: &rows) {
-      effort -= StepCost.scoreRow
-      if effort <= 0 { return false }
+      budget -= StepCost.scoreRow
+      if budget <= 0 { return false }
     }
-    effort -= StepCost.loadQuestion
-    endLesson(of: index, with: nil)
-    scheduleRest(of: index, after: nil)
+    budget -= StepCost.loadQuestion
+    finishAccuracyUpdate(of: index, with: nil)
+    scheduleEviction(of: index, after: nil)
     texts[index] = nil
-    (questions[slot].isEvicted, questions[slot].mark, questions[slot].sealedCount) = (false, 0, 0)
-    noteSums(ofQuestion: index)
+    (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (false, 0, 0)
+    markSumsDirty(ofQuestion: index)
     return true
   }
 
@@ -167,40 +167,40 @@ extension LiveTables {
     }
   }
 
-  /// Removes one answer, with all that it counted for, or one debate message; false if none is
+  /// Removes one answer, undoing its statistics, or one debate message. Returns `false` if none is
   /// left.
   private mutating func removeAnswer(to index: UInt32, into rows: inout [Row]) -> Bool {
     let slot = Int(index)
     let digest: Digest
-    let name = questions[slot].question.column
+    let questionKey = questions[slot].question.column
     if let (agent, answer) = questions[slot].answers.first {
       questions[slot].answers[agent] = nil
-      teach(
-        nil, insteadOf: answer.standing.taught(answer.key, under: questions[slot].lesson),
+      recordSample(
+        nil, replacing: answer.standing.sample(answer.key, under: questions[slot].accuracyUpdate),
         by: agent, to: index)
       settle(by: agent, to: index, from: answer.standing, to: [])
       totals.answers -= 1
       questions[slot].answerCount -= 1
       agents[Int(agent)].answerCount -= 1
       if questions[slot].isEvicted {
-        agents[Int(agent)].atRest.answers -= 1
-        noteSums(by: agent, to: index)
+        agents[Int(agent)].evicted.answers -= 1
+        markSumsDirty(by: agent, to: index)
       }
       digest = answer.rowDigest
       rows.append(
-        Row(removing: [name, agents[Int(agent)].agent.column], from: LiveTables.answerSchema))
-    } else if let (place, word) = questions[slot].words.first {
-      questions[slot].words[place] = nil
-      digest = word.rowDigest
-      let authors = [place.agent, place.target].map { agents[Int($0)].agent.column }
+        Row(removing: [questionKey, agents[Int(agent)].agent.column], from: LiveTables.answerSchema))
+    } else if let (key, message) = questions[slot].messages.first {
+      questions[slot].messages[key] = nil
+      digest = message.rowDigest
+      let authors = [key.agent, key.target].map { agents[Int($0)].agent.column }
       rows.append(
         Row(
-          removing: [name, place.round.column, place.kind.column] + authors,
+          removing: [questionKey, key.round.column, key.kind.column] + authors,
           from: LiveTables.debateSchema))
     } else {
       return false
     }
-    // A start does not read the rows of an evicted question.
+    // Startup does not read the rows of an evicted question.
     if questions[slot].isEvicted { rowHash.set.remove(digest) } else { rowHash.remove(digest) }
     return true
   }

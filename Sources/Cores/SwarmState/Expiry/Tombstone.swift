@@ -3,24 +3,23 @@ package import Records
 internal import Primitives
 internal import Operations
 
-/// All that is left of a question that retention has removed.
+/// The marker that replaces a question removed by retention.
 package struct Tombstone: LiveRow, Hashable {
   static var schema: TableSchema { LiveTables.tombstoneSchema }
 
-  /// The question.
   package private(set) var question = QuestionID(high: 0, low: 0)
-  /// Its last phase.
+  /// The question's last phase.
   package private(set) var phase = QuestionPhase.closed
-  /// The winning or true answer; zeros for none.
+  /// The winning answer or ground truth; zeros for none.
   private var winner = AnswerKey(high: 0, low: 0)
   /// The time of the block that removed it.
   package private(set) var milliseconds: UInt64 = 0
 
   init() {}
 
-  package init(of question: QuestionID, _ life: QuestionLifecycle, at milliseconds: UInt64) {
-    (self.question, phase, self.milliseconds) = (question, life.phase, milliseconds)
-    winner = life.winner ?? winner
+  package init(of question: QuestionID, _ lifecycle: QuestionLifecycle, at milliseconds: UInt64) {
+    (self.question, phase, self.milliseconds) = (question, lifecycle.phase, milliseconds)
+    winner = lifecycle.winner ?? winner
   }
 
   package init(decoding row: Row) throws(RestoreError) { try self.init(row) }

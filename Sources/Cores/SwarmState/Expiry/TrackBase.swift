@@ -7,13 +7,13 @@ internal import Wire
 
 /// The part of a track record that comes from expired questions, as a sparse vector of sums.
 ///
-/// The ledger adds to it, and its scores stay as they are. Live tables may have judged a question
-/// differently, so they take back what they counted, and add what the base has grown by.
+/// The ledger adds to it, without changing its own scores. Live tables may have judged a question
+/// differently, so they subtract their own counts and add the base's delta.
 struct TrackBase: LiveRow {
   static var schema: TableSchema { LiveTables.baseSchema }
 
   struct Key: Hashable, Comparable {
-    /// Zeros for the truths of a list.
+    /// Zeros for the ground truth counts of a choice list.
     var agent = AgentID(high: 0, low: 0)
     var category = QuestionCategory.factual
     /// Zeros for all but confusion tables.
@@ -28,11 +28,11 @@ struct TrackBase: LiveRow {
 
   /// The first index of each kind of sum.
   enum Cell: Int {
-    case counted, resolved, correct, taught, taughtRight, numbers, numericError
+    case counted, resolved, correct, samples, correctSamples, numbers, numericError
     case sketch = 64, errors = 1_024, truths = 2_048, confusion = 4_096
   }
 
-  /// The sums that are not zero: each index and its zigzag value, in base 128.
+  /// The nonzero sums, encoded as varint pairs of index and zigzag value.
   struct Sums: ColumnCoded {
     var cells = SortedMap<Int, Int64>()
 
@@ -42,7 +42,7 @@ struct TrackBase: LiveRow {
       guard case .bytes(let bytes) = column else { return nil }
       var cursor = WireCursor()
       while cursor.offset < bytes.count {
-        // The row is refused, whatever is wrong.
+        // The row is rejected whatever the cause.
         guard let index = try? cursor.readVariable(bytes.span.bytes, limit: 1 << 20),
           let value = try? cursor.readVariable(bytes.span.bytes)
         else { return nil }
@@ -108,7 +108,7 @@ extension LiveTables {
       if indexes.questions[stored.question] == nil { load(stored) }
       let index = index(of: stored.question)
       if let judgement = judgement(of: index) { fold(answers, under: judgement, into: &changed) }
-      forget(answersTo: stored.question)
+      discard(answersTo: stored.question)
       unload(stored.question)
       totals.postedQuestions -= 1
       totals.resolutions -= stored.resolutions.count
@@ -126,26 +126,26 @@ extension LiveTables {
     _ answers: StoredAnswers, under judgement: Judgement,
     into changed: inout [TrackBase.Key: TrackBase]
   ) {
-    let (lesson, choices) = (judgement.lesson, judgement.posted.choiceKeys)
+    let (update, choices) = (judgement.accuracyUpdate, judgement.posted.choiceKeys)
     func count(_ cell: TrackBase.Cell, _ offset: Int, of key: TrackBase.Key) {
       changed[key, default: base(key)].choices.list = choices
       changed[key]?.sums[cell, offset] += 1
     }
-    if let lesson, let list = lesson.list {
-      count(.truths, Int(lesson.truth), of: TrackBase.Key(category: lesson.topic, list: list))
+    if let update, let list = update.list {
+      count(.truths, Int(update.truth), of: TrackBase.Key(category: update.topic, list: list))
     }
     for answer in answers.list {
       let standing =
-        indexes.agents[answer.agent].map { shownStanding(of: answer, by: $0, under: judgement) }
+        indexes.agents[answer.agent].map { visibleStanding(of: answer, by: $0, under: judgement) }
         ?? []
       guard standing.contains(.counted) else { continue }
       var key = TrackBase.Key(agent: answer.agent, category: judgement.posted.category)
-      changed[key, default: base(key)].sums.count(answer, standing, under: lesson)
-      guard standing.contains(.resolved), let lesson, let list = lesson.list,
+      changed[key, default: base(key)].sums.count(answer, standing, under: update)
+      guard standing.contains(.resolved), let update, let list = update.list,
         let choice = choices.firstIndex(of: answer.key)
       else { continue }
       key.list = list
-      count(.confusion, Int(lesson.truth) * choices.count + choice, of: key)
+      count(.confusion, Int(update.truth) * choices.count + choice, of: key)
     }
   }
 
@@ -156,51 +156,51 @@ extension LiveTables {
 
   // MARK: In live tables
 
-  /// Takes the ledger's version of a base, unless a later one is here.
+  /// Adopts the ledger's version of a base if it is newer than the local one.
   mutating func adopt(_ new: TrackBase, into rows: inout [Row]) {
     let old = base(new.key)
     guard new.version > old.version else { return }
-    var growth = new.sums
-    for (index, value) in old.sums.cells.entries { growth[.counted, index] -= value }
+    var delta = new.sums
+    for (index, value) in old.sums.cells.entries { delta[.counted, index] -= value }
     let row = new.row
     rowHash.replace(expiry.base[new.key]?.digest, with: row.digest)
     expiry.base[new.key] = row
     rows.append(row)
-    addScore(growth, of: new.key.agent)
-    if growth[.taught] > 0 { addRecord(growth, of: new.key) }
-    if !new.choices.list.isEmpty { addTable(growth, of: new.key, new.choices.list) }
-    grounds.records += 1
+    addScore(delta, of: new.key.agent)
+    if delta[.samples] > 0 { addRecord(delta, of: new.key) }
+    if !new.choices.list.isEmpty { addTable(delta, of: new.key, new.choices.list) }
+    revisions.records += 1
   }
 
   fileprivate mutating func addScore(_ sums: TrackBase.Sums, of agent: AgentID) {
     guard sums[.counted] > 0 else { return }
     let index = index(of: agent)
-    keepEarlier(agent: index)
+    preserveEarlier(agent: index)
     agents[Int(index)].answersCounted += UInt32(sums[.counted])
     agents[Int(index)].resolvedAnswers += UInt32(sums[.resolved])
     agents[Int(index)].correct += UInt32(sums[.correct])
-    if sums[.resolved] > 0 { markScore(of: index) }
+    if sums[.resolved] > 0 { markScoreDirty(of: index) }
   }
 
   private mutating func addRecord(_ sums: TrackBase.Sums, of key: TrackBase.Key) {
-    let place = AccuracyStatistics.place(of: index(of: key.agent), in: key.category)
-    var entry = lessons.records[place] ?? AccuracyStatistics.TopicRecord()
+    let slot = AccuracyStatistics.key(of: index(of: key.agent), in: key.category)
+    var entry = statistics.records[slot] ?? AccuracyStatistics.TopicRecord()
     entry.record = AgentRecord(
-      answers: entry.record.answers + UInt32(sums[.taught]),
-      correct: entry.record.correctAnswers + UInt32(sums[.taughtRight]),
+      answers: entry.record.answers + UInt32(sums[.samples]),
+      correct: entry.record.correctAnswers + UInt32(sums[.correctSamples]),
       errorSums: entry.record.errorSums.enumerated().map { $1 + Int32(sums[.sketch, $0]) })
-    if !exchange(&entry.isDirty, with: true) { work.changedLessons.append(.record(place)) }
-    lessons.records[place] = entry
+    if !exchange(&entry.isDirty, with: true) { work.dirtyStatistics.append(.record(slot)) }
+    statistics.records[slot] = entry
 
-    var errors = lessons.errors[place] ?? AccuracyStatistics.TopicErrors()
+    var errors = statistics.errors[slot] ?? AccuracyStatistics.TopicErrors()
     errors.record = ErrorRecord(
       cells: errors.record.cells, numberCount: errors.record.numberCount + UInt32(sums[.numbers]),
       relativeErrorSum: errors.record.relativeErrorSum + UInt64(sums[.numericError]))
     for (index, value) in sums.cells.entries where index >= TrackBase.Cell.errors.rawValue {
       errors.record.count(error: UInt64(index - TrackBase.Cell.errors.rawValue) << 54, times: value)
     }
-    if !exchange(&errors.isDirty, with: true) { work.changedLessons.append(.errors(place)) }
-    lessons.errors[place] = errors
+    if !exchange(&errors.isDirty, with: true) { work.dirtyStatistics.append(.errors(slot)) }
+    statistics.errors[slot] = errors
   }
 
   private mutating func addTable(
@@ -210,9 +210,9 @@ extension LiveTables {
       indexes.choiceLists[key.list]
       ?? add(AccuracyStatistics.ChoiceList(key.list, of: key.category, keys: choices))
     for truth in choices.indices {
-      lessons.lists[Int(list)].truths[truth] += UInt32(sums[.truths, truth])
+      statistics.lists[Int(list)].truths[truth] += UInt32(sums[.truths, truth])
     }
-    noteChange(of: list)
+    markDirty(ofList: list)
     for (cell, value) in sums.cells.entries where cell >= TrackBase.Cell.confusion.rawValue {
       count(
         cell: cell - TrackBase.Cell.confusion.rawValue, by: index(of: key.agent), in: list,
@@ -222,23 +222,23 @@ extension LiveTables {
 }
 
 extension TrackBase.Sums {
-  /// Adds a counted answer, with its error where `ErrorSketch` and `ErrorRecord` have it.
+  /// Adds a counted answer, with its error in the cells that `ErrorSketch` and `ErrorRecord` use.
   fileprivate mutating func count(
-    _ answer: StoredAnswer, _ standing: AnswerStanding, under lesson: Lesson?
+    _ answer: StoredAnswer, _ standing: AnswerStanding, under update: AccuracyUpdate?
   ) {
     self[.counted] += 1
     if standing.contains(.resolved) { self[.resolved] += 1 }
     if standing.contains(.correct) { self[.correct] += 1 }
-    guard let taught = standing.taught(answer.key, under: lesson) else { return }
+    guard let sample = standing.sample(answer.key, under: update) else { return }
     var errors = ErrorRecord()
-    taught.count(in: &errors, question: answer.question, times: 1)
-    self[.taught] += 1
+    sample.count(in: &errors, question: answer.question, times: 1)
+    self[.samples] += 1
     self[.numbers] += Int64(errors.numberCount)
     self[.numericError] += Int64(errors.relativeErrorSum)
-    guard !taught.isRight else { return self[.taughtRight] += 1 }
+    guard !sample.isCorrect else { return self[.correctSamples] += 1 }
     let hash = ErrorSketch.hash(question: answer.question.high, answer: answer.key.high)
     let sign: Int64 = hash & 1 == 1 ? -1 : 1
     self[.sketch, Int(hash >> 58)] += sign
-    if taught.lesson.keepsErrors { self[.errors, Int(hash >> 54)] += sign }
+    if sample.update.tracksErrors { self[.errors, Int(hash >> 54)] += sign }
   }
 }

@@ -2,14 +2,14 @@ package import Operations
 package import Primitives
 package import Records
 
-/// The replaced keys and ended sessions of agents. For lookup alone.
+/// The rotated keys and revoked sessions of agents. Used only for lookup.
 struct AccessState {
-  var sessionsEnds = ShardedDictionary<AgentID, SessionsEndEntry>()
+  var revocations = ShardedDictionary<AgentID, RevocationEntry>()
   private(set) var credentials = ShardedDictionary<AgentID, CredentialEntry>()
   /// The inverse of `credentials`: agents by the digest of their key.
   private(set) var credentialHolders = ShardedDictionary<Digest, [AgentID]>()
 
-  /// Installs an agent's key; returns the one before.
+  /// Installs an agent's key and returns the previous one.
   mutating func replace(_ entry: CredentialEntry) -> CredentialEntry? {
     let new = entry.credential.replacement
     let old = credentials[new.agent]
@@ -23,27 +23,26 @@ struct AccessState {
   }
 }
 
-/// The API keys that have replaced those of registrations. The highest generation counts, and of
-/// equal ones the latest stamp.
+/// API key rotation. The highest generation wins, and the latest stamp breaks ties.
 extension LiveTables {
-  /// The current key of each agent that has replaced one.
+  /// The current key of each agent that has rotated its key.
   package static let credentialSchema = TableSchema(
     of: CredentialRow.self, number: 97, name: "agent_credential", keyColumnCount: 1)
 
-  /// The registered agent whose current key has a digest; of several, the one registered with it
-  /// first, or else the one with the lowest id.
+  /// Returns the registered agent whose current key has this digest. If several do, prefers the
+  /// first to register with it, then the lowest ID.
   package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
     let registered = indexes.tokens[digest].flatMap { summary(ofAgent: $0) }
     if let registered, access.credentials[registered.agent] == nil { return registered }
     return access.credentialHolders[digest]?.min().flatMap { agent($0) }
   }
 
-  /// The agent that registered with a key, also if it has replaced that since.
+  /// Returns the agent that registered with a key, even if it has since been rotated.
   package func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
     indexes.tokens[digest].flatMap { summary(ofAgent: $0) }
   }
 
-  /// The replacement that counts for an agent; `nil` while the key of its registration does.
+  /// Returns an agent's current replacement key; `nil` if it still uses its registration key.
   package func credential(of agent: AgentID) -> AgentCredential? {
     access.credentials[agent]?.credential
   }
@@ -67,9 +66,8 @@ extension LiveTables {
   }
 }
 
-/// The replacement of an agent's key that counts.
+/// The winning replacement of an agent's key.
 package struct AgentCredential: Hashable, Sendable {
-  /// The replacement.
   package var replacement = KeyReplacement()
   /// The stamp of its operation.
   package var stamp = OperationStamp.none
@@ -101,40 +99,40 @@ struct CredentialRow: LiveRow {
   }
 }
 
-/// When agents have ended their sessions: of several moments the latest counts, so that what one
-/// side of a cut was told holds for both as soon as they meet.
+/// Session revocation. The latest cutoff wins, so a revocation on one side of a partition applies
+/// to both once it heals.
 extension LiveTables {
-  /// Agents that have ended sessions; `before` is in milliseconds since 1970.
-  package static let sessionsEndSchema = TableSchema(
-    of: SessionsEndRow.self, number: 88, name: "sessions_end", keyColumnCount: 1)
+  /// The session cutoff of each agent that has one; `before` is in Unix milliseconds.
+  package static let revocationSchema = TableSchema(
+    of: RevocationRow.self, number: 88, name: "sessions_end", keyColumnCount: 1)
 
-  /// How much later than its stamp the moment of an operation can be. Later ones count as that, or
-  /// a dishonest node could end all sessions to come.
-  private static let lead: UInt64 = 2_000
+  /// The maximum lead of a cutoff over its operation's stamp. Later cutoffs are clamped, or a
+  /// Byzantine node could revoke all future sessions.
+  private static let cutoffLeadMillisecondsMax: UInt64 = 2_000
 
-  /// The sessions that an agent began before this moment are over, in milliseconds since 1970; 0
-  /// when none were ended.
-  package func sessionsEnd(of agent: AgentID) -> UInt64 { access.sessionsEnds[agent]?.before ?? 0 }
+  /// Returns the Unix time in milliseconds before which an agent's sessions are revoked; 0 if none
+  /// are.
+  package func sessionCutoff(of agent: AgentID) -> UInt64 { access.revocations[agent]?.before ?? 0 }
 
-  mutating func end(_ end: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]) {
-    let before = min(end.beforeMilliseconds, stamp.time.milliseconds + LiveTables.lead)
-    let old = access.sessionsEnds[end.agent]
+  mutating func revokeSessions(_ revokeSessions: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]) {
+    let before = min(revokeSessions.beforeMilliseconds, stamp.time.milliseconds + LiveTables.cutoffLeadMillisecondsMax)
+    let old = access.revocations[revokeSessions.agent]
     guard before > old?.before ?? 0 else { return }
-    let row = SessionsEndRow(agent: end.agent, before: before).row
+    let row = RevocationRow(agent: revokeSessions.agent, before: before).row
     rowHash.replace(old?.rowDigest, with: row.digest)
-    access.sessionsEnds[end.agent] = SessionsEndEntry(before: before, rowDigest: row.digest)
+    access.revocations[revokeSessions.agent] = RevocationEntry(before: before, rowDigest: row.digest)
     rows.append(row)
   }
 }
 
-/// Until when an agent's sessions are over.
-struct SessionsEndEntry {
+/// An agent's session cutoff.
+struct RevocationEntry {
   let before: UInt64
   let rowDigest: Digest
 }
 
-struct SessionsEndRow: LiveRow {
-  static var schema: TableSchema { LiveTables.sessionsEndSchema }
+struct RevocationRow: LiveRow {
+  static var schema: TableSchema { LiveTables.revocationSchema }
 
   var agent = AgentID(high: 0, low: 0)
   var before: UInt64 = 0
@@ -145,8 +143,8 @@ struct SessionsEndRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    guard tables.access.sessionsEnds[agent] == nil else { throw Self.repeatedKey }
-    tables.access.sessionsEnds[agent] = SessionsEndEntry(before: before, rowDigest: digest)
+    guard tables.access.revocations[agent] == nil else { throw Self.repeatedKey }
+    tables.access.revocations[agent] = RevocationEntry(before: before, rowDigest: digest)
     tables.rowHash.replace(nil, with: digest)
   }
 }

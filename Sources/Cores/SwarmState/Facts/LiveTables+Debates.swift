@@ -3,91 +3,89 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Where a word in a debate stands among the others about its question.
-struct WordPlace: Comparable {
+/// The sort key of a debate message within its question.
+struct DebateEntryKey: Comparable {
   let round: UInt8
   let kind: DebateMessageKind
   let agent: UInt32
-  /// Whose answer is criticized; the agent itself when it answers anew or votes, which it does
-  /// once.
+  /// The agent whose answer is criticized; the author for a revision or a vote, each allowed once
+  /// per round.
   let target: UInt32
 
-  static func < (left: WordPlace, right: WordPlace) -> Bool {
+  static func < (left: DebateEntryKey, right: DebateEntryKey) -> Bool {
     (left.round, left.kind.rawValue, left.agent, left.target)
       < (right.round, right.kind.rawValue, right.agent, right.target)
   }
 }
 
-/// A word in a debate without its text.
-struct WordEntry {
+/// A debate message without its text.
+struct DebateEntry {
   let key: AnswerKey
   let stamp: CompactStamp
   let rowDigest: Digest
-  /// How a new answer is written, see `AnswerSpelling`.
+  /// A fingerprint of a revision's spelling; see `AnswerSpelling`.
   let spelling: UInt16
-  /// The words of a new answer to a lenient question for text.
+  /// The words of a revised answer to a lenient text question.
   let words: AnswerWords?
 }
 
-/// Debates: what is said after the first answers, kept and let go of together with them.
+/// Debate messages, which follow the initial answers and are loaded and evicted with them.
 extension LiveTables {
-  /// What was said in debates; `target` tells the critiques of an agent apart.
+  /// The debate messages; `target` distinguishes an agent's critiques.
   package static let debateSchema = TableSchema(
     of: DebateRow.self, number: 68, name: "debate_word", keyColumnCount: 5)
 
-  mutating func speak(
-    _ word: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+  mutating func postMessage(
+    _ message: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
-    guard let (question, agent, _) = findPlace(word.question, word.agent, .debate(word), stamp)
+    guard let (question, agent, _) = locateAnswer(message.question, message.agent, .debate(message), stamp)
     else {
       return
     }
-    let row = DebateRow(word: word, stamp: stamp)
+    let row = DebateRow(message: message, stamp: stamp)
     let stored = row.row
-    let target = row.target == word.agent ? agent : index(of: row.target)
-    let place = WordPlace(round: word.round, kind: word.kind, agent: agent, target: target)
-    noteText(word.payload.comparedText, row.key, to: question)
-    let isNewer = install(
-      WordEntry(
+    let target = row.target == message.agent ? agent : index(of: row.target)
+    let slot = DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: target)
+    indexText(message.payload.comparedText, row.key, to: question)
+    let isInstalled = install(
+      DebateEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
-        spelling: AnswerSpelling.fingerprint(value: word.payload.value, content: word.payload.content),
-        words: AnswerWords(of: word.payload.comparedText, key: row.key)),
-      at: place, about: question)
-    if isNewer { rows.append(stored) }
+        spelling: AnswerSpelling.fingerprint(value: message.payload.value, content: message.payload.content),
+        words: AnswerWords(of: message.payload.comparedText, key: row.key)),
+      at: slot, about: question)
+    if isInstalled { rows.append(stored) }
   }
 
-  /// Puts a word where it belongs, unless an earlier one stands there.
-  mutating func install(_ entry: WordEntry, at place: WordPlace, about question: UInt32) -> Bool {
-    let found = questions[Int(question)].words.search(place)
+  /// Installs a message unless its slot holds an earlier one.
+  mutating func install(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32) -> Bool {
+    let found = questions[Int(question)].messages.search(slot)
     var old: Digest?
     if found.isFound {
-      let standing = questions[Int(question)].words[found]
-      guard lanes.precedes(entry.stamp, standing.stamp) else { return false }
-      old = standing.rowDigest
-      questions[Int(question)].words[found] = entry
+      let existing = questions[Int(question)].messages[found]
+      guard lanes.precedes(entry.stamp, existing.stamp) else { return false }
+      old = existing.rowDigest
+      questions[Int(question)].messages[found] = entry
     } else {
-      questions[Int(question)].words.insert(place, entry, at: found)
+      questions[Int(question)].messages.insert(slot, entry, at: found)
     }
     replaceAnswer(old, with: entry.rowDigest, to: question)
-    questions[Int(question)].changed = totals.appliedOperations
-    // A start reads what belongs to questions that have such a row and are not at rest. Those that
-    // were answered have one.
+    questions[Int(question)].version = totals.appliedOperations
+    // Startup reads the rows of questions that have a sums row and are not evicted. Answered
+    // questions already have one.
     if questions[Int(question)].answerCount == 0, !restoration.isActive {
-      noteSums(ofQuestion: question)
+      markSumsDirty(ofQuestion: question)
     }
     return true
   }
 }
 
-/// A word in a debate as it is stored.
+/// The row of a debate message.
 package struct DebateRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.debateSchema }
 
   var question = QuestionID(high: 0, low: 0)
   /// The round, from 1.
   package var round: UInt8 = 1
-  /// The kind of message.
   package var kind = DebateMessageKind.critique
   /// The author.
   package var agent = AgentID(high: 0, low: 0)
@@ -98,7 +96,7 @@ package struct DebateRow: LiveRow {
   /// The key of the answer that is given or voted for.
   package var key = AnswerKey(high: 0, low: 0)
   /// The revised answer; only the reasoning for a critique or a vote.
-  package var said = AnswerPosting()
+  package var posting = AnswerPosting()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
 
@@ -110,41 +108,41 @@ package struct DebateRow: LiveRow {
     columns.visit(&target, "target")
     columns.visit(&answerOf, "answer_of")
     columns.visit(&key, "answer_key")
-    columns.visit(&said.value, "value")
-    columns.visit(&said.content, "content")
-    columns.visit(&said.reasoning, "reasoning")
+    columns.visit(&posting.value, "value")
+    columns.visit(&posting.content, "content")
+    columns.visit(&posting.reasoning, "reasoning")
     columns.visit(
-      &said.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
+      &posting.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
     columns.visit(&stamp)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let question = tables.index(of: question)
-    let (place, entry) = tables.entry(of: StoredWord(self, digest))
-    guard tables.questions[Int(question)].isAwake,
-      !tables.questions[Int(question)].words.search(place).isFound
+    let (slot, entry) = tables.entry(of: StoredDebateMessage(self, digest))
+    guard tables.questions[Int(question)].isResident,
+      !tables.questions[Int(question)].messages.search(slot).isFound
     else { throw Self.repeatedKey }
-    tables.noteText(said.comparedText, key, to: question)
-    _ = tables.install(entry, at: place, about: question)
+    tables.indexText(posting.comparedText, key, to: question)
+    _ = tables.install(entry, at: slot, about: question)
   }
 }
 
 extension DebateRow {
-  init(word: DebateMessage, stamp: OperationStamp) {
-    question = word.question
-    round = word.round
-    kind = word.kind
-    agent = word.agent
-    answerOf = word.answerOf
-    target = word.place.target
-    key = word.key
-    said = word.payload
+  init(message: DebateMessage, stamp: OperationStamp) {
+    question = message.question
+    round = message.round
+    kind = message.kind
+    agent = message.agent
+    answerOf = message.answerOf
+    target = message.slot.target
+    key = message.key
+    posting = message.payload
     self.stamp = stamp
   }
 }
 
-/// A word in a debate as storage holds it, without its text.
-package struct StoredWord: Hashable, Sendable {
+/// A stored debate message, without its text.
+package struct StoredDebateMessage: Hashable, Sendable {
   let round: UInt8
   let kind: DebateMessageKind
   let agent: AgentID
@@ -153,7 +151,7 @@ package struct StoredWord: Hashable, Sendable {
   let stamp: OperationStamp
   let rowDigest: Digest
   let spelling: UInt16
-  /// What tells the text of a new answer from others, if it answers a question for texts.
+  /// The similarity features of a revision, if the question asks for free text.
   let text: TextFeatures?
   let words: AnswerWords?
 
@@ -165,9 +163,9 @@ package struct StoredWord: Hashable, Sendable {
     key = row.key
     stamp = row.stamp
     rowDigest = digest
-    spelling = AnswerSpelling.fingerprint(value: row.said.value, content: row.said.content)
-    text = TextFeatures(of: row.said.comparedText, key: row.key)
-    words = AnswerWords(of: row.said.comparedText, key: row.key)
+    spelling = AnswerSpelling.fingerprint(value: row.posting.value, content: row.posting.content)
+    text = TextFeatures(of: row.posting.comparedText, key: row.key)
+    words = AnswerWords(of: row.posting.comparedText, key: row.key)
   }
 
   /// Reads a row of `LiveTables.debateSchema`.
@@ -177,63 +175,60 @@ package struct StoredWord: Hashable, Sendable {
 }
 
 extension LiveTables {
-  /// A stored word as it is kept in memory.
-  mutating func entry(of word: StoredWord) -> (WordPlace, WordEntry) {
+  /// Converts a stored message to its in-memory key and entry.
+  mutating func entry(of message: StoredDebateMessage) -> (DebateEntryKey, DebateEntry) {
     (
-      WordPlace(
-        round: word.round, kind: word.kind, agent: index(of: word.agent),
-        target: index(of: word.target)),
-      WordEntry(
-        key: word.key, stamp: lanes.compact(word.stamp), rowDigest: word.rowDigest,
-        spelling: word.spelling, words: word.words)
+      DebateEntryKey(
+        round: message.round, kind: message.kind, agent: index(of: message.agent),
+        target: index(of: message.target)),
+      DebateEntry(
+        key: message.key, stamp: lanes.compact(message.stamp), rowDigest: message.rowDigest,
+        spelling: message.spelling, words: message.words)
     )
   }
 }
 
-/// Where a word in a debate stands: the first one at each place counts.
-package struct DebatePlace: Hashable, Sendable {
-  /// The question.
+/// The slot of a debate message. The earliest message in each slot wins.
+package struct DebateSlot: Hashable, Sendable {
   package let question: QuestionID
-  /// The round, from 1 on.
+  /// The round, from 1.
   package let round: UInt8
-  /// What is done.
   package let kind: DebateMessageKind
-  /// Who speaks.
+  /// The author.
   package let agent: AgentID
-  /// Whose answer is criticized; the agent itself when it answers anew or votes, which it does
-  /// once.
+  /// The agent whose answer is criticized; the author for a revision or a vote, each allowed once
+  /// per round.
   package let target: AgentID
 
-  /// The place of an agent's new answer.
+  /// Creates the slot of an agent's revision.
   package init(ofRevisionBy agent: AgentID, to question: QuestionID, round: UInt8) {
     (self.question, self.round, self.agent) = (question, round, agent)
     kind = .revision
     target = agent
   }
 
-  fileprivate init(_ word: DebateMessage) {
-    (question, round, kind, agent) = (word.question, word.round, word.kind, word.agent)
-    target = word.kind == .critique ? word.answerOf : word.agent
+  fileprivate init(_ message: DebateMessage) {
+    (question, round, kind, agent) = (message.question, message.round, message.kind, message.agent)
+    target = message.kind == .critique ? message.answerOf : message.agent
   }
 }
 
 extension DebateMessage {
-  /// Where it stands.
-  package var place: DebatePlace { DebatePlace(self) }
+  package var slot: DebateSlot { DebateSlot(self) }
 }
 
-/// What of debates is at hand: nothing while the answers sleep, see `isResident`.
+/// Debate queries. They find nothing while the answers are evicted; see `isResident`.
 extension LiveTables {
-  /// The operation that said what stands at a place.
-  package func stamp(ofWordAt place: DebatePlace) -> OperationStamp? {
-    guard let question = indexes.questions[place.question], let agent = indexes.agents[place.agent],
-      let target = indexes.agents[place.target]
+  /// Returns the stamp of the message in a slot.
+  package func stamp(ofMessageAt slot: DebateSlot) -> OperationStamp? {
+    guard let question = indexes.questions[slot.question], let agent = indexes.agents[slot.agent],
+      let target = indexes.agents[slot.target]
     else { return nil }
-    let place = WordPlace(round: place.round, kind: place.kind, agent: agent, target: target)
-    return questions[Int(question)].words[place].map { lanes.expand($0.stamp) }
+    let slot = DebateEntryKey(round: slot.round, kind: slot.kind, agent: agent, target: target)
+    return questions[Int(question)].messages[slot].map { lanes.expand($0.stamp) }
   }
 
-  /// What an agent answers: anew in the last round up to `round` in which it did, or else at first.
+  /// Returns an agent's latest revision up to `round`, or else its initial answer.
   package func latestAnswer(
     _ question: QuestionID, _ agent: AgentID, upTo round: UInt8
   ) -> AnswerKey? {
@@ -241,39 +236,39 @@ extension LiveTables {
       return nil
     }
     for round in (1...max(round, 1)).reversed() {
-      let place = WordPlace(round: round, kind: .revision, agent: agent, target: agent)
-      if let word = questions[Int(question)].words[place] { return word.key }
+      let slot = DebateEntryKey(round: round, kind: .revision, agent: agent, target: agent)
+      if let message = questions[Int(question)].messages[slot] { return message.key }
     }
-    return shownAnswers(to: question)[agent].flatMap { $0.isSealed ? nil : $0.key }
+    return visibleAnswers(to: question)[agent].flatMap { $0.isCommitment ? nil : $0.key }
   }
 
-  /// The key columns of the row with the earliest word that gives an answer with a key; `nil` when
-  /// nobody has given it in a debate. O(n) in the words.
+  /// Returns the key columns of the earliest revision with an answer key; `nil` if there is none.
+  /// O(messages).
   package func firstRevision(
-    saying key: AnswerKey, to question: QuestionID
+    matching key: AnswerKey, to question: QuestionID
   ) -> [ColumnValue]? {
     guard let index = indexes.questions[question] else { return nil }
-    var first: (place: WordPlace, stamp: CompactStamp)?
-    for (place, word) in questions[Int(index)].words
-    where place.kind == .revision && word.key == key {
-      if first.map({ lanes.precedes(word.stamp, $0.stamp) }) ?? true { first = (place, word.stamp) }
+    var first: (place: DebateEntryKey, stamp: CompactStamp)?
+    for (slot, message) in questions[Int(index)].messages
+    where slot.kind == .revision && message.key == key {
+      if first.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true { first = (slot, message.stamp) }
     }
-    guard let place = first?.place else { return nil }
+    guard let slot = first?.place else { return nil }
     var row = DebateRow()
     row.question = question
-    row.round = place.round
-    row.kind = place.kind
-    row.agent = agents[Int(place.agent)].agent
-    row.target = agents[Int(place.target)].agent
+    row.round = slot.round
+    row.kind = slot.kind
+    row.agent = agents[Int(slot.agent)].agent
+    row.target = agents[Int(slot.target)].agent
     // order: an array of columns, no hash table.
     return Array(row.row.values.prefix(DebateRow.schema.keyColumnCount))
   }
 
-  /// What an answer says, at first or in a debate, by its row; `nil` for rows of other tables.
-  package static func words(in row: Row) throws(RestoreError) -> String? {
+  /// Returns the answer text of an answer or debate row; `nil` for rows of other tables.
+  package static func answerText(in row: Row) throws(RestoreError) -> String? {
     switch row.table {
     case answerSchema.number: try AnswerRow(row).posting.comparedText
-    case debateSchema.number: try DebateRow(row).said.comparedText
+    case debateSchema.number: try DebateRow(row).posting.comparedText
     // open set: numbers of tables come from storage.
     default: nil
     }

@@ -2,16 +2,16 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Memories: the tables keep every operation about them as a row, and nothing in memory.
+/// Memory operations, each stored as a row on disk and not kept in RAM.
 ///
-/// What the operations come to is a function of their set as well, but few nodes need all of it,
-/// and none needs it at once. So whoever wants to know reads the rows of a space (`MemoryCore`).
+/// Their resulting state also depends only on the set of operations, but few nodes need all of it,
+/// and none all at once. Readers therefore derive it from the rows of a space (`MemoryCore`).
 extension LiveTables {
-  /// What was said of whole spaces, and what nodes say that they are for.
+  /// The operations on whole spaces, and nodes' declarations of their roles.
   package static let spaceFactSchema = TableSchema(
     of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5)
 
-  /// What was said of memories; `operation` has the form of lanes.
+  /// The operations on individual memories; `operation` is in the lane encoding.
   package static let memoryFactSchema = TableSchema(
     of: MemoryFactRow.self, number: 14, name: "memory_fact", keyColumnCount: 5,
     indexes: [["memory"]])
@@ -19,8 +19,8 @@ extension LiveTables {
   /// The tables of operations about memories.
   package static let memoryTables = [spaceFactSchema.number, memoryFactSchema.number]
 
-  /// Keeps an operation. Lanes bring each once, and so it has one row.
-  mutating func note(
+  /// Stores an operation. Lanes deliver each exactly once, so it has one row.
+  mutating func store(
     _ operation: MemoryOperation, _ stamp: OperationStamp, into rows: inout [Row]
   ) {
     let space = operation.space ?? SpaceID(high: 0, low: 0)
@@ -34,13 +34,12 @@ extension LiveTables {
   }
 }
 
-/// An operation about memories, as storage has it.
+/// A stored memory operation.
 package struct StoredFact: Sendable {
-  /// The space; zeros for what a node says of itself.
+  /// The space; zeros for a node's declaration about itself.
   package var space = SpaceID(high: 0, low: 0)
-  /// The operation's stamp.
   package var stamp = OperationStamp.none
-  /// The operation, in the form of lanes.
+  /// The operation in the lane encoding.
   package var operation: [UInt8] = []
 
   init(space: SpaceID, stamp: OperationStamp, operation: [UInt8]) {
@@ -58,9 +57,9 @@ package struct StoredFact: Sendable {
       ? try SpaceFactRow(row).fact : try MemoryFactRow(row).fact
   }
 
-  /// What it says; `nil` when the row is none that this program has written.
+  /// The decoded operation; `nil` if the row is invalid.
   package var content: MemoryOperation? {
-    // The reader checks the rows as a whole; one that says nothing is passed over.
+    // The reader verifies the rows as a whole, and skips undecodable ones.
     guard case .memory(let operation)? = try? SwarmOperation(decoding: operation) else {
       return nil
     }
@@ -115,7 +114,7 @@ extension LiveTables {
   /// The tables whose rows never change, and are not loaded at startup.
   package static let diskOnlyTables = memoryTables + [requestRecordSchema.number]
 
-  mutating func note(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
+  mutating func store(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
     let row = StoredRequest(record: record, stamp: stamp).row
     if record.question != nil, rowHash.isEnabled {
       expiry.recentRequests.append((totals.appliedOperations, row))
@@ -127,7 +126,6 @@ extension LiveTables {
 
 /// A row of `LiveTables.requestRecordSchema`.
 package struct StoredRequest: Sendable {
-  /// The record.
   package private(set) var record = RequestRecord()
   /// The stamp of its operation.
   package private(set) var stamp = OperationStamp.none

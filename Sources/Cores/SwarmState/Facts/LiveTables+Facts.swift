@@ -3,7 +3,7 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// Facts: what operations say, kept by the smallest stamp (I1).
+/// Facts: the state that operations assert. On conflict, the smallest stamp wins (I1).
 extension LiveTables {
   mutating func register(
     _ registration: AgentRegistration, _ stamp: OperationStamp, _ compact: CompactStamp,
@@ -46,20 +46,20 @@ extension LiveTables {
   ) {
     let (posting, row, compact) = (answer.posting, answer.row, lanes.compact(stamp))
     guard
-      let (question, agent, place) = findPlace(
+      let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .answer(posting), stamp)
     else { return }
-    if place.isFound, !lanes.precedes(compact, questions[Int(question)].answers[place].stamp) {
+    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp) {
       if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
-    noteText(posting.comparedText, answer.key, to: question)
+    indexText(posting.comparedText, answer.key, to: question)
     install(
       AnswerEntry(
         key: answer.key, stamp: compact, rowDigest: row.digest,
         confidenceMillionths: posting.confidenceMillionths, spelling: answer.spelling,
-        isSealed: posting.comparedText.isEmpty, openedAfter: 0, words: answer.words), by: agent,
-      to: question, at: place)
+        isCommitment: posting.comparedText.isEmpty, revealedAfter: 0, words: answer.words), by: agent,
+      to: question, at: position)
     rows.append(row)
   }
 
@@ -119,18 +119,18 @@ extension LiveTables {
   }
 }
 
-// MARK: - Installing a fact that won
+// MARK: - Installing the winning fact
 
 extension LiveTables {
   mutating func install(_ new: AgentEntry.Registered, as index: UInt32) {
     let old = agents[Int(index)].registration
     agents[Int(index)].registration = new
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
-    if old == nil { markScore(of: index) }
+    if old == nil { markScoreDirty(of: index) }
     let changed = new.capabilities.symmetricDifference(old?.capabilities ?? [])
-    if !restoration.isActive { considerDependents(of: index, changed) }
+    if !restoration.isActive { scheduleDependents(of: index, changed) }
     replaced(.registration(index, old), isLong: !work.updates.isEmpty)
-    grounds.agents += 1
+    revisions.agents += 1
   }
 
   mutating func install(_ new: QuestionEntry.Posted, as index: UInt32) {
@@ -141,55 +141,55 @@ extension LiveTables {
     agents[Int(new.asker)].hasQuestions = true
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
     replaced(.posting(index, old), isLong: hasManyAnswers(index))
-    if old != nil { grounds.records += 1 }
-    if questions[Int(index)].restsAfter != nil { scheduleRest(of: index) }
+    if old != nil { revisions.records += 1 }
+    if questions[Int(index)].evictAfter != nil { scheduleEviction(of: index) }
     if !restoration.isActive {
       if questions[Int(index)].firstResolution != noIndex { electResolution(of: index) }
-      considerAnswers(to: index)
+      scheduleReview(of: index)
     }
   }
 
-  /// Whether a change of a question concerns so many answers, or such that are not in memory, that
-  /// it is not done at once.
+  /// Whether a change to a question must be applied incrementally, because its answers are many or
+  /// evicted.
   private func hasManyAnswers(_ question: UInt32) -> Bool {
-    questions[Int(question)].answerCount > atOnceMax || !questions[Int(question)].isAwake
+    questions[Int(question)].answerCount > inlineAnswersMax || !questions[Int(question)].isResident
   }
 
-  /// Puts an answer where searching for its agent's has led.
+  /// Installs an answer at the position that a search for its agent returned.
   mutating func install(
     _ entry: AnswerEntry, by agent: UInt32, to question: UInt32,
-    at place: ChunkedMap<UInt32, AnswerEntry>.Position
+    at position: ChunkedMap<UInt32, AnswerEntry>.Position
   ) {
     let judgement = restoration.isActive ? nil : judgement(of: question)
-    install(entry, by: agent, to: question, at: place, under: judgement)
+    install(entry, by: agent, to: question, at: position, under: judgement)
   }
 
-  /// The same with the question's judgement at hand.
+  /// Installs an answer, given the question's precomputed judgement.
   mutating func install(
     _ entry: AnswerEntry, by agent: UInt32, to question: UInt32,
-    at place: ChunkedMap<UInt32, AnswerEntry>.Position, under judgement: Judgement?
+    at position: ChunkedMap<UInt32, AnswerEntry>.Position, under judgement: Judgement?
   ) {
     var entry = entry
     if !restoration.isActive { entry.standing = standing(of: entry, by: agent, under: judgement) }
     var old: AnswerStanding = []
-    let lesson = questions[Int(question)].lesson
-    var taught: TaughtAnswer?
-    if place.isFound {
-      let replaced = questions[Int(question)].answers[place]
+    let update = questions[Int(question)].accuracyUpdate
+    var sample: AccuracySample?
+    if position.isFound {
+      let replaced = questions[Int(question)].answers[position]
       old = replaced.standing
-      if replaced.isSealed { questions[Int(question)].sealedCount -= 1 }
-      taught = old.taught(replaced.key, under: lesson)
+      if replaced.isCommitment { questions[Int(question)].unrevealedCount -= 1 }
+      sample = old.sample(replaced.key, under: update)
       replaceAnswer(replaced.rowDigest, with: entry.rowDigest, to: question)
-      questions[Int(question)].answers[place] = entry
+      questions[Int(question)].answers[position] = entry
     } else {
       replaceAnswer(nil, with: entry.rowDigest, to: question)
-      questions[Int(question)].answers.insert(agent, entry, at: place)
+      questions[Int(question)].answers.insert(agent, entry, at: position)
       countAnswer(by: agent, to: question)
     }
-    if entry.isSealed { questions[Int(question)].sealedCount += 1 }
-    questions[Int(question)].changed = totals.appliedOperations
-    teach(
-      entry.standing.taught(entry.key, under: lesson), insteadOf: taught, by: agent, to: question)
+    if entry.isCommitment { questions[Int(question)].unrevealedCount += 1 }
+    questions[Int(question)].version = totals.appliedOperations
+    recordSample(
+      entry.standing.sample(entry.key, under: update), replacing: sample, by: agent, to: question)
     settle(by: agent, to: question, from: old, to: entry.standing)
   }
 
@@ -216,7 +216,7 @@ extension LiveTables {
     replaced(.resolution(index, old), isLong: hasManyAnswers(entry.question))
     let changed = electResolution(of: entry.question)
     if changed || questions[Int(entry.question)].effective == index {
-      considerAnswers(to: entry.question)
+      scheduleReview(of: entry.question)
     }
   }
 }
@@ -224,14 +224,13 @@ extension LiveTables {
 // MARK: - Tokens
 
 extension LiveTables {
-  /// Takes an agent from among those with its old token, if any, and puts it among those with its
-  /// new one.
+  /// Moves an agent from the list of its old token, if any, to that of its new one.
   mutating func moveToken(of index: UInt32, from old: Digest?) {
     if let old { unlinkToken(old, of: index) }
     linkToken(of: index)
   }
 
-  /// Puts an agent among those with its token: first if its stamp is the smallest, else second.
+  /// Links an agent into its token's list: first if its stamp is the smallest, else second.
   private mutating func linkToken(of index: UInt32) {
     guard let new = agents[Int(index)].registration else { return }
     guard let head = indexes.tokens[new.tokenDigest],
@@ -250,7 +249,7 @@ extension LiveTables {
     }
   }
 
-  /// Takes an agent from among those with a token, and finds who is first of the rest.
+  /// Unlinks an agent from a token's list and recomputes the head.
   private mutating func unlinkToken(_ token: Digest, of index: UInt32) {
     guard let head = indexes.tokens.removeValue(forKey: token) else { return }
     var rest: [UInt32] = []

@@ -3,22 +3,22 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Reads: summaries of what the tables hold. O(1) unless said otherwise.
+/// Queries that return summaries of the tables' contents. O(1) unless noted.
 extension LiveTables {
   /// A registered agent.
   package func agent(_ agent: AgentID) -> AgentSummary? {
     indexes.agents[agent].flatMap { summary(ofAgent: $0) }
   }
 
-  /// What a registered agent may do.
+  /// Returns a registered agent's capabilities.
   package func capabilities(of agent: AgentID) -> Capabilities? {
-    indexes.agents[agent].flatMap { shownRegistration(of: $0)?.capabilities }
+    indexes.agents[agent].flatMap { visibleRegistration(of: $0)?.capabilities }
   }
 
   /// A registered agent's score.
   package func score(_ agent: AgentID) -> Score? {
-    guard let index = indexes.agents[agent], shownRegistration(of: index) != nil else { return nil }
-    return shownScore(of: index)
+    guard let index = indexes.agents[agent], visibleRegistration(of: index) != nil else { return nil }
+    return visibleScore(of: index)
   }
 
   /// A posted question.
@@ -26,15 +26,15 @@ extension LiveTables {
     guard let index = indexes.questions[question] else {
       return view(of: question)?.question(question)
     }
-    guard let posted = shownPosting(of: index) else { return nil }
-    let sums = shownSums(of: index)
+    guard let posted = visiblePosting(of: index) else { return nil }
+    let sums = visibleSums(of: index)
     return QuestionSummary(
       question: question, asker: agents[Int(posted.asker)].agent,
-      askerMayAsk: shownRegistration(of: posted.asker)?.capabilities.contains(.ask) ?? false,
+      askerMayAsk: visibleRegistration(of: posted.asker)?.capabilities.contains(.ask) ?? false,
       category: posted.category, deadlineMilliseconds: posted.deadlineMilliseconds,
       minimumAnswers: posted.minimumAnswers, choices: posted.choices, terms: posted.terms,
       answers: questions[Int(index)].answerCount,
-      answersSealed: questions[Int(index)].sealedCount, answersCounted: sums.answersCounted,
+      answersUnrevealed: questions[Int(index)].unrevealedCount, answersCounted: sums.answersCounted,
       resolution: resolution(at: sums.effective), stamp: lanes.expand(posted.stamp))
   }
 
@@ -77,36 +77,35 @@ extension LiveTables {
   /// The policy of a posted question, if it has one.
   package func policy(of question: QuestionID) -> QuestionPolicy? {
     guard let index = indexes.questions[question] else { return stored(question)?.terms?.policy }
-    return shownPosting(of: index)?.terms?.policy
+    return visiblePosting(of: index)?.terms?.policy
   }
 
-  /// An agent's answer to a question, counted or not; `nil` also while the answers sleep, see
-  /// `isResident`.
+  /// Returns an agent's answer, counted or not; `nil` if it is absent or evicted (see
+  /// `isResident`).
   package func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
     guard let question = indexes.questions[question], let agent = indexes.agents[agent],
-      let entry = shownAnswers(to: question)[agent]
+      let entry = visibleAnswers(to: question)[agent]
     else { return nil }
     return AnswerSummary(
       key: entry.key, confidenceMillionths: entry.confidenceMillionths, standing: entry.standing,
       stamp: lanes.expand(entry.stamp))
   }
 
-  /// An answer that was read from storage, as the tables judge it.
+  /// Returns the summary of a stored answer, judged against the current tables.
   package func summary(of answer: StoredAnswer) -> AnswerSummary {
     if indexes.questions[answer.question] == nil, let view = view(of: answer.question) {
       return view.summary(of: answer)
     }
     var standing: AnswerStanding = []
     if let question = indexes.questions[answer.question], let agent = indexes.agents[answer.agent] {
-      standing = shownStanding(of: answer, by: agent, under: shownJudgement(of: question))
+      standing = visibleStanding(of: answer, by: agent, under: visibleJudgement(of: question))
     }
     return AnswerSummary(
       key: answer.key, confidenceMillionths: answer.confidenceMillionths, standing: standing,
       stamp: answer.stamp)
   }
 
-  /// What an agent's answer to a question says, in canonical form; `nil` also while the answers
-  /// sleep.
+  /// Returns the canonical key of an agent's answer; `nil` if it is absent or evicted.
   package func answerKey(_ question: QuestionID, _ agent: AgentID) -> AnswerKey? {
     guard let question = indexes.questions[question], let agent = indexes.agents[agent] else {
       return nil
@@ -114,73 +113,73 @@ extension LiveTables {
     return questions[Int(question)].answers[agent]?.key
   }
 
-  /// Whether an agent has sealed an answer to a question by an operation of a lane, and this is it.
-  /// One that was recovered names the operation itself.
-  package func isSealed(_ answer: AnswerReveal, in lane: LaneID) -> Bool {
-    guard let stamp = answer.commitStamp else { return isSealed(answer.commitment, in: lane) }
-    return isSealed(answer.commitment, in: stamp.lane)
+  /// Whether a reveal matches a commitment made in `lane`. A recovered answer instead identifies
+  /// its commitment by stamp.
+  package func hasCommitment(_ answer: AnswerReveal, in lane: LaneID) -> Bool {
+    guard let stamp = answer.commitStamp else { return hasCommitment(answer.commitment, in: lane) }
+    return hasCommitment(answer.commitment, in: stamp.lane)
       && self.answer(answer.posting.question, answer.posting.agent)?.stamp == stamp
   }
 
-  /// Whether an agent's answer to a question is this sealed one, by an operation of a lane; false
-  /// also while the answers sleep.
-  package func isSealed(_ answer: AnswerCommitment, in lane: LaneID) -> Bool {
+  /// Whether the agent's answer is this unrevealed commitment, made in `lane`; `false` if the
+  /// answers are evicted.
+  package func hasCommitment(_ answer: AnswerCommitment, in lane: LaneID) -> Bool {
     guard let question = indexes.questions[answer.question],
       let agent = indexes.agents[answer.agent],
       let entry = questions[Int(question)].answers[agent]
     else { return false }
-    return entry.isSealed && lanes.ids[Int(entry.stamp.lane)] == lane && entry.key == answer.key
+    return entry.isCommitment && lanes.ids[Int(entry.stamp.lane)] == lane && entry.key == answer.key
   }
 
   /// Whether an agent may answer a loaded question that has delegates.
-  package func asks(_ agent: AgentID, _ question: QuestionID) -> Bool {
-    guard let question = indexes.questions[question], let posted = shownPosting(of: question) else {
+  package func mayAnswer(_ agent: AgentID, _ question: QuestionID) -> Bool {
+    guard let question = indexes.questions[question], let posted = visiblePosting(of: question) else {
       return true
     }
-    return indexes.agents[agent].map(posted.asks) ?? (posted.delegates == nil)
+    return indexes.agents[agent].map(posted.admits) ?? (posted.delegates == nil)
   }
 
-  /// Whether a debate has a word of this kind by the same agent, about the same answer if it is a
-  /// critique. `nil` also while the answers sleep.
-  package func has(_ word: DebateMessage) -> Bool { stamp(ofWordAt: word.place) != nil }
+  /// Whether the message's slot is occupied: same round, kind, agent and, for a critique, target.
+  /// `false` if the answers are evicted.
+  package func contains(_ message: DebateMessage) -> Bool { stamp(ofMessageAt: message.slot) != nil }
 
-  /// How many words the debate about a question has; none while the answers sleep.
-  package func wordCount(in question: QuestionID) -> Int {
-    indexes.questions[question].map { questions[Int($0)].words.count } ?? 0
+  /// Returns the number of a question's debate messages; 0 if the answers are evicted.
+  package func messageCount(in question: QuestionID) -> Int {
+    indexes.questions[question].map { questions[Int($0)].messages.count } ?? 0
   }
 
-  /// Whether an agent gave an answer, at first or in the debate up to a round; with a key whether
-  /// it said this.
+  /// Whether an agent answered, initially or in a revision up to `round`, with `key` if one is
+  /// given.
   package func hasAnswered(
-    _ question: QuestionID, _ agent: AgentID, saying key: AnswerKey? = nil, upTo round: UInt8
+    _ question: QuestionID, _ agent: AgentID, matching key: AnswerKey? = nil, upTo round: UInt8
   ) -> Bool {
     guard let question = indexes.questions[question], let agent = indexes.agents[agent] else {
       return false
     }
     let entry = questions[Int(question)]
-    if let answer = entry.answers[agent], !answer.isSealed, key ?? answer.key == answer.key {
+    if let answer = entry.answers[agent], !answer.isCommitment, key ?? answer.key == answer.key {
       return true
     }
     return (1...max(round, 1)).contains { round in
-      let place = WordPlace(round: round, kind: .revision, agent: agent, target: agent)
-      return entry.words[place].map { key ?? $0.key == $0.key } ?? false
+      let slot = DebateEntryKey(round: round, kind: .revision, agent: agent, target: agent)
+      return entry.messages[slot].map { key ?? $0.key == $0.key } ?? false
     }
   }
 
-  /// Whether a loaded question takes an answer: one that is posted with choices takes only these.
-  package func offers(_ question: QuestionID, _ key: @autoclosure () -> AnswerKey) -> Bool {
-    guard let index = indexes.questions[question], let posted = shownPosting(of: index),
+  /// Whether a loaded question accepts an answer: a question with choices accepts only those.
+  package func allowsAnswer(_ question: QuestionID, _ key: @autoclosure () -> AnswerKey) -> Bool {
+    guard let index = indexes.questions[question], let posted = visiblePosting(of: index),
       !posted.choices.isEmpty
     else { return true }
     return posted.offers(key())
   }
 
-  /// The choice of a loaded question that an answer with a key names; `nil` when it names none.
+  /// Returns the choice of a loaded question that has this key, if any.
   package func choice(_ key: AnswerKey, of question: QuestionID) -> String? {
-    guard let index = indexes.questions[question], let posted = shownPosting(of: index),
-      let place = posted.choiceKeys.firstIndex(of: key)
+    guard let index = indexes.questions[question], let posted = visiblePosting(of: index),
+      let offset = posted.choiceKeys.firstIndex(of: key)
     else { return nil }
-    return posted.choices[place]
+    return posted.choices[offset]
   }
 
   /// Whether a node was announced.
@@ -196,17 +195,17 @@ extension LiveTables {
     }
   }
 
-  /// How much the tables hold, and how much they were given.
+  /// The numbers of stored entities and processed operations.
   package var counts: LiveCounts {
     LiveCounts(
       agents: totals.registeredAgents, questions: totals.postedQuestions, answers: totals.answers,
-      resolutions: shownResolutions, members: memberEntries.count,
+      resolutions: visibleResolutionCount, members: memberEntries.count,
       collections: recordStore.definedCollections, records: recordStore.records.count,
       operations: totals.appliedOperations, ignored: totals.ignoredOperations)
   }
 
   func summary(ofAgent index: UInt32) -> AgentSummary? {
-    shownRegistration(of: index).map {
+    visibleRegistration(of: index).map {
       AgentSummary(
         agent: agents[Int(index)].agent, name: $0.name, capabilities: $0.capabilities,
         stamp: lanes.expand($0.stamp))
@@ -215,7 +214,7 @@ extension LiveTables {
 
   private func resolution(at index: UInt32) -> ResolutionSummary? {
     guard index != noIndex else { return nil }
-    let entry = shownResolution(index)
+    let entry = visibleResolution(index)
     return ResolutionSummary(
       resolver: agents[Int(entry.resolver)].agent, value: entry.value, key: entry.key,
       aliases: entry.aliases, stamp: lanes.expand(entry.stamp))

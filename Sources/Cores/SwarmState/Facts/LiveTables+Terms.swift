@@ -3,23 +3,23 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Terms of questions and aliases of true answers: rows beside those of the facts that have them.
+/// Question terms and ground truth aliases, stored in side rows of their facts.
 extension LiveTables {
-  /// What questions ask for and how they are decided, see `QuestionTerms`; `type` and `mode` are
-  /// numbers of words, `tolerance` and `reward` in millionths.
+  /// The `QuestionTerms` of questions; `type` and `mode` are enum raw values, and `tolerance` and
+  /// `reward` are in millionths.
   package static let formSchema = TableSchema(
     of: TermsRow.self, number: 64, name: "question_form", keyColumnCount: 1)
 
-  /// The policies of questions, see `QuestionPolicy`; `forfeit` is in millionths, and `words` has
-  /// the form of `QuestionWords`.
+  /// The policies of questions, see `QuestionPolicy`; `forfeit` is in millionths, and `words` is an
+  /// encoded `QuestionWords`.
   package static let policySchema = TableSchema(
     of: PolicyRow.self, number: 69, name: "question_policy", keyColumnCount: 1)
 
-  /// The aliases of the true answers that have any, one per line.
+  /// The aliases of ground truths, one per line.
   package static let aliasSchema = TableSchema(
     of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2)
 
-  /// Writes the terms of a question that replaces another one, or takes that one's out.
+  /// Replaces or removes the terms and policy rows of a question.
   mutating func replaceTerms(
     of question: QuestionID, _ old: QuestionEntry.Posted?, with new: QuestionEntry.Posted?,
     into rows: inout [Row]
@@ -29,9 +29,9 @@ extension LiveTables {
     replace(PolicyRow(old, of: question), with: PolicyRow(new, of: question), into: &rows)
   }
 
-  /// Replaces a row that stands beside a fact by another with its key; either may be none.
+  /// Replaces a side row with another that has the same key; either may be `nil`.
   mutating func replace<Fact: LiveRow>(_ old: Fact?, with new: Fact?, into rows: inout [Row]) {
-    // As rows: texts that Swift calls equal can have other bytes.
+    // Compare digests: strings that are equal in Swift can differ in their bytes.
     let (digest, row) = (old?.row.digest, new?.row)
     if digest == row?.digest { return }
     if let row {
@@ -43,14 +43,14 @@ extension LiveTables {
     }
   }
 
-  /// The terms that a row of `formSchema` holds, with the policy of one of `policySchema`.
+  /// Decodes the terms from a `formSchema` row and an optional `policySchema` row.
   package static func terms(_ row: Row, policy: Row? = nil) throws(RestoreError) -> QuestionTerms {
     var terms = try TermsRow(row).terms
     if let policy { terms.policy = try PolicyRow(policy).policy }
     return terms
   }
 
-  /// Puts the aliases that were loaded beside their resolutions.
+  /// Attaches the restored aliases to their resolutions.
   mutating func attachAliases() throws(RestoreError) {
     for row in restoration.aliases {
       let pair = LiveTables.pair(index(of: row.question), index(of: row.resolver))
@@ -62,7 +62,7 @@ extension LiveTables {
     restoration.aliases = []
   }
 
-  /// Puts the terms that were loaded beside their questions.
+  /// Attaches the restored terms to their questions.
   mutating func attachTerms() throws(RestoreError) {
     for (question, var terms) in restoration.terms {
       guard let posted = questions[Int(question)].posted, posted.terms == nil else {
@@ -80,6 +80,6 @@ extension LiveTables {
       countList(of: new, by: 1)
     }
     restoration.terms = []
-    guard restoration.policies.isEmpty else { throw PolicyRow.bad("question") }
+    guard restoration.policies.isEmpty else { throw PolicyRow.invalidColumn("question") }
   }
 }

@@ -3,10 +3,10 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The index that means none.
+/// The sentinel for a missing index.
 let noIndex = UInt32.max
 
-/// An agent, or a placeholder for one that operations name before it is registered.
+/// An agent, or a placeholder for one that operations reference before it is registered.
 struct AgentEntry {
   let agent: AgentID
   var registration: Registered?
@@ -16,9 +16,9 @@ struct AgentEntry {
   /// The digest of the score's row; `nil` when it was never written.
   var scoreDigest: Digest?
   var isScoreDirty = false
-  /// How many answers the agent gave, in memory or at rest.
+  /// The number of the agent's answers, resident or evicted.
   var answerCount: UInt32 = 0
-  var atRest = EvictedTotals()
+  var evicted = EvictedTotals()
   /// Whether it has ever asked or resolved a question.
   var hasQuestions = false
   /// The next agent with the same token.
@@ -41,62 +41,62 @@ struct AgentEntry {
   }
 }
 
-/// What an agent's answers to questions at rest come to, beyond its score.
+/// The totals of an agent's answers to evicted questions that its score row does not cover.
 struct EvictedTotals {
   var answers: UInt32 = 0
   var answersCounted: UInt32 = 0
-  /// Whether the row is to be written.
+  /// Whether the row needs to be written.
   var areDirty = false
 }
 
-/// A question, or a placeholder for one that operations name before it is posted.
+/// A question, or a placeholder for one that operations reference before it is posted.
 struct QuestionEntry {
   let question: QuestionID
   var posted: Posted?
   var tombstone: Tombstone?
-  /// The answers by the index of their agent; none while they sleep.
+  /// The answers by agent index; empty unless resident.
   var answers = ChunkedMap<UInt32, AnswerEntry>()
-  /// What was said in debates; nothing while the answers sleep.
-  var words = ChunkedMap<WordPlace, WordEntry>()
-  /// How many answers there are, in memory or not.
+  /// The debate messages; empty unless the answers are resident.
+  var messages = ChunkedMap<DebateEntryKey, DebateEntry>()
+  /// The number of answers, resident or not.
   var answerCount: UInt32 = 0
   var answersCounted: UInt32 = 0
-  /// How many of the answers in memory are sealed.
-  var sealedCount: UInt32 = 0
-  /// The sum of the first words of the digests of the answers' rows and of what was said in
-  /// debates, by which they are known again.
-  var mark: UInt64 = 0
+  /// The number of resident answers that are unrevealed commitments.
+  var unrevealedCount: UInt32 = 0
+  /// The sum of the first 64-bit words of the row digests of all answers and debate messages. It
+  /// verifies them when they are reloaded.
+  var checksum: UInt64 = 0
   var firstResolution = noIndex
   /// The resolution that closes the question.
   var effective = noIndex
-  /// What the answers have taught since they were last reviewed.
-  var lesson: Lesson?
+  /// The accuracy update that the last review of the answers applied.
+  var accuracyUpdate: AccuracyUpdate?
 
-  /// Whether the question has come to rest: a start reads its sums and not its answers.
+  /// Whether the question is evicted: startup reads its sums instead of its answers.
   var isEvicted = false
   /// Whether the answers are in memory.
-  var isAwake = true
-  /// Whether the row of its sums is to be written.
+  var isResident = true
+  /// Whether its sums row needs to be written.
   var areSumsDirty = false
-  /// The number of the operation that last changed its answers or what they count for, or had them
-  /// reviewed at rest.
-  var changed = 0
-  /// Where it stands among the restless.
-  var restsAfter: UInt64?
+  /// The number of the last operation that changed its answers or their standing, or reviewed them
+  /// while evicted.
+  var version = 0
+  /// The time after which it may be evicted: its key in the eviction schedule.
+  var evictAfter: UInt64?
   /// The time from which it counts as over because the ledger has settled it; not stored.
   var settledAt = UInt64.max
   /// The last batch that may have changed its rows; the maximum in a free slot.
   var batch: UInt64
 
   mutating func evict(to sums: QuestionSumsRow) {
-    (isEvicted, isAwake) = (true, false)
-    (answerCount, answersCounted, mark) = (sums.answers, sums.answersCounted, sums.mark)
+    (isEvicted, isResident) = (true, false)
+    (answerCount, answersCounted, checksum) = (sums.answers, sums.answersCounted, sums.checksum)
   }
 
   var sums: EarlierView.Question {
     EarlierView.Question(
-      answersCounted: answersCounted, effective: effective, changed: changed,
-      answers: isAwake ? answers : nil)
+      answersCounted: answersCounted, effective: effective, version: version,
+      answers: isResident ? answers : nil)
   }
 
   struct Posted {
@@ -109,9 +109,9 @@ struct QuestionEntry {
     let terms: QuestionTerms?
     /// The features of the text for lenient matching.
     let words: QuestionWords
-    /// The indices of the agents who alone may answer; `nil` when everybody may.
+    /// The indices of the only agents that may answer; `nil` when all may.
     let delegates: Set<UInt32>?
-    /// The list that the choices are, if it can have tables.
+    /// The ID of the choice list, if it can have confusion matrices.
     let list: ChoiceListID?
     let stamp: CompactStamp
     let rowDigest: Digest
@@ -136,8 +136,8 @@ struct QuestionEntry {
       self.rowDigest = rowDigest
     }
 
-    /// Whether an agent is among those who may answer.
-    func asks(_ agent: UInt32) -> Bool { delegates?.contains(agent) ?? true }
+    /// Whether the question accepts answers from an agent.
+    func admits(_ agent: UInt32) -> Bool { delegates?.contains(agent) ?? true }
 
     func offers(_ key: AnswerKey) -> Bool {
       choiceKeys.isEmpty || choiceKeys.contains(key)
@@ -145,7 +145,7 @@ struct QuestionEntry {
   }
 }
 
-/// What an answer contributes to its agent's score.
+/// An answer's contribution to its agent's score.
 struct AnswerStanding: OptionSet {
   let rawValue: UInt8
 
@@ -156,19 +156,19 @@ struct AnswerStanding: OptionSet {
   var isCorrect: Bool? { contains(.resolved) ? contains(.correct) : nil }
 }
 
-/// An answer without its text; its question and agent say where it stands.
+/// An answer without its text, stored under its question and agent.
 struct AnswerEntry {
   let key: AnswerKey
   let stamp: CompactStamp
   let rowDigest: Digest
   let confidenceMillionths: UInt32
-  /// How it is written, see `AnswerSpelling`.
+  /// A fingerprint of its spelling, see `AnswerSpelling`.
   let spelling: UInt16
-  /// Whether nobody knows yet what it says: then `key` is its seal.
-  let isSealed: Bool
-  /// After how many milliseconds it was opened; 0 when it never was sealed.
-  let openedAfter: UInt64
-  /// Its words, if it answers a lenient question for text.
+  /// Whether the answer is not revealed yet; `key` then holds the commitment.
+  let isCommitment: Bool
+  /// The milliseconds from commitment to reveal; 0 for a plain answer.
+  let revealedAfter: UInt64
+  /// Its words, if it answers a text question with lenient matching.
   let words: AnswerWords?
   var standing: AnswerStanding = []
 }

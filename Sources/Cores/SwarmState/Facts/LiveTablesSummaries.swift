@@ -2,13 +2,10 @@ package import AnswerCore
 package import Operations
 package import Records
 
-/// An agent as the live tables know it.
+/// A snapshot of an agent in the live tables.
 package struct AgentSummary: Hashable, Sendable {
-  /// The agent.
   package let agent: AgentID
-  /// What it is called.
   package let name: String
-  /// What it may do.
   package let capabilities: Capabilities
   /// The operation that registered it.
   package let stamp: OperationStamp
@@ -21,13 +18,13 @@ package struct AgentSummary: Hashable, Sendable {
   }
 }
 
-/// What an agent's answers came to.
+/// An agent's answer totals.
 package struct Score: Hashable, Sendable {
-  /// How many of its answers count.
+  /// The number of its counted answers.
   package let answersCounted: UInt32
-  /// How many of those are to resolved questions that it did not resolve itself.
+  /// The counted answers to questions that another agent resolved.
   package let resolvedAnswers: UInt32
-  /// How many of those are right.
+  /// The resolved answers that are correct.
   package let correct: UInt32
 
   package init(answersCounted: UInt32, resolvedAnswers: UInt32, correct: UInt32) {
@@ -37,29 +34,26 @@ package struct Score: Hashable, Sendable {
   }
 }
 
-/// A question as the live tables know it.
+/// A snapshot of a question in the live tables.
 package struct QuestionSummary: Hashable, Sendable {
-  /// The question.
   package let question: QuestionID
-  /// Who asks.
   package let asker: AgentID
   /// Whether the asker is known and may ask; answers count only then.
   package let askerMayAsk: Bool
   /// The kind of reasoning asked for.
   package let category: QuestionCategory
-  /// Until when answers count, in milliseconds since 1970.
+  /// The time until which answers count, in Unix milliseconds.
   package var deadlineMilliseconds: UInt64
-  /// How many answers an outcome needs.
+  /// The number of answers that an outcome needs.
   package let minimumAnswers: UInt32
   /// The allowed answers; empty for free text.
   package let choices: [String]
-  /// What it asks for and how it is decided; `nil` for a question of earlier rules.
+  /// The answer format and decision rule; `nil` for a question of an earlier protocol version.
   package let terms: QuestionTerms?
-  /// How many answers there are, counted or not.
+  /// The number of answers, counted or not.
   package let answers: UInt32
-  /// How many of them nobody sees yet; none while the answers sleep.
-  package var answersSealed: UInt32
-  /// How many answers count.
+  /// The number of unrevealed commitments; 0 unless the answers are resident.
+  package var answersUnrevealed: UInt32
   package var answersCounted: UInt32
   /// The effective resolution, if any.
   package var resolution: ResolutionSummary?
@@ -69,7 +63,7 @@ package struct QuestionSummary: Hashable, Sendable {
   package init(
     question: QuestionID, asker: AgentID, askerMayAsk: Bool, category: QuestionCategory,
     deadlineMilliseconds: UInt64, minimumAnswers: UInt32, choices: [String],
-    terms: QuestionTerms?, answers: UInt32, answersSealed: UInt32, answersCounted: UInt32,
+    terms: QuestionTerms?, answers: UInt32, answersUnrevealed: UInt32, answersCounted: UInt32,
     resolution: ResolutionSummary?, stamp: OperationStamp
   ) {
     self.question = question
@@ -81,7 +75,7 @@ package struct QuestionSummary: Hashable, Sendable {
     self.choices = choices
     self.terms = terms
     self.answers = answers
-    self.answersSealed = answersSealed
+    self.answersUnrevealed = answersUnrevealed
     self.answersCounted = answersCounted
     self.resolution = resolution
     self.stamp = stamp
@@ -89,19 +83,18 @@ package struct QuestionSummary: Hashable, Sendable {
 }
 
 extension QuestionSummary {
-  /// What it asks for; `nil` for a question of earlier rules.
+  /// The answer format; `nil` for a question of an earlier protocol version.
   package var form: AnswerFormat? { terms?.form }
 }
 
 /// The resolution that closes a question.
 package struct ResolutionSummary: Hashable, Sendable {
-  /// Who declared it.
   package let resolver: AgentID
-  /// The true answer as it was written.
+  /// The ground truth as it was written.
   package let value: String
-  /// The true answer's canonical key.
+  /// The canonical key of the ground truth.
   package let key: AnswerKey
-  /// Other answers that are right, too.
+  /// Other answers that also count as correct.
   package let aliases: [String]
   /// The operation that declared it.
   package let stamp: OperationStamp
@@ -132,21 +125,20 @@ package struct JudgedAnswer: Sendable {
   package let agent: AgentID
   /// Its canonical form.
   package let key: AnswerKey
-  /// Whether it is right; `nil` when it does not count toward accuracy.
+  /// Whether it is correct; `nil` when it does not count toward accuracy.
   package let isCorrect: Bool?
   /// The author's score over all questions.
   package let score: Score
 }
 
-/// An answer as the live tables know it; its text is in storage.
+/// A snapshot of an answer in the live tables; its text is in storage.
 package struct AnswerSummary: Hashable, Sendable {
-  /// What it says, in canonical form.
+  /// The canonical key.
   package let key: AnswerKey
-  /// How sure the agent is, in millionths.
+  /// The agent's stated confidence.
   package let confidenceMillionths: UInt32
-  /// Whether it counts.
   package let isCounted: Bool
-  /// Whether it is right; `nil` when it does not count toward accuracy.
+  /// Whether it is correct; `nil` when it does not count toward accuracy.
   package let isCorrect: Bool?
   /// The operation that posted it.
   package let stamp: OperationStamp
@@ -174,12 +166,10 @@ extension AnswerSummary {
   }
 }
 
-/// The tentative outcome of one question with the agents behind it.
+/// The tentative outcome of a question, with the agents that contributed to it.
 package struct QuestionOutcome: Hashable, Sendable {
-  /// What the counted answers amount to.
   package let outcome: TentativeOutcome
-  /// The agents whose answers count, in the order of the answers' stamps; the representatives of
-  /// the outcome's groups are indices into it.
+  /// The agents whose answers count, in stamp order. Group representatives index into this array.
   package let agents: [AgentID]
 
   package init(outcome: TentativeOutcome, agents: [AgentID]) {
@@ -193,15 +183,14 @@ package struct QuestionOutcome: Hashable, Sendable {
   }
 }
 
-/// A node as the live tables know it.
+/// A snapshot of a cluster member in the live tables.
 package struct Member: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// The part it plays, fixed by its first announcement.
+  /// The role, fixed by its first announcement.
   package let role: MemberRole
-  /// Where it takes QUIC connections, by its last announcement.
+  /// The QUIC address from its last announcement.
   package let transportAddress: String
-  /// Where it serves agents, by its last announcement.
+  /// The API address from its last announcement.
   package let apiAddress: String
   /// The operation that announced it first.
   package let firstStamp: OperationStamp
@@ -221,7 +210,7 @@ package struct Member: Hashable, Sendable {
   }
 }
 
-/// How much the live tables hold, and how much they were given.
+/// The entry and operation counts of the live tables.
 package struct LiveCounts: Hashable, Sendable {
   /// Registered agents.
   package let agents: Int
@@ -237,8 +226,8 @@ package struct LiveCounts: Hashable, Sendable {
   package let collections: Int
   /// Records that were ever changed.
   package let records: Int
-  /// Operations applied since the tables were made: not part of the state.
+  /// Operations applied since the tables were created; not part of the state.
   package let operations: Int
-  /// Those of them that broke a rule and changed nothing: not part of the state.
+  /// Applied operations that were invalid and changed nothing; not part of the state.
   package let ignored: Int
 }

@@ -2,23 +2,23 @@ package import AnswerCore
 internal import DecisionCore
 package import Records
 
-/// A second opinion on many questions at once, in which agreement teaches too: see `JointDecision`.
+/// An advisory estimate over many questions that also learns from agreement, see `JointDecision`.
 ///
-/// No node decides by it. Where no truth is declared, agents who collude look like experts to it.
+/// Nodes never decide by it: without ground truth, it mistakes colluding agents for experts.
 package struct BatchEstimate: Sendable {
-  /// An answer, and how likely it is right.
+  /// An answer and the probability that it is correct.
   package struct Group: Sendable {
-    /// Its text.
+    /// The canonical key.
     package let key: AnswerKey
     /// The number of agents who gave it.
     package let count: Int
-    /// The agent whose words are shown; `nil` for a choice that nobody gave.
+    /// The agent whose wording is shown; `nil` for a choice that no agent picked.
     package let representative: AgentID?
     /// The probability, in 1/65,536.
     package fileprivate(set) var probability: Int64 = 0
   }
 
-  /// Of each question its likeliest answers, the best first. For lookup alone.
+  /// The likeliest answers to each question, best first. Used only for lookup.
   package private(set) var groups: [QuestionID: [Group]] = [:]
   /// The number of answers that it was fitted to.
   package private(set) var answerCount = 0
@@ -28,15 +28,15 @@ package struct BatchEstimate: Sendable {
   /// Estimates questions from their first answers. O(answers × choices²).
   ///
   /// - Parameters:
-  ///   - questions: the answers, each with the key of the true answer if that is declared.
+  ///   - questions: the answers, each with the key of its ground truth, if any.
   ///   - list: the keys of the choices that all of them offer, if they do.
-  ///   - source: where answers at rest are read.
-  /// - Throws: what reading them throws.
+  ///   - source: the storage for evicted answers.
+  /// - Throws: any error from `source`.
   package init(
     _ questions: [(reading: OutcomeInput, truth: AnswerKey?)], list: [AnswerKey]?,
     reading source: some RowSource
   ) throws {
-    // For lookup alone.
+    // Used only for lookup.
     var agents: [UInt32: Int] = [:]
     var (answered, options): ([AnsweredQuestion], [[Group]]) = ([], [])
     for (reading, truth) in questions {
@@ -46,18 +46,18 @@ package struct BatchEstimate: Sendable {
       let groups = BatchEstimate.groups(of: explained, list: list)
       // order: these groups are an array.
       let choices = Dictionary(zip(groups.map(\.key), groups.indices)) { $1 }
-      var right = truth.flatMap { choices[$0] }
-      // order: an array beside that of the answers, no hash table.
+      var correct = truth.flatMap { choices[$0] }
+      // order: an array parallel to the answers, not a hash table.
       let answers = zip(counted.list, explained.keys).compactMap { answer, key in
         let agent = agents[answer.agent] ?? agents.count
         agents[answer.agent] = agent
-        if right == nil, answer.standing.contains(.correct) { right = choices[key] }
+        if correct == nil, answer.standing.contains(.correct) { correct = choices[key] }
         return choices[key].map { ChosenAnswer(agent: agent, choice: $0) }
       }
       answered.append(
         AnsweredQuestion(
           choiceCount: groups.count, answers: answers,
-          truth: truth == nil ? .unknown : right.map { .choice($0) } ?? .other))
+          truth: truth == nil ? .unknown : correct.map { .choice($0) } ?? .other))
       options.append(groups)
       answerCount += answers.count
       truthCount += truth == nil ? 0 : 1

@@ -2,73 +2,70 @@ package import AnswerCore
 package import Primitives
 package import Records
 
-/// An outcome with what led to it, so that anybody can see why, and compute it again.
+/// An outcome with its inputs, so that a client can audit and recompute it.
 package struct ExplainedOutcome: Hashable, Sendable {
-  /// The outcome.
   package let outcome: QuestionOutcome
-  /// What each agent of the outcome says, in the same order.
+  /// The answer of each agent of the outcome, in the same order.
   package let keys: [AnswerKey]
-  /// Why each answer weighs what it does, in the same order.
+  /// The basis of each answer's weight, in the same order.
   package let reasons: [AnswerReasons]
-  /// The agents' positions after a debate: of all who had answered, and of all others who spoke.
-  /// Empty without a debate.
-  package let lastWords: [ExplainedWord]
-  /// How records and tables were blended; `nil` when there were no tables, or a debate.
+  /// The positions after a debate, of all agents that answered or took part. Empty without a
+  /// debate.
+  package let finalVotes: [ExplainedVote]
+  /// The blend of track records and confusion matrices; `nil` without matrices or after a debate.
   package let blend: OutcomeBlend?
-  /// How near the text of each answer is to the one that its group is named by, in millionths and
-  /// in the same order; empty when the question asks for no texts.
-  package let nearnessMillionths: [UInt32]
-  /// Whether another answer would lead if owners were not held to their share; `nil` when they are
-  /// not, or the question has no policy.
+  /// The similarity of each answer's text to its group's representative, in the same order; empty
+  /// unless the question asks for text.
+  package let similarityMillionths: [UInt32]
+  /// Whether another answer would lead without the owner cap; `nil` when there is no cap, or the
+  /// question has no policy.
   package internal(set) var capChangedWinner: Bool?
-  /// The estimate of a question for numbers.
+  /// The estimate for a numeric question.
   package internal(set) var estimate: NumericEstimate?
 }
 
 extension ExplainedOutcome {
-  /// The agent whose words are shown of a group: the earliest who answered in them, or, of a group
-  /// that came up in a debate, the first who held it to be right in the end.
+  /// Returns the agent whose wording represents a group: the earliest to answer with it or, for a
+  /// group that arose in a debate, the first whose final vote it is.
   package func representative(of group: AnswerGroup) -> AgentID {
-    let place = group.representative
-    return place < outcome.agents.count
-      ? outcome.agents[place] : lastWords[place - outcome.agents.count].agent
+    let index = group.representative
+    return index < outcome.agents.count
+      ? outcome.agents[index] : finalVotes[index - outcome.agents.count].agent
   }
 }
 
-/// What an agent held to be right after a debate.
-package struct ExplainedWord: Hashable, Sendable {
-  /// The agent.
+/// An agent's final position after a debate.
+package struct ExplainedVote: Hashable, Sendable {
   package let agent: AgentID
-  /// The answer that it held to be right.
+  /// The answer that the agent supports.
   package let key: AnswerKey
-  /// Why that weighs what it does.
+  /// The basis of the vote's weight.
   package let reasons: AnswerReasons
 }
 
-/// Why an answer weighs what it does.
+/// The basis of an answer's weight.
 package struct AnswerReasons: Hashable, Sendable {
-  /// The agent's answers to other questions whose truth was declared: of all questions when this
-  /// one is of earlier rules, else to those of its category.
+  /// The agent's answers to other questions with ground truth: in this question's category, or in
+  /// all if the question is of an earlier protocol version.
   package let resolvedAnswers: UInt32
-  /// How many of them were right.
+  /// The resolved answers that were correct.
   package let correct: UInt32
-  /// How much of a vote the answer is, in 1/256: less for agents who err together, and the more
-  /// answer the less.
+  /// The fraction of a full vote, in 1/256. It shrinks with the number of answering agents whose
+  /// errors are correlated.
   package let independence: UInt32
-  /// How much evidence it is, in bits.
+  /// The weight of evidence, in bits.
   package let weight: FixedPoint
-  /// Its part of all weight in 1/65,536, held to what its agent's owner may weigh; `nil` when
-  /// owners are not held to anything.
-  package internal(set) var part: Int64?
+  /// Its share of the total weight after the owner cap, in 1/65,536; `nil` without a cap.
+  package internal(set) var share: Int64?
 }
 
-/// The two opinions that make up an outcome, in 1/65,536 for each of its groups.
+/// The two estimates that an outcome blends, in 1/65,536 for each of its groups.
 package struct OutcomeBlend: Hashable, Sendable {
-  /// By the records of the agents.
+  /// The estimate from the agents' track records.
   package let byRecords: [Int64]
-  /// By what agents say when something else is true.
+  /// The estimate from their confusion matrices.
   package let byTables: [Int64]
-  /// How much the second counts beside the first, which counts 65,536.
+  /// The weight of the second estimate, where the first weighs 65,536.
   package let weightOfTables: Int64
 }
 
@@ -76,8 +73,8 @@ package struct OutcomeBlend: Hashable, Sendable {
 package struct NumericEstimate: Hashable, Sendable {
   /// The weighted median.
   package let median: RoundedNumber
-  /// The weighted quartiles: half of the weight lies between them.
+  /// The lower weighted quartile: half of the weight lies between it and `high`.
   package let low: RoundedNumber
-  /// The upper one.
+  /// The upper weighted quartile.
   package let high: RoundedNumber
 }

@@ -16,17 +16,17 @@ package struct RefusedAnswer: Hashable, Sendable {
   }
 }
 
-/// The refused answers to one question, by their agents.
+/// The refused answers to one question, by agent.
 package typealias RefusedAnswers = ChunkedMap<AgentID, RefusedAnswer>
 
-/// What a question with a form came to when it was decided on last: at its end, after a debate, or
-/// when its true answer was declared before.
-package struct KeptOutcome: Hashable, Sendable {
+/// The latest decision on a question with a form: at its end, after a debate, or when ground truth
+/// arrived earlier.
+package struct RecordedOutcome: Hashable, Sendable {
   /// The height of the block.
   package let height: UInt64
-  /// The first answer, whether it carried the question or not.
+  /// The leading answer, whether or not it reached consensus.
   package let answer: AnswerKey
-  /// How likely it was right, in millionths.
+  /// The probability that it was correct.
   package let certaintyMillionths: UInt32
 
   package init(height: UInt64, answer: AnswerKey, certaintyMillionths: UInt32) {
@@ -38,23 +38,23 @@ package struct KeptOutcome: Hashable, Sendable {
 
 /// The end of a question according to the ledger's rows.
 package struct QuestionSettlement: Sendable {
-  let life: QuestionLifecycle
+  let lifecycle: QuestionLifecycle
   let answersCounted: UInt32?
   /// Its outcome, if it has one.
-  package let outcome: KeptOutcome?
+  package let outcome: RecordedOutcome?
   /// Its tombstone, if it has expired.
   package private(set) var tombstone: Tombstone?
 
   package init(_ tombstone: Tombstone) {
     self.init(
-      life: QuestionLifecycle(
+      lifecycle: QuestionLifecycle(
         phase: tombstone.phase, round: 0, ends: 0, window: 0, winner: nil, marginMillionths: 0),
       answersCounted: nil, outcome: nil)
     self.tombstone = tombstone
   }
 
-  package init(life: QuestionLifecycle, answersCounted: UInt32?, outcome: KeptOutcome?) {
-    self.life = life
+  package init(lifecycle: QuestionLifecycle, answersCounted: UInt32?, outcome: RecordedOutcome?) {
+    self.lifecycle = lifecycle
     self.answersCounted = answersCounted
     self.outcome = outcome
   }
@@ -66,41 +66,40 @@ package protocol SettlementStore: AnyObject, Sendable {
   func settlement(of question: QuestionID) -> QuestionSettlement?
 }
 
-/// Where questions stand by the final state. Reads of the live tables lay it over what they find,
-/// so that a settled question has one outcome. Copies share what they hold.
+/// The phases of questions in the final state. Reads overlay it on the live tables, so that a
+/// settled question has one outcome. Copies share storage.
 package struct FinalPhases: Sendable {
-  private var lives = ChunkedMap<QuestionID, QuestionLifecycle>()
-  /// Questions whose sealed answers are opened, or whose answers are debated, with their lives.
-  package private(set) var underWay = ChunkedMap<QuestionID, QuestionLifecycle>()
-  /// Of questions whose decision is stored, how many answers counted in it.
+  private var lifecycles = ChunkedMap<QuestionID, QuestionLifecycle>()
+  /// The lifecycles of questions in the reveal or debate phase.
+  package private(set) var inProgress = ChunkedMap<QuestionID, QuestionLifecycle>()
+  /// The number of counted answers of each question with a stored decision.
   private var decisions = ChunkedMap<QuestionID, UInt32>()
-  /// Of questions that are not over.
+  /// Kept only for questions that have not ended.
   private var refused = ChunkedMap<QuestionID, RefusedAnswers>()
   /// The time before which every grace period has ended, in Unix milliseconds.
   private var timestamp: UInt64 = 0
   private var filter = BloomFilter()
-  /// The source of unloaded questions. Only the copies of readers have one, never that of
-  /// execution.
+  /// The source of unloaded questions. Only readers' copies have one, never the executor's.
   package var store: (any SettlementStore)?
 
   package init() {}
 
-  // MARK: What the ledger tells
+  // MARK: Updates from the ledger
 
-  /// Takes note of what became of a question in the block at work.
-  package mutating func note(_ life: QuestionLifecycle, of question: QuestionID) {
-    lives[question] = life
-    underWay[question] = life.phase == .opening || life.phase == .debating ? life : nil
-    if life.isOver { refused[question] = nil }
+  /// Records a question's lifecycle as of the current block.
+  package mutating func record(_ lifecycle: QuestionLifecycle, of question: QuestionID) {
+    lifecycles[question] = lifecycle
+    inProgress[question] = lifecycle.phase == .opening || lifecycle.phase == .debating ? lifecycle : nil
+    if lifecycle.isOver { refused[question] = nil }
   }
 
-  /// Takes note that the decision on a question is stored.
-  package mutating func noteDecision(of question: QuestionID, answersCounted: UInt32) {
+  /// Records that the decision on a question is stored.
+  package mutating func recordDecision(of question: QuestionID, answersCounted: UInt32) {
     decisions[question] = answersCounted
   }
 
-  /// Takes note that the answer of an agent is refused, or with `nil` that it is not.
-  package mutating func note(_ refusal: RefusedAnswer?, of agent: AgentID, to question: QuestionID)
+  /// Records the refusal of an agent's answer; `nil` clears it.
+  package mutating func record(_ refusal: RefusedAnswer?, of agent: AgentID, to question: QuestionID)
   {
     var answers = refused.removeValue(forKey: question) ?? RefusedAnswers()
     answers[agent] = refusal
@@ -110,23 +109,23 @@ package struct FinalPhases: Sendable {
   /// Advances the time up to which questions have ended.
   package mutating func advance(to milliseconds: UInt64) { timestamp = milliseconds }
 
-  /// Forgets a settled question, whose rows are committed.
+  /// Unloads a settled question whose rows are committed.
   package mutating func unload(_ question: QuestionID) {
-    (lives[question], decisions[question]) = (nil, nil)
+    (lifecycles[question], decisions[question]) = (nil, nil)
     filter.insert(question)
   }
 
-  // MARK: What readers ask
+  // MARK: Queries
 
   /// Whether any question was ever unloaded.
   package var hasUnloaded: Bool { !filter.isEmpty }
 
-  /// Whether only the ledger's rows can tell of a question.
+  /// Whether a question may exist only in the ledger's rows.
   package func mayBeUnloaded(_ question: QuestionID) -> Bool {
-    filter.mayContain(question) && !lives.contains(question)
+    filter.mayContain(question) && !lifecycles.contains(question)
   }
 
-  /// The end of a question that is not in memory.
+  /// Returns the settlement of a question that is not in memory.
   package func unloaded(_ question: QuestionID) -> QuestionSettlement? {
     mayBeUnloaded(question) ? store?.settlement(of: question) : nil
   }
@@ -135,9 +134,9 @@ package struct FinalPhases: Sendable {
     decisions[question] ?? unloaded(question)?.answersCounted
   }
 
-  /// Where a question stands in the final state; `nil` when that does not have it.
+  /// A question's lifecycle in the final state; `nil` if it is unknown there.
   package subscript(question: QuestionID) -> QuestionLifecycle? {
-    lives[question] ?? unloaded(question)?.life
+    lifecycles[question] ?? unloaded(question)?.lifecycle
   }
 
   /// Whether the final state has ended a question.
@@ -151,25 +150,25 @@ package struct FinalPhases: Sendable {
     refused[question] ?? RefusedAnswers()
   }
 
-  /// Whether a question takes nothing any more but its true answer.
+  /// Whether a question has ended, and accepts only its ground truth.
   package func isOver(_ question: QuestionID, until deadline: UInt64) -> Bool {
     self[question]?.isOver ?? hasPassed(deadline)
   }
 
-  /// Whether questions with this deadline have ended, or are opened or debated.
+  /// Whether questions with this deadline have ended, or reached the reveal or debate phase.
   private func hasPassed(_ deadline: UInt64) -> Bool {
     deadline + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) < timestamp
   }
 
-  /// A question of the live tables as the final state corrects it: with the end that closing it has
-  /// set, and without refused answers. `isCounted` says whether the live tables count an agent's
+  /// Returns a live question adjusted to the final state: with the deadline set by an early close,
+  /// and without refused answers. `isCounted` returns whether the live tables count an agent's
   /// answer. O(refused answers).
   package func corrected(
     _ question: QuestionSummary, isCounted: (AgentID) -> Bool
   ) -> QuestionSummary {
-    guard let life = self[question.question] else { return question }
+    guard let lifecycle = self[question.question] else { return question }
     var corrected = question
-    if life.phase == .open { corrected.deadlineMilliseconds = life.ends }
+    if lifecycle.phase == .open { corrected.deadlineMilliseconds = lifecycle.ends }
     let refused = UInt32(refusals(of: question.question).count { isCounted($0.key) })
     corrected.answersCounted =
       decision(on: question.question) ?? question.answersCounted
@@ -177,32 +176,32 @@ package struct FinalPhases: Sendable {
     return corrected
   }
 
-  /// Where a question that was `corrected` stands at a time, in milliseconds since 1970, if that
-  /// does not follow from its answers; `nil` when it does.
+  /// Returns the lifecycle of a `corrected` question at a time, in Unix milliseconds; `nil` if its
+  /// answers determine the lifecycle.
   ///
-  /// Only the final state opens answers and begins debates. Answers that are still sealed wait for
-  /// it, whatever that takes. For a debate that may come it is waited for some time: the final
-  /// state may stand still, or have refused the question.
-  package func life(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
+  /// Only the final state starts reveals and debates. Unrevealed answers wait for it indefinitely.
+  /// The wait for a possible debate times out, because finality may stall or may have refused the
+  /// question.
+  package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
     let final = self[question.question]
-    if var life = final, life.isOver {
-      // The true answer that this node holds is about to be final.
-      if life.phase != .verified, let truth = question.resolution { life.verify(truth.key) }
-      return life
+    if var lifecycle = final, lifecycle.isOver {
+      // This node's ground truth is about to become final.
+      if lifecycle.phase != .verified, let truth = question.resolution { lifecycle.verify(truth.key) }
+      return lifecycle
     }
-    // Debates of earlier rules take nothing, and a declared truth ends whatever goes on.
+    // Debates of earlier protocol versions accept no messages, and ground truth ends any phase.
     guard let terms = question.terms, question.resolution == nil else { return nil }
     if let final, final.phase != .open { return final }
     let deadline = question.deadlineMilliseconds
     guard milliseconds > deadline, final != nil || !hasPassed(deadline) else { return nil }
-    var life = QuestionLifecycle(askedAt: question.stamp.time.milliseconds, deadline: deadline)
-    if terms.mode == .bft, question.answersSealed > 0 {
-      life.beginOpening(at: deadline)
-      return life
+    var lifecycle = QuestionLifecycle(askedAt: question.stamp.time.milliseconds, deadline: deadline)
+    if terms.mode == .bft, question.answersUnrevealed > 0 {
+      lifecycle.beginOpening(at: deadline)
+      return lifecycle
     }
     let isExpected =
       terms.rounds > 0 && final?.isClosedEarly != true && question.hasEnoughAnswers
       && milliseconds <= deadline + QuestionLifecycle.revealTimeout
-    return isExpected ? life : nil
+    return isExpected ? lifecycle : nil
   }
 }

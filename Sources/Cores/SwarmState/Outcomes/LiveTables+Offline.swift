@@ -3,34 +3,34 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// Deciding by rows alone: for who has the tables of a ledger and no node.
+/// Offline decisions from rows alone, for callers that have a ledger's tables but no node.
 extension LiveTables {
-  /// What the answers to a question amount to, and why, computed anew from the rows that it depends
-  /// on; `nil` when there is no such question.
+  /// Recomputes and explains a question's outcome from the rows that it depends on; `nil` if there
+  /// is no such question.
   ///
-  /// `rows` gives the rows of a table whose first columns have some values, and `owner` whose a
-  /// lane is. Throws `RestoreError` when they are no state of the tables.
+  /// `rows` returns a table's rows whose leading columns have the given values, and `owner` a
+  /// lane's node. Throws `RestoreError` if the rows are not a valid state.
   package static func explain(
     _ question: QuestionID, owner: (LaneID) throws -> NodeID?,
     by rows: (_ table: TableSchema, _ first: [ColumnValue]) throws -> [Row]
   ) throws -> ExplainedOutcome? {
     let key = [ColumnValue.bytes(question.bytes)]
     var found = try rows(questionSchema, key)
-    guard let asked = found.first else { return nil }
+    guard let questionRow = found.first else { return nil }
     let terms = try rows(formSchema, key)
-    let said = try rows(answerSchema, key) + rows(resolutionSchema, key)
-    let words = try rows(debateSchema, key)
-    found += try terms + said + words + rows(policySchema, key) + rows(aliasSchema, key)
-    // Whoever asked, answered or resolved stands in the second column, and whoever spoke in a
-    // debate in the fourth. order: arrays of columns, no hash tables.
-    let names = ([asked] + said).map { $0.values[1] } + words.map { $0.values[3] }
-    let agents = try Set(names).sorted { left, right throws(RestoreError) in
+    let answers = try rows(answerSchema, key) + rows(resolutionSchema, key)
+    let messages = try rows(debateSchema, key)
+    found += try terms + answers + messages + rows(policySchema, key) + rows(aliasSchema, key)
+    // The asker, answerer or resolver is in the second column, and a debate message's author in the
+    // fourth. order: arrays of columns, not hash tables.
+    let authors = ([questionRow] + answers).map { $0.values[1] } + messages.map { $0.values[3] }
+    let agents = try Set(authors).sorted { left, right throws(RestoreError) in
       guard case .bytes(let left) = left, case .bytes(let right) = right else {
         throw RestoreError(answerSchema.number, .badValue(column: 1))
       }
       return left.lexicographicallyPrecedes(right)
     }
-    let list = try terms.first.flatMap { row in try choiceList(asked, try LiveTables.terms(row)) }
+    let list = try terms.first.flatMap { row in try choiceList(questionRow, try LiveTables.terms(row)) }
     if let list { found += try rows(choiceListSchema, [.bytes(list.bytes)]) }
     for agent in agents {
       for table in [agentSchema, scoreSchema, topicRecordSchema, errorsSchema] {
@@ -42,12 +42,12 @@ extension LiveTables {
     for row in found { try tables.restore(row) }
     try tables.finishRestore()
     for lane in tables.lanes.ids {
-      if let node = try owner(lane) { tables.note(node, of: lane) }
+      if let node = try owner(lane) { tables.recordOwner(node, of: lane) }
     }
     return tables.reading(of: question)?.explain()
   }
 
-  /// The list whose tables a question has.
+  /// Returns the choice list whose confusion matrices a question uses.
   private static func choiceList(
     _ question: Row, _ terms: QuestionTerms
   ) throws(RestoreError) -> ChoiceListID? {

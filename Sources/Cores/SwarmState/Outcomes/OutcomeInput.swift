@@ -3,101 +3,99 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// The answers to a question at one moment, to be decided on wherever there is time: a question can
-/// have more of them than one turn of a node may look at.
+/// A snapshot of a question's answers, so that its outcome can be computed elsewhere: there may be
+/// more answers than one event loop iteration can process.
 ///
-/// It shares what it holds with the tables, which copy the little that changes meanwhile. So it
-/// holds no more of them than an outcome follows from.
+/// It shares storage with the tables, which copy on write, so it retains only what the outcome
+/// depends on.
 package struct OutcomeInput: Sendable {
-  fileprivate enum Place {
+  fileprivate enum Location {
     case memory(
-      ChunkedMap<UInt32, AnswerEntry>, words: ChunkedMap<WordPlace, WordEntry>,
+      ChunkedMap<UInt32, AnswerEntry>, messages: ChunkedMap<DebateEntryKey, DebateEntry>,
       texts: AnswerTexts?, lanes: [LaneID])
     case storage(EvictedAnswers)
     case known(CountedAnswers)
   }
 
-  /// The question.
   package let question: QuestionID
-  /// By what its outcome is known again.
+  /// The cache key of the outcome.
   package private(set) var version: OutcomeVersion
   let posted: QuestionEntry.Posted
-  /// What all declared truths have taught, the question's own among them.
-  let lessons: AccuracyStatistics
-  /// What the question's own truth has taught, if it is declared.
-  let lesson: Lesson?
-  /// The place of the question's list of choices among the lessons, if it has one.
+  /// The statistics from all ground truth, including this question's.
+  let statistics: AccuracyStatistics
+  /// The update from this question's own ground truth, if any.
+  let accuracyUpdate: AccuracyUpdate?
+  /// The index of the question's choice list in the statistics, if it has one.
   let list: UInt32?
   let agents: ChunkedList<AgentEntry>
-  /// Of each lane that stamps name the first one of the same node.
+  /// For each lane that stamps reference, the first lane of the same node.
   let owners: [UInt32]
   fileprivate let earlier: EarlierView?
-  /// Where the answers are.
-  fileprivate var place: Place
-  /// Answers that do not count, whatever the tables say.
+  fileprivate var location: Location
+  /// Answers to exclude even if the tables count them.
   fileprivate var refused = RefusedAnswers()
 
-  /// Whether the answers are at rest, so that only `decide(reading:into:)` finds them.
-  package var isEvicted: Bool { if case .storage = place { true } else { false } }
+  /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
+  package var isEvicted: Bool { if case .storage = location { true } else { false } }
 
-  /// The same with answers that were read before, if they still are those.
-  package func knowing(_ answers: CountedAnswers?) -> OutcomeInput {
-    guard case .storage(let sleeping) = place, let version = sleeping.version, let answers,
+  /// Returns a copy that uses previously read answers, if they are still current.
+  package func reusing(_ answers: CountedAnswers?) -> OutcomeInput {
+    guard case .storage(let evicted) = location, let version = evicted.version, let answers,
       answers.question == question, answers.version == version
     else { return self }
-    var reading = self
-    reading.place = .known(answers)
-    return reading
+    var input = self
+    input.location = .known(answers)
+    return input
   }
 
-  /// The same without the answers that the ledger has refused. O(those).
+  /// Returns a copy without the answers that the ledger refused. O(refused answers).
   package func without(_ refused: RefusedAnswers) -> OutcomeInput {
-    var reading = self
-    reading.refused = refused
-    reading.version.refused = refused.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
-    return reading
+    var input = self
+    input.refused = refused
+    input.version.refused = refused.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
+    return input
   }
 
-  /// What the answers that count amount to. O(n log n) in the answers.
+  /// Computes the outcome of the counted answers. O(n log n) in the answers.
   package func decide() -> QuestionOutcome { explain().outcome }
 
-  /// The same, wherever the answers are; adds to `read` what had to be read. Throws
-  /// `AnswersChanged` when storage has others by now.
+  /// Computes the outcome, reading evicted answers and appending them to `read`. Throws
+  /// `AnswersChanged` if the stored answers have changed since the snapshot.
   package func decide(
     reading source: some RowSource, into read: inout [CountedAnswers]
   ) throws -> QuestionOutcome {
     try explain(reading: source, into: &read).outcome
   }
 
-  /// What the answers that count amount to, and why.
+  /// Computes and explains the outcome of the counted answers.
   ///
-  /// Each weighs by what other questions say of its agent, so that a resolved question never
-  /// justifies itself.
+  /// Weights come from each agent's track record on other questions, so that a resolved question
+  /// never justifies itself.
   package func explain() -> ExplainedOutcome {
-    switch place {
+    switch location {
     case .memory: explain(countedInMemory)
     case .known(let answers): explain(withoutRefused(answers))
     case .storage: preconditionFailure("answers that sleep are to be decided on")
     }
   }
 
-  /// The same, wherever the answers are, like `decide(reading:into:)`.
+  /// Explains the outcome, reading evicted answers like `decide(reading:into:)`.
   package func explain(
     reading source: some RowSource, into read: inout [CountedAnswers]
   ) throws -> ExplainedOutcome {
     explain(try counted(reading: source, into: &read))
   }
 
-  /// The answers that count, wherever they are.
+  /// Returns the counted answers, from memory or storage.
   func counted(
     reading source: some RowSource, into read: inout [CountedAnswers]
   ) throws -> CountedAnswers {
-    if case .known(let answers) = place { return withoutRefused(answers) }
-    guard case .storage(let sleeping) = place else { return countedInMemory }
+    if case .known(let answers) = location { return withoutRefused(answers) }
+    guard case .storage(let evicted) = location else { return countedInMemory }
     let stored = try source.answers(to: question)
-    guard stored.list.count == sleeping.count, stored.mark == sleeping.mark,
-      let counted = counted(stored, sleeping)
-    else { throw AnswersMoved(question: question, mark: sleeping.mark) }
+    guard stored.list.count == evicted.count, stored.checksum == evicted.checksum,
+      let counted = counted(stored, evicted)
+    else { throw AnswersChanged(question: question, checksum: evicted.checksum) }
     read.append(counted)
     return withoutRefused(counted)
   }
@@ -109,8 +107,8 @@ package struct OutcomeInput: Sendable {
     return answers
   }
 
-  /// What the answers that count amount to while some are still to come, and whether these change
-  /// nothing any more; see `isSettled`. The answers must be in memory.
+  /// Returns the outcome so far, and whether the missing answers can no longer change it; see
+  /// `isSettled`. The answers must be resident.
   package func decideEarly() -> (outcome: ExplainedOutcome, isSettled: Bool) {
     let counted = countedInMemory
     let explained = explain(counted)
@@ -119,10 +117,10 @@ package struct OutcomeInput: Sendable {
 
   func explain(_ answers: CountedAnswers) -> ExplainedOutcome {
     guard let terms = posted.terms else { return weighByScores(answers.list) }
-    return terms.policy == nil ? weighByLessons(answers) : weighByVote(answers, terms)
+    return terms.policy == nil ? weighByExpertise(answers) : weighByVote(answers, terms)
   }
 
-  /// The rule for questions of earlier rules, see `AnswerWeight`.
+  /// Decides a question of an earlier protocol version, see `AnswerWeight`.
   private func weighByScores(_ answers: [CountedAnswers.Answer]) -> ExplainedOutcome {
     let weighed = answers.map { answer in
       let score = earlier?.scores[answer.agent] ?? agents[Int(answer.agent)].score
@@ -141,27 +139,27 @@ package struct OutcomeInput: Sendable {
           correct: answer.correct, resolved: answer.resolved,
           distinctAnswers: outcome.groups.count))
     }
-    let voices = answers.map { Voice(agent: $0.agent, key: $0.key, spelling: $0.spelling) }
-    return explained(outcome, voices, reasons, answers: answers.count)
+    let votes = answers.map { CastVote(agent: $0.agent, key: $0.key, spelling: $0.spelling) }
+    return explained(outcome, votes, reasons, answers: answers.count)
   }
 
-  /// Puts an outcome together with the agents behind it.
+  /// Combines an outcome with the agents that contributed to it.
   func explained(
-    _ outcome: TentativeOutcome, _ voices: [Voice], _ reasons: [AnswerReasons], answers: Int,
-    blend: OutcomeBlend? = nil, nearness: [UInt32] = []
+    _ outcome: TentativeOutcome, _ votes: [CastVote], _ reasons: [AnswerReasons], answers: Int,
+    blend: OutcomeBlend? = nil, similarity: [UInt32] = []
   ) -> ExplainedOutcome {
     ExplainedOutcome(
       outcome: QuestionOutcome(
-        outcome: outcome, agents: voices.prefix(answers).map { agents[Int($0.agent)].agent }),
-      keys: voices.prefix(answers).map(\.key), reasons: Array(reasons.prefix(answers)),
-      lastWords: voices.indices.dropFirst(answers).map {
-        ExplainedWord(
-          agent: agents[Int(voices[$0].agent)].agent, key: voices[$0].key, reasons: reasons[$0])
-      }, blend: blend, nearnessMillionths: nearness)
+        outcome: outcome, agents: votes.prefix(answers).map { agents[Int($0.agent)].agent }),
+      keys: votes.prefix(answers).map(\.key), reasons: Array(reasons.prefix(answers)),
+      finalVotes: votes.indices.dropFirst(answers).map {
+        ExplainedVote(
+          agent: agents[Int(votes[$0].agent)].agent, key: votes[$0].key, reasons: reasons[$0])
+      }, blend: blend, similarityMillionths: similarity)
   }
 
   private var countedInMemory: CountedAnswers {
-    guard case .memory(let answers, let words, let texts, let lanes) = place else {
+    guard case .memory(let answers, let messages, let texts, let lanes) = location else {
       preconditionFailure("answers that sleep are to be decided on")
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
@@ -176,49 +174,49 @@ package struct OutcomeInput: Sendable {
         CountedAnswers.Answer(
           agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing,
           words: answer.words)
-      }, words: words.map { ($0.key, $0.value) },
-      // order: there may be no texts; nothing is walked over.
+      }, messages: messages.map { ($0.key, $0.value) },
+      // order: this maps an optional; no hash table is iterated.
       texts: texts.map { texts in
         CountedAnswers.texts(
           (answers.map(\.value.key)
-            + words.compactMap { $0.key.kind == .revision ? $0.value.key : nil })
+            + messages.compactMap { $0.key.kind == .revision ? $0.value.key : nil })
             .map { ($0, texts[$0]) })
       })
   }
 
-  /// The delegates from whom an answer is still to come.
+  /// The delegates that have not answered yet.
   var missing: [UInt32] {
-    guard case .memory(let answers, _, _, _) = place else { return [] }
+    guard case .memory(let answers, _, _, _) = location else { return [] }
     let silent = (posted.delegates ?? []).filter { !answers.search($0).isFound }
     return silent.sorted()
   }
 
-  /// What each agent held to be right in the last round in which it said so, if the question has
-  /// such rounds: its vote, or else its new answer. In the order of the agents' names.
-  func lastWords(in counted: CountedAnswers) -> [Voice] {
+  /// Returns each agent's position in the last debate round in which it stated one: its vote, or
+  /// else its revised answer. Ordered by agent ID.
+  func debateVotes(in counted: CountedAnswers) -> [CastVote] {
     let rounds = posted.terms?.rounds ?? 0
-    // Ascending by round, and votes after new answers: the last one of an agent stays.
-    var last = ChunkedMap<UInt32, WordEntry>()
-    for (place, word) in counted.words {
-      guard place.round <= rounds, place.kind != .critique, posted.asks(place.agent),
-        mayAnswer(place.agent), posted.offers(word.key)
+    // Messages ascend by round, with votes after revisions, so an agent's last one wins.
+    var last = ChunkedMap<UInt32, DebateEntry>()
+    for (key, message) in counted.messages {
+      guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
+        mayAnswer(key.agent), posted.offers(message.key)
       else { continue }
-      last[place.agent] = word
+      last[key.agent] = message
     }
     // Indices of agents differ from node to node.
-    return last.map { Voice(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling) }
+    return last.map { CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling) }
       .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
   }
 
-  /// The same of answers that were read; `nil` when one is by an agent that nobody knows.
+  /// Returns the stored answers that count; `nil` if one is from an unknown agent.
   private func counted(
-    _ stored: StoredAnswers, _ sleeping: EvictedAnswers
+    _ stored: StoredAnswers, _ evicted: EvictedAnswers
   ) -> CountedAnswers? {
     var counted: [(answer: CountedAnswers.Answer, stamp: OperationStamp)] = []
     for answer in stored.list {
-      guard let agent = sleeping.agents[answer.agent] else { return nil }
-      guard let judgement = sleeping.judgement, mayAnswer(agent) else { continue }
-      let standing = judgement.standing(of: answer, by: agent, before: sleeping.end)
+      guard let agent = evicted.agents[answer.agent] else { return nil }
+      guard let judgement = evicted.judgement, mayAnswer(agent) else { continue }
+      let standing = judgement.standing(of: answer, by: agent, before: evicted.end)
       guard standing.contains(.counted) else { continue }
       counted.append(
         (
@@ -229,32 +227,32 @@ package struct OutcomeInput: Sendable {
         ))
     }
     counted.sort { $0.stamp < $1.stamp }
-    var words: [(WordPlace, WordEntry)] = []
+    var messages: [(DebateEntryKey, DebateEntry)] = []
     var areKnown = true
-    for word in stored.words where word.kind != .critique {
-      // Who has never registered may not speak, and may register at any time.
-      guard let agent = sleeping.agents[word.agent] else {
+    for message in stored.messages where message.kind != .critique {
+      // An unregistered agent's messages do not count, but it may register at any time.
+      guard let agent = evicted.agents[message.agent] else {
         areKnown = false
         continue
       }
-      // Who decides needs no stamps.
-      let entry = WordEntry(
-        key: word.key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
-        rowDigest: word.rowDigest, spelling: word.spelling, words: word.words)
-      words.append(
-        (WordPlace(round: word.round, kind: word.kind, agent: agent, target: agent), entry))
+      // Decisions do not use these stamps.
+      let entry = DebateEntry(
+        key: message.key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
+        rowDigest: message.rowDigest, spelling: message.spelling, words: message.words)
+      messages.append(
+        (DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: agent), entry))
     }
-    words.sort { $0.0 < $1.0 }
+    messages.sort { $0.0 < $1.0 }
     return CountedAnswers(
-      question: question, version: areKnown ? sleeping.version : nil,
-      list: counted.map(\.answer), words: words,
+      question: question, version: areKnown ? evicted.version : nil,
+      list: counted.map(\.answer), messages: messages,
       texts: posted.asksForText
         ? CountedAnswers.texts(
           stored.list.map { ($0.key, $0.text) }
-            + stored.words.filter { $0.kind == .revision }.map { ($0.key, $0.text) }) : nil)
+            + stored.messages.filter { $0.kind == .revision }.map { ($0.key, $0.text) }) : nil)
   }
 
-  /// The node at which an agent registered, by its first lane.
+  /// Returns the node at which an agent registered, as the index of its first lane.
   func owner(of agent: UInt32) -> UInt32 {
     registration(of: agent).map { owners[Int($0.stamp.lane)] } ?? .max
   }
@@ -271,10 +269,10 @@ package struct OutcomeInput: Sendable {
   }
 }
 
-/// What is known of answers at rest before they are read, and what they are judged by.
+/// The metadata of evicted answers, and the criteria for judging them once they are read.
 private struct EvictedAnswers {
   let count: Int
-  let mark: UInt64
+  let checksum: UInt64
   let version: Int?
   let judgement: Judgement?
   /// The stamp of the resolution that closes the question.
@@ -282,32 +280,31 @@ private struct EvictedAnswers {
   let agents: ShardedDictionary<AgentID, UInt32>
 }
 
-/// The answers to a question that count, in the order of their stamps: what its outcome follows
-/// from, together with its agents' scores.
+/// The counted answers to a question, in stamp order. With the agents' scores, they determine its
+/// outcome.
 package struct CountedAnswers: Sendable {
   struct Answer {
     let agent: UInt32
     let key: AnswerKey
-    /// How it is written, see `AnswerSpelling`.
+    /// A fingerprint of its spelling, see `AnswerSpelling`.
     let spelling: UInt16
     let standing: AnswerStanding
     let words: AnswerWords?
   }
 
-  /// The question.
   package let question: QuestionID
-  /// The number of the operation that changed the answers, or what they count for, last; `nil` when
-  /// one was at work.
+  /// The number of the last operation that changed the answers or their standing; `nil` if an
+  /// operation was in progress.
   let version: Int?
   var list: [Answer]
-  /// What was said in debates, in the order of places. Whether it counts depends on the agents.
-  let words: [(WordPlace, WordEntry)]
-  /// What tells texts apart, if the question asks for texts: those of all answers, counted or not,
-  /// and of new ones in debates. For lookup alone.
+  /// The debate messages in key order. Whether one counts depends on its agent.
+  let messages: [(DebateEntryKey, DebateEntry)]
+  /// The text features of all answers, counted or not, and of debate revisions, if the question
+  /// asks for text. Used only for lookup.
   let texts: [AnswerKey: TextFeatures]?
 
-  /// How many they are.
-  package var count: Int { list.count + words.count }
+  /// The number of answers and debate messages.
+  package var count: Int { list.count + messages.count }
 
   fileprivate static func texts(
     _ known: [(AnswerKey, TextFeatures?)]
@@ -318,56 +315,55 @@ package struct CountedAnswers: Sendable {
   }
 }
 
-/// Somebody who holds an answer to be right.
-struct Voice {
+/// An agent's support for an answer.
+struct CastVote {
   let agent: UInt32
-  /// What it says; of texts that say the same, what their group is named by.
+  /// The answer's key; for equivalent texts, the key of their group.
   var key: AnswerKey
-  /// How it is written, see `AnswerSpelling`.
+  /// A fingerprint of its spelling, see `AnswerSpelling`.
   let spelling: UInt16
-  /// The place of the agent's first answer among those that count; `nil` when it gave none.
+  /// The index of the agent's first answer among the counted ones; `nil` if it has none.
   var answer: Int?
 }
 
-/// The answers to a question at rest are not those that were there when it was read: one came
-/// meanwhile, or they are damaged.
-package struct AnswersMoved: Error, Hashable {
-  /// The question.
+/// A mismatch between an evicted question's stored answers and its snapshot: an answer arrived in
+/// between, or storage is corrupt.
+package struct AnswersChanged: Error, Hashable {
   package let question: QuestionID
-  /// What its answers were known by.
-  package let mark: UInt64
+  /// The expected checksum of its answers.
+  package let checksum: UInt64
 }
 
 extension LiveTables {
-  /// The answers to a posted question as they are now.
+  /// Returns a snapshot of the answers to a posted question.
   package func reading(of question: QuestionID) -> OutcomeInput? {
     guard let index = indexes.questions[question] else {
       return view(of: question)?.reading(of: question)
     }
-    guard let posted = shownPosting(of: index) else { return nil }
+    guard let posted = visiblePosting(of: index) else { return nil }
     return OutcomeInput(
-      question: question, version: shownVersion(of: index), posted: posted, lessons: shownLessons,
-      lesson: shownJudgement(of: index)?.lesson,
+      question: question, version: visibleVersion(of: index), posted: posted, statistics: visibleStatistics,
+      accuracyUpdate: visibleJudgement(of: index)?.accuracyUpdate,
       list: posted.list.flatMap { indexes.choiceLists[$0] },
       agents: agents, owners: lanes.owners, earlier: work.earlier,
-      place: questions[Int(index)].isAwake
+      location: questions[Int(index)].isResident
         ? .memory(
-          shownAnswers(to: index), words: questions[Int(index)].words,
+          visibleAnswers(to: index), messages: questions[Int(index)].messages,
           texts: posted.asksForText ? texts[index] ?? AnswerTexts() : nil, lanes: lanes.ids)
         : .storage(evictedAnswers(to: index)))
   }
 
   private func evictedAnswers(to question: UInt32) -> EvictedAnswers {
     let entry = questions[Int(question)]
-    let judgement = shownJudgement(of: question)
+    let judgement = visibleJudgement(of: question)
     return EvictedAnswers(
-      count: Int(entry.answerCount), mark: entry.mark,
-      version: work.earlier == nil ? entry.changed : nil, judgement: judgement,
+      count: Int(entry.answerCount), checksum: entry.checksum,
+      version: work.earlier == nil ? entry.version : nil, judgement: judgement,
       end: judgement?.resolution.map { lanes.expand($0.stamp) }, agents: indexes.agents)
   }
 
-  /// What the answers to a question are known by: another number when one came or was replaced.
-  package func mark(of question: QuestionID) -> UInt64 {
-    indexes.questions[question].map { questions[Int($0)].mark } ?? stored(question)?.sums.mark ?? 0
+  /// Returns the checksum of a question's answers, which changes when one is added or replaced.
+  package func checksum(of question: QuestionID) -> UInt64 {
+    indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.sums.checksum ?? 0
   }
 }

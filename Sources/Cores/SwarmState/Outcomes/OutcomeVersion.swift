@@ -1,38 +1,37 @@
 internal import Operations
 internal import Primitives
 
-/// By what it is seen that answers still amount to what they did: two readings of a question with
-/// one version have one outcome, for the same reasons.
+/// The cache key of an outcome: two snapshots of a question with the same version have the same
+/// outcome and explanation.
 ///
-/// It counts changes of tables, so that it means nothing to other tables, nor to those of the next
-/// start.
+/// It counts in-memory changes, so it is not comparable across table instances or restarts.
 package struct OutcomeVersion: Hashable, Sendable {
-  /// What was said, see `LiveTables.mark(of:)`.
-  let mark: UInt64
-  /// The number of the operation that last changed what the answers count for.
+  /// The checksum of the answers and debate messages, see `LiveTables.checksum(of:)`.
+  let checksum: UInt64
+  /// The number of the last operation that changed the answers' standing.
   let answers: Int
-  let grounds: OutcomeGrounds
-  /// The sum of the names of the agents whose answers the ledger refused.
+  let revisions: OutcomeRevisions
+  /// The sum of the IDs of the agents whose answers the ledger refused.
   var refused: UInt64 = 0
 }
 
-/// How often something changed that outcomes follow from beside what is said to their question.
-struct OutcomeGrounds: Hashable {
-  /// What is known of agents, or what was asked.
+/// Change counters for the inputs of an outcome other than its question's answers and debate.
+struct OutcomeRevisions: Hashable {
+  /// Changes to track records or question postings.
   var records = 0
-  /// Who may answer, and for which owner.
+  /// Changes to which agents may answer, or to their owners.
   var agents = 0
 }
 
 extension LiveTables {
-  /// The version of what readers see, also while an operation is at work.
-  func shownVersion(of question: UInt32) -> OutcomeVersion {
-    var grounds = work.earlier?.grounds ?? grounds
-    let terms = shownPosting(of: question)?.terms
-    // Of all other questions the standings of answers say it.
-    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { grounds.agents = 0 }
+  /// Returns the version visible to readers, even while an operation is in progress.
+  func visibleVersion(of question: UInt32) -> OutcomeVersion {
+    var visible = work.earlier?.revisions ?? revisions
+    let terms = visiblePosting(of: question)?.terms
+    // For other questions, the answers' standings already reflect changes to agents.
+    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { visible.agents = 0 }
     return OutcomeVersion(
-      mark: questions[Int(question)].mark, answers: shownSums(of: question).changed,
-      grounds: grounds)
+      checksum: questions[Int(question)].checksum, answers: visibleSums(of: question).version,
+      revisions: visible)
   }
 }

@@ -8,12 +8,11 @@ package import Wire
 ///
 /// ```
 /// part 0:  figures | the first agent of each further part | weights
-/// part n:  weights: those of 256 agents, in the order of their names
+/// part n:  weights: those of 256 agents, ordered by ID
 /// ```
 ///
-/// Numbers are in base 128. One that may be missing is 0 then, and else one more than it is.
+/// Numbers are base-128 varints. An optional is 0 when absent, and otherwise its value plus one.
 package struct StoredDecision: Sendable {
-  /// The number of agents per part.
   package static let agentsPerPart = 256
 
   /// The outcome.
@@ -23,7 +22,7 @@ package struct StoredDecision: Sendable {
   /// The weights in part 0.
   package let firstWeights: [AgentWeight]
 
-  /// The parts of a decision.
+  /// Encodes a decision into parts.
   package static func parts(of figures: OutcomeFigures, _ weights: [AgentWeight]) -> [[UInt8]] {
     let starts = Array(stride(from: 0, to: max(weights.count, 1), by: agentsPerPart))
     return starts.map { start in
@@ -54,7 +53,7 @@ package struct StoredDecision: Sendable {
     return try reader.weights()
   }
 
-  /// The parts that have the agents in a range.
+  /// Returns the parts that cover a range of agents.
   package func parts(after first: AgentID? = nil, through last: AgentID? = nil) -> ClosedRange<Int>
   {
     let lower = first.map { first in starts.count { $0 <= first } } ?? 0
@@ -93,34 +92,34 @@ extension WireWriter {
 
   fileprivate mutating func write(_ weight: AgentWeight) {
     write(weight.agent)
-    for said in [weight.answer, weight.lastWord] {
-      write(optional: said?.group)
-      guard let said else { continue }
-      let reasons = said.reasons
+    for vote in [weight.answer, weight.finalVote] {
+      write(optional: vote?.group)
+      guard let vote else { continue }
+      let reasons = vote.reasons
       for number in [reasons.resolvedAnswers, reasons.correct, reasons.independence] {
         writeVariable(UInt64(number))
       }
       writeVariable(UInt64(reasons.weight.raw))
-      write(optional: reasons.part)
-      write(optional: said.nearnessMillionths)
+      write(optional: reasons.share)
+      write(optional: vote.similarityMillionths)
     }
   }
 }
 
 private struct DecisionReader {
-  /// Copied wherever it is read from: a span of the property itself would lock the cursor, too.
-  private let all: [UInt8]
+  /// Copied to a local before each read: a span of the property would also borrow the cursor.
+  private let buffer: [UInt8]
   private var cursor = WireCursor()
 
-  init(_ bytes: [UInt8]) { all = bytes }
+  init(_ bytes: [UInt8]) { buffer = bytes }
 
   mutating func identifier<Kind>() throws(WireError) -> Identifier<Kind> {
-    let bytes = all
+    let bytes = buffer
     return try cursor.readIdentifier(bytes.span.bytes)
   }
 
   private mutating func number<Number: FixedWidthInteger>() throws(WireError) -> Number {
-    let bytes = all
+    let bytes = buffer
     return Number(try cursor.readVariable(bytes.span.bytes, limit: UInt64(Number.max)))
   }
 
@@ -132,7 +131,7 @@ private struct DecisionReader {
   mutating func list<Item>(
     _ item: (inout DecisionReader) throws(WireError) -> Item
   ) throws(WireError) -> [Item] {
-    // An item has a byte at least, so a wrong count ends with the bytes.
+    // Each item is at least one byte, so the input length bounds a corrupt count.
     var items: [Item] = []
     for _ in 0..<(try number() as Int) { items.append(try item(&self)) }
     return items
@@ -166,17 +165,17 @@ private struct DecisionReader {
   /// Reads the weights that a part ends with.
   mutating func weights() throws(WireError) -> [AgentWeight] {
     let weights = try list { reader throws(WireError) in
-      try AgentWeight(agent: reader.identifier(), answer: reader.said(), lastWord: reader.said())
+      try AgentWeight(agent: reader.identifier(), answer: reader.vote(), finalVote: reader.vote())
     }
-    try cursor.expectEnd(all.span.bytes)
+    try cursor.expectEnd(buffer.span.bytes)
     return weights
   }
 
-  private mutating func said() throws(WireError) -> AgentWeight.Said? {
+  private mutating func vote() throws(WireError) -> AgentWeight.Vote? {
     guard let group: Int = try optional() else { return nil }
     let reasons = try AnswerReasons(
       resolvedAnswers: number(), correct: number(), independence: number(),
-      weight: FixedPoint(raw: number()), part: optional())
-    return AgentWeight.Said(group: group, reasons: reasons, nearnessMillionths: try optional())
+      weight: FixedPoint(raw: number()), share: optional())
+    return AgentWeight.Vote(group: group, reasons: reasons, similarityMillionths: try optional())
   }
 }

@@ -2,7 +2,7 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Reads of records. O(writes that stand) unless said otherwise.
+/// Record queries. O(live writes) unless stated otherwise.
 extension LiveTables {
   /// A defined collection. O(1).
   package func collection(_ name: String) -> CollectionSummary? {
@@ -15,7 +15,7 @@ extension LiveTables {
       name: name, policy: defined.policy, agent: defined.agent, stamp: lanes.expand(defined.stamp))
   }
 
-  /// A record that was ever changed, by the policy of its collection; `nil` also while the
+  /// Returns a record under its collection's policy; `nil` if it was never changed or the
   /// collection is not defined.
   package func record(_ record: RecordID) -> RecordSummary? {
     guard let index = recordStore.recordIndexes[record],
@@ -29,7 +29,7 @@ extension LiveTables {
       }, total: entry.total, elements: entry.elements)
   }
 
-  /// What a change of an element supersedes: the additions that stand; empty when the element is
+  /// Returns an element's live additions, which a change to it supersedes; empty if the element is
   /// not in the set.
   package func additions(of element: String, in record: RecordID) -> [RecordDot] {
     guard let entry = recordStore.elements[record.key(of: element)] else { return [] }
@@ -39,7 +39,8 @@ extension LiveTables {
       })
   }
 
-  /// The change of a record that answers a request; of several, that with the smallest stamp. O(1).
+  /// Returns the change made for a request; among duplicates, the one with the smallest stamp.
+  /// O(1).
   package func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
     recordStore.requests[record.key(of: request)].map {
       RecordRequestSummary(fingerprint: $0.fingerprint, stamp: lanes.expand($0.stamp))
@@ -47,13 +48,12 @@ extension LiveTables {
   }
 }
 
-/// A collection as the live tables know it.
+/// A snapshot of a collection in the live tables.
 package struct CollectionSummary: Hashable, Sendable {
-  /// What it is called.
   package let name: String
-  /// What becomes of concurrent writes.
+  /// The merge policy for concurrent writes.
   package let policy: CollectionPolicy
-  /// Who defined it.
+  /// The agent that defined it.
   package let agent: AgentID
   /// The operation that defined it.
   package let stamp: OperationStamp
@@ -66,11 +66,10 @@ package struct CollectionSummary: Hashable, Sendable {
   }
 }
 
-/// A write that stands; what it wrote is in storage.
+/// A live (not superseded) write; its value is in storage.
 package struct RecordVersion: Hashable, Sendable {
-  /// The operation.
   package let stamp: OperationStamp
-  /// How much it matters.
+  /// The rank among concurrent writes.
   package let priority: UInt8
   /// Whether it deletes the record.
   package let isDelete: Bool
@@ -82,17 +81,16 @@ package struct RecordVersion: Hashable, Sendable {
   }
 }
 
-/// A record as the live tables know it.
+/// A snapshot of a record in the live tables.
 package struct RecordSummary: Hashable, Sendable {
-  /// The record.
   package let record: RecordID
   /// The policy of its collection.
   package let policy: CollectionPolicy
-  /// The writes that stand, in the order of their stamps.
+  /// The live writes, in stamp order.
   package let writes: [RecordVersion]
   /// The counter; `nil` when nothing was ever added.
   package let total: Int128?
-  /// How many elements the set has.
+  /// The number of elements in the set.
   package let elements: UInt32
 
   package init(
@@ -106,13 +104,13 @@ package struct RecordSummary: Hashable, Sendable {
     self.elements = elements
   }
 
-  /// The write that is shown: by priority and stamp, or by stamp alone; `nil` when none stands or
-  /// the policy knows no writes.
+  /// The winning write, by priority and stamp or by stamp alone; `nil` if no write is live or the
+  /// record is not a register.
   package var winner: RecordVersion? {
     switch policy {
     case .lastWriter, .siblings: writes.last
     case .priority:
-      // Of equal priorities the last, which has the greatest stamp.
+      // Ties go to the last write, which has the greatest stamp.
       writes.reduce(nil as RecordVersion?) { best, write in
         best.map { write.priority >= $0.priority ? write : $0 } ?? write
       }
@@ -120,18 +118,18 @@ package struct RecordSummary: Hashable, Sendable {
     }
   }
 
-  /// Whether several writes stand that did not see one another.
+  /// Whether several concurrent writes are live.
   package var isConflict: Bool { policy.isRegister && writes.count > 1 }
 
-  /// What a write that saw this state supersedes.
+  /// The causal context: the dots that a write based on this state supersedes.
   package var seen: [RecordDot] {
     RecordDot.seen(writes.map { RecordDot(lane: $0.stamp.lane, time: $0.stamp.time) })
   }
 }
 
 extension RecordDot {
-  /// Brings dots into the order of operations; when there are too many, the last of each lane stand
-  /// for all: a name supersedes what is earlier in its lane.
+  /// Sorts dots into the order that operations require. If there are too many, keeps the last of
+  /// each lane, since a dot supersedes everything earlier in its lane.
   static func seen(_ dots: [RecordDot]) -> [RecordDot] {
     let sorted = dots.sorted()
     guard sorted.count > OperationLimits.seenCount.upperBound else { return sorted }
@@ -140,10 +138,9 @@ extension RecordDot {
   }
 }
 
-/// The change that answers a client's request.
+/// The change made for a client's request.
 package struct RecordRequestSummary: Hashable, Sendable {
-  /// What the request asked for; see `RecordChange.fingerprint`.
+  /// The fingerprint of the requested change, see `RecordChange.fingerprint`.
   package let fingerprint: RecordRequestID
-  /// The operation.
   package let stamp: OperationStamp
 }

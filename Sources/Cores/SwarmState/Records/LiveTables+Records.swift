@@ -25,10 +25,10 @@ extension LiveTables {
   ) {
     guard recordStore.advance(to: compact) else { return }
     let index = recordStore.index(ofRecord: change.name)
-    let growth = note(change, in: index, stamp, compact, into: &rows)
+    let increment = deduplicate(change, in: index, stamp, compact, into: &rows)
     // No sum overflows: 2^63 additions of less than 2^53 stay below 2^117.
-    if growth != 0 {
-      recordStore.records[Int(index)].total = (recordStore.records[Int(index)].total ?? 0) + growth
+    if increment != 0 {
+      recordStore.records[Int(index)].total = (recordStore.records[Int(index)].total ?? 0) + increment
     }
     switch change.action {
     case .put(let value, let priority, let seen):
@@ -53,10 +53,10 @@ extension LiveTables {
     writeRow(of: change.name, at: index, into: &rows)
   }
 
-  /// Keeps the operation for its request if it has the smallest stamp, and gives what the counter
-  /// is to grow by: a request that was repeated at another node counts once. Another kind of change
-  /// under the same request can take an addition back.
-  private mutating func note(
+  /// Records the operation under its request ID if it has the smallest stamp, and returns the
+  /// counter's increment, so that a request retried at another node counts once. Another kind of
+  /// change with the same request ID can undo an increment.
+  private mutating func deduplicate(
     _ change: RecordChange, in index: UInt32, _ stamp: OperationStamp, _ compact: CompactStamp,
     into rows: inout [Row]
   ) -> Int128 {
@@ -78,7 +78,7 @@ extension LiveTables {
     return Int128(delta) - Int128(old?.delta ?? 0)
   }
 
-  /// Puts a write beside or above those that stand.
+  /// Adds a write that supersedes, or is concurrent with, the live writes.
   private mutating func write(
     _ write: WriteRow, _ seen: [RecordDot], _ stamp: CompactStamp, in index: UInt32,
     into rows: inout [Row]
@@ -86,15 +86,15 @@ extension LiveTables {
     var write = write
     write.seen.dots = seen.filter { $0.time.raw < stamp.time }
     for dot in write.seen.dots {
-      recordStore.records[Int(index)].clock.see(lane: lanes.index(of: dot.lane), time: dot.time.raw)
+      recordStore.records[Int(index)].clock.observe(lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
     recordStore.records[Int(index)].clock.add(
       LiveWrite(stamp: stamp, priority: write.priority, isDelete: write.kind == .delete),
       siblings: OperationLimits.siblingsPerLane)
-    keep(write.row, at: stamp, in: index, into: &rows)
+    retain(write.row, at: stamp, in: index, into: &rows)
   }
 
-  /// Adds or takes back an element.
+  /// Adds or removes a set element.
   private mutating func merge(
     _ element: String, _ seen: [RecordDot], adding: Bool, _ stamp: CompactStamp,
     in index: UInt32, into rows: inout [Row]
@@ -104,10 +104,10 @@ extension LiveTables {
     var entry = recordStore.elements[key] ?? ElementEntry()
     let wasPresent = entry.isPresent
     for dot in seen where dot.time.raw < stamp.time {
-      entry.clock.see(lane: lanes.index(of: dot.lane), time: dot.time.raw)
+      entry.clock.observe(lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
     if adding {
-      // The newest addition of a lane stands for its earlier ones.
+      // A lane's newest addition subsumes its earlier ones.
       entry.clock.add(LiveWrite(stamp: stamp, priority: 0, isDelete: false), siblings: 1)
     }
     switch (wasPresent, entry.isPresent) {
@@ -143,87 +143,86 @@ extension LiveTables {
   }
 
   private func encoded(_ clock: RecordClock) -> [UInt8] {
-    clock.encoded(name: { lanes.ids[Int($0)] }, precedes: { lanes.precedes($0, $1) })
+    clock.encoded(laneID: { lanes.ids[Int($0)] }, precedes: { lanes.precedes($0, $1) })
   }
 }
 
-/// The row of a write that is kept.
-struct KeptWrite {
+/// The stamp and row digest of a retained write.
+struct RetainedWrite {
   let stamp: CompactStamp
   let rowDigest: Digest
 }
 
-/// What a record keeps of its past, from rules 2 on: the rows of the writes that stand, and of the
+/// Record history. From protocol version 2, a record retains the rows of its live writes and of the
 /// `OperationLimits.supersededWrites` superseded ones with the greatest stamps.
 ///
-/// Superseded writes stay so, and of a set that only grows whatever leaves the greatest does not
-/// come back. So the rows that are left follow from the set of operations, whatever their order,
-/// and also when the node kept all of them until the rules rose.
+/// The set of superseded writes only grows, so a write that drops out of the newest never returns.
+/// The retained rows therefore depend only on the set of operations, not on their order, even if
+/// the node retained all rows until the upgrade.
 extension LiveTables {
-  /// The rules that let go of superseded writes.
-  private static var lettingGo: UInt16 { 2 }
-  /// Rows of one record that are let go of at once: more than one write can supersede, and few
-  /// enough for one step.
-  private static var letGoMax: Int { 512 }
+  /// The first protocol version that prunes superseded writes.
+  private static var pruningVersion: UInt16 { 2 }
+  /// The maximum number of a record's rows pruned at once: more than one write can supersede, and
+  /// few enough for one step.
+  private static var pruneBatchMax: Int { 512 }
 
-  /// Whether records may hold writes that the rules let go of: until then the rows are those of a
-  /// node that knows less.
-  package var hasExcessWrites: Bool { recordStore.recordsToThin > 0 }
+  /// Whether records may hold writes that await pruning. Until then, the rows are those of a
+  /// lagging node.
+  package var hasExcessWrites: Bool { recordStore.recordsToPrune > 0 }
 
-  /// Goes by other rules from the next operation on. Writes that they let go of leave with the next
-  /// write of their record, or with `thinOut`.
-  package mutating func adopt(rules: UInt16) {
-    precondition(rules >= self.rules, "rules \(rules) after \(self.rules)")
-    if self.rules < LiveTables.lettingGo, rules >= LiveTables.lettingGo {
-      recordStore.recordsToThin = recordStore.records.count
+  /// Switches protocol version from the next operation on. Excess writes are pruned by the next
+  /// write to their record, or by `pruneWrites`.
+  package mutating func adopt(protocolVersion: UInt16) {
+    precondition(protocolVersion >= self.protocolVersion, "rules \(protocolVersion) after \(self.protocolVersion)")
+    if self.protocolVersion < LiveTables.pruningVersion, protocolVersion >= LiveTables.pruningVersion {
+      recordStore.recordsToPrune = recordStore.records.count
     }
-    self.rules = rules
+    self.protocolVersion = protocolVersion
   }
 
-  /// Lets go of writes that were kept before the rules rose, as far as `effort` goes.
-  package mutating func thinOut(within effort: inout Int, into rows: inout [Row]) {
-    while recordStore.recordsToThin > 0, effort > 0 {
-      let index = UInt32(recordStore.recordsToThin - 1)
-      let count = letGo(of: index, into: &rows)
-      effort -= StepCost.review + count * StepCost.scoreRow
-      if count < LiveTables.letGoMax { recordStore.recordsToThin -= 1 }
+  /// Prunes writes retained from before the upgrade, within `budget`.
+  package mutating func pruneWrites(within budget: inout Int, into rows: inout [Row]) {
+    while recordStore.recordsToPrune > 0, budget > 0 {
+      let index = UInt32(recordStore.recordsToPrune - 1)
+      let count = pruneHistory(of: index, into: &rows)
+      budget -= StepCost.review + count * StepCost.scoreRow
+      if count < LiveTables.pruneBatchMax { recordStore.recordsToPrune -= 1 }
     }
   }
 
-  /// Keeps the row of a write, and lets go of what is too much with it.
-  mutating func keep(_ row: Row, at stamp: CompactStamp, in index: UInt32, into rows: inout [Row]) {
-    let write = KeptWrite(stamp: stamp, rowDigest: row.digest)
-    // Mostly the last: writes come in about the order of their stamps.
-    var place = recordStore.records[Int(index)].kept.count
-    while place > 0, lanes.precedes(stamp, recordStore.records[Int(index)].kept[place - 1].stamp) {
-      place -= 1
+  /// Retains the row of a write, and prunes any excess history.
+  mutating func retain(_ row: Row, at stamp: CompactStamp, in index: UInt32, into rows: inout [Row]) {
+    let write = RetainedWrite(stamp: stamp, rowDigest: row.digest)
+    // Search from the end: writes arrive roughly in stamp order.
+    var position = recordStore.records[Int(index)].retained.count
+    while position > 0, lanes.precedes(stamp, recordStore.records[Int(index)].retained[position - 1].stamp) {
+      position -= 1
     }
-    recordStore.records[Int(index)].kept.insert(write, at: place)
+    recordStore.records[Int(index)].retained.insert(write, at: position)
     rowHash.replace(nil, with: row.digest)
     rows.append(row)
-    if rules >= LiveTables.lettingGo { _ = letGo(of: index, into: &rows) }
+    if protocolVersion >= LiveTables.pruningVersion { _ = pruneHistory(of: index, into: &rows) }
   }
 
-  /// Removes the rows of superseded writes beyond those that are kept, the smallest stamps first;
-  /// gives how many.
-  private mutating func letGo(of index: UInt32, into rows: inout [Row]) -> Int {
+  /// Removes the rows of excess superseded writes, oldest first; returns their number.
+  private mutating func pruneHistory(of index: UInt32, into rows: inout [Row]) -> Int {
     let live = recordStore.records[Int(index)].clock.live
     let excess =
-      recordStore.records[Int(index)].kept.count - live.count - OperationLimits.supersededWrites
+      recordStore.records[Int(index)].retained.count - live.count - OperationLimits.supersededWrites
     guard excess > 0 else { return 0 }
-    var gone: [KeptWrite] = []
-    recordStore.records[Int(index)].kept.removeAll { write in
-      guard gone.count < min(excess, LiveTables.letGoMax),
+    var pruned: [RetainedWrite] = []
+    recordStore.records[Int(index)].retained.removeAll { write in
+      guard pruned.count < min(excess, LiveTables.pruneBatchMax),
         !live.contains(where: { $0.stamp == write.stamp })
       else { return false }
-      gone.append(write)
+      pruned.append(write)
       return true
     }
     let record = recordStore.records[Int(index)].record
-    for write in gone {
+    for write in pruned {
       rowHash.remove(write.rowDigest)
       rows.append(WriteRow(record: record, stamp: lanes.expand(write.stamp)).removal)
     }
-    return gone.count
+    return pruned.count
   }
 }

@@ -3,52 +3,54 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// A write of a record that nothing supersedes; what it wrote is in storage.
+/// A write to a record that nothing supersedes; its value is in storage.
 struct LiveWrite {
   let stamp: CompactStamp
   let priority: UInt8
   let isDelete: Bool
 }
 
-/// Which writes of one record, or additions of one element, stand and which are superseded.
+/// The causal clock that tracks which writes of a record, or additions of an element, are live.
 ///
 /// A multi-value register after Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and
 /// accurate causality tracking for eventually consistent stores" (2014): causality is a timestamp
-/// per lane, since a lane's operations have rising times, and each standing write keeps its own
-/// dot, so that two clients of one node can be concurrent too. The set of operations alone decides,
-/// whatever their order of arrival, and also when a lying node names what arrives later or never:
+/// per lane, since a lane's operations have increasing times, and each live write keeps its own
+/// dot, so that two clients of one node can be concurrent too. The state depends only on the set of
+/// operations, not on their arrival order, even if a Byzantine node references writes that arrive
+/// later or never:
 ///
-/// - **R1** A name counts if its time is below that of the operation that gives it. So nobody can
-///   supersede what is yet to be written.
-/// - **R2** A write is superseded if a counted name of its lane has its time or a later one. A node
-///   that holds a write holds all earlier ones of the lane, so whoever saw one saw the others.
-/// - **R3** It also is if its lane wrote `siblings` later ones to the record.
-/// - **R4** It also is if its time is at most the *floor*. A lane's last time is that of its last
-///   write or counted name; the floor is the last time of the lane that comes after the
-///   `OperationLimits.recordLanes` lanes with the greatest ones, or zero. What lies at or below the
-///   floor is forgotten, which bounds the clock.
+/// - **R1** A context dot counts if its time is below that of the operation that carries it, so
+///   future writes cannot be superseded.
+/// - **R2** A write is superseded if a counted dot of its lane has its time or a later one. A node
+///   that holds a write holds all earlier ones of the lane, so a client that saw one saw the
+///   others.
+/// - **R3** It is also superseded if its lane wrote `siblings` later ones to the record.
+/// - **R4** It is also superseded if its time is at most the *floor*. A lane's last time is that of
+///   its last write or counted dot; the floor is the last time of the lane that comes after the
+///   `OperationLimits.recordLanes` lanes with the greatest ones, or zero. Entries at or below the
+///   floor are dropped, which bounds the clock.
 ///
-/// All four only ever grow with the set of operations: what is superseded once stays so, which is
-/// why superseded writes need not be kept.
+/// All four rules are monotonic in the set of operations: a superseded write stays superseded, so
+/// it need not be kept.
 struct RecordClock {
-  /// How far a lane's writes are superseded.
+  /// The time up to which a lane's writes are superseded.
   struct Seen {
     let lane: UInt32
     var time: UInt64
   }
 
-  /// The times at or below which nothing stands (R4).
+  /// The time at or below which every write is superseded (R4).
   private(set) var floor: UInt64 = 0
-  /// Per lane the greatest counted name above the floor, in no order.
+  /// The greatest counted dot above the floor for each lane, unordered.
   private(set) var seen: [Seen] = []
-  /// What stands, in no order.
+  /// The live writes, unordered.
   private(set) var live: [LiveWrite] = []
 
-  /// The time of the last of several writes that stand; 0 when there are not several.
+  /// The time of the latest live write if there are several; otherwise 0.
   var conflict: UInt64 { live.count > 1 ? live.reduce(0) { max($0, $1.stamp.time) } : 0 }
 
   /// Supersedes the writes of a lane up to a time (R2).
-  mutating func see(lane: UInt32, time: UInt64) {
+  mutating func observe(lane: UInt32, time: UInt64) {
     guard time > floor else { return }
     if let index = seen.firstIndex(where: { $0.lane == lane }) {
       guard time > seen[index].time else { return }
@@ -60,7 +62,7 @@ struct RecordClock {
     trim()
   }
 
-  /// Takes a write; only the last `siblings` of its lane stand (R3).
+  /// Adds a write; only the last `siblings` writes of its lane stay live (R3).
   mutating func add(_ write: LiveWrite, siblings: Int) {
     let stamp = write.stamp
     guard stamp.time > floor else { return }
@@ -75,7 +77,7 @@ struct RecordClock {
     trim()
   }
 
-  /// The order of stamps of one lane.
+  /// Compares two stamps of the same lane.
   private static func isOlder(_ left: CompactStamp, _ right: CompactStamp) -> Bool {
     (left.time, left.number, left.index) < (right.time, right.number, right.index)
   }
@@ -100,28 +102,28 @@ struct RecordClock {
 
 // MARK: - The stored form
 
-/// The stored form: floor, then the lanes in ascending order of their names.
+/// The stored form: floor, then the lanes in ascending ID order.
 ///
 /// ```
 /// floor var | count var | (lane 32 | time 8)... | count var | write...
 /// write: lane 32 | time 8 | number var | index var | priority, 128 added for a deletion
 /// ```
 extension RecordClock {
-  /// Encodes the clock; one set of operations has one form. `name` and `precedes` read the dense
-  /// indices of lanes.
-  func encoded(name: (UInt32) -> LaneID, precedes: (CompactStamp, CompactStamp) -> Bool) -> [UInt8]
+  /// Encodes the clock canonically: one set of operations has one encoding. `laneID` and `precedes`
+  /// resolve dense lane indices.
+  func encoded(laneID: (UInt32) -> LaneID, precedes: (CompactStamp, CompactStamp) -> Bool) -> [UInt8]
   {
     var writer = WireWriter(capacity: 16 + seen.count * 40 + live.count * 48)
     writer.writeVariable(floor)
     writer.writeVariable(UInt64(seen.count))
-    let dots = seen.map { RecordDot(lane: name($0.lane), time: HybridTime(raw: $0.time)) }
+    let dots = seen.map { RecordDot(lane: laneID($0.lane), time: HybridTime(raw: $0.time)) }
     for dot in dots.sorted() {
       writer.write(dot.lane.digest)
       writer.write(dot.time.raw)
     }
     writer.writeVariable(UInt64(live.count))
     for write in live.sorted(by: { precedes($0.stamp, $1.stamp) }) {
-      writer.write(name(write.stamp.lane).digest)
+      writer.write(laneID(write.stamp.lane).digest)
       writer.write(write.stamp.time)
       writer.writeVariable(write.stamp.number)
       writer.writeVariable(UInt64(write.stamp.index))
@@ -130,7 +132,7 @@ extension RecordClock {
     return writer.bytes
   }
 
-  /// Reads the stored form, refusing what no clock has. `index` makes dense indices of lanes.
+  /// Decodes a stored clock and rejects invalid ones. `index` maps a lane to its dense index.
   init(decoding bytes: [UInt8], siblings: Int, index: (LaneID) -> UInt32) throws(WireError) {
     var cursor = WireCursor()
     let span = bytes.span.bytes
@@ -151,14 +153,14 @@ extension RecordClock {
       let lane = index(LaneID(digest: try cursor.readDigest(span)))
       let time = try cursor.readUInt64(span)
       let number = try cursor.readVariable(span)
-      let place = try cursor.readVariable(span, limit: UInt64(UInt32.max))
+      let operationIndex = try cursor.readVariable(span, limit: UInt64(UInt32.max))
       let flags = try cursor.readUInt8(span)
       guard UInt64(flags & 127) <= OperationLimits.priority.upperBound else { throw .overLimit }
       let known = seen.first { $0.lane == lane }?.time ?? floor
       guard time > known else { throw .invalid("a superseded write stands") }
       live.append(
         LiveWrite(
-          stamp: CompactStamp(time: time, number: number, lane: lane, index: UInt32(place)),
+          stamp: CompactStamp(time: time, number: number, lane: lane, index: UInt32(operationIndex)),
           priority: flags & 127, isDelete: flags & 128 != 0))
     }
     try cursor.expectEnd(span)

@@ -6,18 +6,18 @@ internal import Records
 struct RecordStore {
   var collections = ChunkedList<CollectionEntry>()
   var records = ChunkedList<RecordEntry>()
-  // For lookup alone.
+  // Used only for lookup.
   private(set) var collectionIndexes = ShardedDictionary<String, UInt32>()
   private(set) var recordIndexes = ShardedDictionary<RecordID, UInt32>()
   var elements = ShardedDictionary<Identifier<ElementKind>, ElementEntry>()
   var requests = ShardedDictionary<RecordRequestID, RequestEntry>()
   var definedCollections = 0
-  /// How many of the first records may have more writes than the rules keep.
-  var recordsToThin = 0
-  /// By the index of a lane, the position of its last change.
+  /// The number of leading records that may hold more writes than the protocol version retains.
+  var recordsToPrune = 0
+  /// The position of each lane's last change, by lane index.
   private var lastChanges: [(number: UInt64, index: UInt32)] = []
 
-  /// Whether the operation is the next of its lane's changes (I8); an earlier one was applied.
+  /// Advances the lane's position (I8); returns false if the change was already applied.
   mutating func advance(to stamp: CompactStamp) -> Bool {
     while lastChanges.count <= stamp.lane { lastChanges.append((0, 0)) }
     let last = lastChanges[Int(stamp.lane)]
@@ -26,7 +26,7 @@ struct RecordStore {
     return true
   }
 
-  /// The index of a collection, as a placeholder when it is new.
+  /// Returns the index of a collection, adding a placeholder if it is unknown.
   mutating func index(ofCollection name: String) -> UInt32 {
     if let index = collectionIndexes[name] { return index }
     let index = UInt32(collections.count)
@@ -35,7 +35,7 @@ struct RecordStore {
     return index
   }
 
-  /// The index of a record, as an empty one when it is new.
+  /// Returns the index of a record, adding an empty one if it is unknown.
   mutating func index(ofRecord name: RecordName) -> UInt32 {
     let record = name.record
     if let index = recordIndexes[record] { return index }
@@ -60,38 +60,38 @@ struct CollectionEntry {
   }
 }
 
-/// A record without its texts.
+/// A record without its values.
 ///
-/// It holds what changes of every kind lead to, because the collection's policy may yet be another
-/// one: the policy only chooses what is shown.
+/// It holds the state for every kind of change, because the collection's policy may still change:
+/// the policy only selects what is shown.
 struct RecordEntry {
   let record: RecordID
   let collection: UInt32
-  /// The writes that stand.
+  /// The live writes.
   var clock = RecordClock()
-  /// Those whose rows are kept, in the order of their stamps; all that stand are among them.
-  var kept: [KeptWrite] = []
+  /// The writes whose rows are retained, in stamp order, including all live writes.
+  var retained: [RetainedWrite] = []
   /// The sum of all additions; `nil` when there was none.
   var total: Int128?
-  /// How many elements are present.
+  /// The number of elements present.
   var elements: UInt32 = 0
-  /// The digest of the row; `nil` before the first.
+  /// The digest of the row; `nil` until it is first written.
   var rowDigest: Digest?
 }
 
 /// An element of a set without its text.
 struct ElementEntry {
-  /// The additions that stand: one is enough.
+  /// The live additions; the element is present if there is any.
   var clock = RecordClock()
   var rowDigest: Digest?
 
   var isPresent: Bool { !clock.live.isEmpty }
 }
 
-/// The operation with the smallest stamp among those that answer one request.
+/// The operation with the smallest stamp for one request ID.
 struct RequestEntry {
   var fingerprint: RecordRequestID
-  /// What it adds to the record's counter; 0 for changes of other kinds.
+  /// The counter increment; 0 for other kinds of change.
   var delta: Int64
   var stamp: CompactStamp
   var rowDigest: Digest

@@ -7,19 +7,19 @@ internal import Records
 
 enum ChoiceListKind: Sendable {}
 
-/// The name of a list of choices to questions of one category.
+/// The ID of a choice list within a question category.
 typealias ChoiceListID = Identifier<ChoiceListKind>
 
 extension ChoiceListID {
-  /// The name of a list by its exact texts, which needs no answer format.
+  /// Derives the ID from the exact choice texts, which needs no answer format.
   init(spelled choices: [String], of topic: QuestionCategory) {
     self.init(
       truncating: Blake2b.hash([topic.rawValue] + choices.joined(separator: "\n").utf8, .choiceList)
     )
   }
 
-  /// The name of a list by what its choices say, in their order; `nil` when such lists have no
-  /// tables.
+  /// Derives the ID from the choices' canonical keys, in order; `nil` if lists of this length have
+  /// no confusion matrices.
   init?(_ choices: [AnswerKey], of topic: QuestionCategory) {
     guard ConfusionTables.choices.contains(choices.count) else { return nil }
     var bytes = [topic.rawValue]
@@ -29,80 +29,80 @@ extension ChoiceListID {
   }
 }
 
-/// What the true answer of a question says about all answers to it.
-struct Lesson: Equatable {
+/// The parameters with which a question's ground truth updates the accuracy statistics.
+struct AccuracyUpdate: Equatable {
   let topic: QuestionCategory
-  /// The list of choices whose tables it fills; `nil` when there are none for the question.
+  /// The choice list whose confusion matrices it updates; `nil` if the question has none.
   let list: ChoiceListID?
-  /// The place of the true answer in that list.
+  /// The index of the ground truth in that list.
   let truth: UInt8
   /// Whether the question has a policy, so that errors count in `AccuracyStatistics.errors`, too.
-  let keepsErrors: Bool
-  /// The true answer, if it is a number that is estimated.
+  let tracksErrors: Bool
+  /// The ground truth, if the question estimates a number.
   let number: RoundedNumber?
 }
 
-/// What one answer has taught about its agent.
-struct TaughtAnswer: Equatable {
-  let lesson: Lesson
+/// One answer's contribution to its agent's accuracy statistics.
+struct AccuracySample: Equatable {
+  let update: AccuracyUpdate
   let key: AnswerKey
-  let isRight: Bool
+  let isCorrect: Bool
 
-  /// Adds what it shows of the agent's errors, or takes it back with −1 for `times`.
+  /// Adds the sample to the agent's error record, or removes it if `times` is −1.
   func count(in errors: inout ErrorRecord, question: QuestionID, times: Int64) {
-    guard lesson.keepsErrors else { return }
-    if !isRight {
+    guard update.tracksErrors else { return }
+    if !isCorrect {
       errors.count(error: ErrorSketch.hash(question: question.high, answer: key.high), times: times)
     }
-    guard let truth = lesson.number, let number = key.number else { return }
-    errors.count(relativeError: isRight ? 0 : number.relativeError(from: truth), times: times)
+    guard let truth = update.number, let number = key.number else { return }
+    errors.count(relativeError: isCorrect ? 0 : number.relativeError(from: truth), times: times)
   }
 }
 
 extension AnswerStanding {
-  /// What an answer that stands so has taught, if it did.
-  func taught(_ key: AnswerKey, under lesson: Lesson?) -> TaughtAnswer? {
-    guard let lesson, contains(.resolved) else { return nil }
-    return TaughtAnswer(lesson: lesson, key: key, isRight: contains(.correct))
+  /// Returns the sample that an answer with this standing contributes, if any.
+  func sample(_ key: AnswerKey, under update: AccuracyUpdate?) -> AccuracySample? {
+    guard let update, contains(.resolved) else { return nil }
+    return AccuracySample(update: update, key: key, isCorrect: contains(.correct))
   }
 }
 
-/// What declared truths have taught, for `DecisionCore` to decide by: of each agent in each topic a
-/// record, and for lists of choices that recur what agents say when something else is true.
+/// The statistics that `DecisionCore` learns from ground truth: a track record per agent and topic,
+/// and confusion matrices for recurring choice lists.
 ///
-/// All of it are sums over answers, each of which can be taken back, so it is a function of the set
-/// of operations. It shares what it holds with its copies, which readers keep.
+/// All are reversible sums over answers, so they are a function of the set of operations. Readers
+/// keep copies, which share storage.
 struct AccuracyStatistics: Sendable {
-  /// The record of an agent in a topic.
+  /// The track record of an agent in a topic.
   struct TopicRecord {
     var record = AgentRecord()
     var rowDigest: Digest?
     var isDirty = false
   }
 
-  /// The errors of an agent in a topic, of questions with a policy.
+  /// The errors of an agent in a topic, on questions with a policy.
   struct TopicErrors {
     var record = ErrorRecord()
     var rowDigest: Digest?
     var isDirty = false
   }
 
-  /// What one agent says to the questions with a list.
+  /// One agent's confusion matrix for a choice list.
   struct ChoiceTable {
-    /// How often it said each choice, row by row of what was true.
+    /// The answer counts per choice, with one row per ground truth.
     var cells: [UInt32]
     var rowDigest: Digest?
     var isDirty = false
   }
 
-  /// A list of choices of which a truth was declared.
+  /// A choice list that has ground truth.
   struct ChoiceList {
     let list: ChoiceListID
     let topic: QuestionCategory
     let choices: [AnswerKey]
-    /// How often each choice was true.
+    /// The number of times that each choice was the ground truth.
     var truths: [UInt32]
-    /// The sum of all tables.
+    /// The sum of all agents' matrices.
     var common: [UInt32]
     var tables = ChunkedMap<UInt32, ChoiceTable>()
     var rowDigest: Digest?
@@ -117,25 +117,25 @@ struct AccuracyStatistics: Sendable {
     }
   }
 
-  /// By `place(of:in:)`.
+  /// Keyed by `key(of:in:)`.
   var records = ChunkedMap<UInt32, TopicRecord>()
   var errors = ChunkedMap<UInt32, TopicErrors>()
   var lists = ChunkedList<ChoiceList>()
 
-  /// Where the record of an agent in a topic stands.
-  static func place(of agent: UInt32, in topic: QuestionCategory) -> UInt32 {
+  /// Returns the map key for an agent and a topic.
+  static func key(of agent: UInt32, in topic: QuestionCategory) -> UInt32 {
     agent * 4 + UInt32(topic.rawValue - 1)
   }
 
-  /// The record of an agent in a topic; an empty one when nothing is known of it.
+  /// Returns the track record of an agent in a topic; empty if it has none.
   func record(of agent: UInt32, in topic: QuestionCategory) -> AgentRecord {
-    let place = records.search(AccuracyStatistics.place(of: agent, in: topic))
-    return place.isFound ? records[place].record : AgentRecord()
+    let position = records.search(AccuracyStatistics.key(of: agent, in: topic))
+    return position.isFound ? records[position].record : AgentRecord()
   }
 }
 
-/// Something that was taught and whose row is to be written.
-enum ChangedLesson {
+/// A changed statistic whose row needs to be written.
+enum DirtyStatistic {
   case record(UInt32)
   case errors(UInt32)
   case list(UInt32)

@@ -23,44 +23,44 @@ final class Judgement: Sendable {
     }
   }
 
-  /// What an answer that is not sealed contributes, by an agent that may answer; `isEarly` says
-  /// whether it precedes the resolution.
+  /// Returns the standing of a plain or revealed answer from an agent that may answer. `isEarly`
+  /// returns whether the answer precedes the resolution.
   func standing(
     of key: AnswerKey, _ text: @autoclosure () -> TextFeatures?, _ words: AnswerWords?,
     at milliseconds: UInt64,
-    openedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool
+    revealedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool
   ) -> AnswerStanding {
-    guard posted.asks(agent), posted.offers(key), key != .abstention else { return [] }
-    if openedAfter > 0 {
+    guard posted.admits(agent), posted.offers(key), key != .abstention else { return [] }
+    if revealedAfter > 0 {
       guard posted.terms?.mode == .bft else { return [] }
-      let opened = milliseconds + (openedAfter & ~AnswerEntry.recovered)
-      if let resolution, opened >= resolution.stamp.time >> 16 { return [] }
+      let revealedAt = milliseconds + (revealedAfter & ~AnswerEntry.recovered)
+      if let resolution, revealedAt >= resolution.stamp.time >> 16 { return [] }
     }
     let refusal = QuestionLifecycle.refusal(
       ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
     guard let resolution, resolution.resolver != agent else { return .counted }
-    let isRight =
+    let isCorrect =
       key == resolution.key || texts?.truth.accepts(key, features: text(), words: words) == true
-    return isRight ? [.counted, .resolved, .correct] : [.counted, .resolved]
+    return isCorrect ? [.counted, .resolved, .correct] : [.counted, .resolved]
   }
 
-  /// The same of an answer that was read from storage; `end` is the stamp of the resolution.
+  /// Returns the standing of a stored answer; `end` is the stamp of the resolution.
   func standing(
     of answer: StoredAnswer, by agent: UInt32, before end: OperationStamp?
   ) -> AnswerStanding {
-    if answer.isSealed { return [] }
+    if answer.isUnrevealed { return [] }
     let time = answer.stamp.time.milliseconds
     return standing(
-      of: answer.key, answer.text, answer.words, at: time, openedAfter: answer.openedAfter,
+      of: answer.key, answer.text, answer.words, at: time, revealedAfter: answer.revealedAfter,
       by: agent
     ) { _ in end.map { answer.stamp < $0 } ?? true }
   }
 }
 
 extension LiveTables {
-  /// What the answers to a question are judged by now; `nil` when it is not posted.
+  /// Returns the current criteria for a question's answers; `nil` if it is not posted.
   func judgement(of question: UInt32) -> Judgement? {
     guard let posted = questions[Int(question)].posted else { return nil }
     let effective = questions[Int(question)].effective
@@ -73,35 +73,35 @@ extension LiveTables {
   @inline(__always) func standing(
     of answer: AnswerEntry, by agent: UInt32, under judgement: Judgement?
   ) -> AnswerStanding {
-    guard let judgement, !answer.isSealed, agents[Int(agent)].may(.answer) else { return [] }
+    guard let judgement, !answer.isCommitment, agents[Int(agent)].may(.answer) else { return [] }
     return judgement.standing(
       of: answer.key, judgement.texts?.answers[answer.key], answer.words,
       at: answer.stamp.time >> 16,
-      openedAfter: answer.openedAfter, by: agent
+      revealedAfter: answer.revealedAfter, by: agent
     ) { lanes.precedes(answer.stamp, $0) }
   }
 
-  /// What the answers to a question are judged by as readers see it, also while an operation is at
-  /// work: by this the sums were made.
-  func shownJudgement(of question: UInt32) -> Judgement? {
-    guard let posted = shownPosting(of: question) else { return nil }
-    let effective = shownSums(of: question).effective
+  /// Returns the criteria visible to readers, even while an operation is in progress. The visible
+  /// sums were computed with them.
+  func visibleJudgement(of question: UInt32) -> Judgement? {
+    guard let posted = visiblePosting(of: question) else { return nil }
+    let effective = visibleSums(of: question).effective
     return Judgement(
-      posted, askerMayAsk: shownMay(posted.asker, .ask),
-      resolution: effective == noIndex ? nil : shownResolution(effective), texts: texts[question])
+      posted, askerMayAsk: hasVisibleCapability(posted.asker, .ask),
+      resolution: effective == noIndex ? nil : visibleResolution(effective), texts: texts[question])
   }
 
-  /// What an answer that was read from storage contributes as readers see it.
-  func shownStanding(
+  /// Returns the standing of a stored answer as readers see it.
+  func visibleStanding(
     of answer: StoredAnswer, by agent: UInt32, under judgement: Judgement?
   ) -> AnswerStanding {
-    guard let judgement, shownMay(agent, .answer) else { return [] }
+    guard let judgement, hasVisibleCapability(agent, .answer) else { return [] }
     return judgement.standing(
       of: answer, by: agent, before: judgement.resolution.map { lanes.expand($0.stamp) })
   }
 
-  /// Whether readers see that an agent may do something.
-  func shownMay(_ agent: UInt32, _ capability: Capabilities) -> Bool {
-    shownRegistration(of: agent)?.capabilities.contains(capability) ?? false
+  /// Whether an agent has a capability in the state that readers see.
+  func hasVisibleCapability(_ agent: UInt32, _ capability: Capabilities) -> Bool {
+    visibleRegistration(of: agent)?.capabilities.contains(capability) ?? false
   }
 }

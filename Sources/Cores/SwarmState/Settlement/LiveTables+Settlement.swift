@@ -2,119 +2,120 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// Settlement: what the facts together mean for answers and scores (I2 to I5).
+/// Settlement: derives the standing of answers and the scores from the facts (I2 to I5).
 ///
-/// Each answer remembers what it contributes, so a change of any fact takes the old contribution
-/// away and adds the new one, and sums never have to be rebuilt.
+/// Each answer records its contribution, so a changed fact subtracts the old contribution and adds
+/// the new one, and sums never have to be rebuilt.
 extension LiveTables {
-  /// Leaves to do what depends on capabilities of an agent that changed.
-  mutating func considerDependents(of agent: UInt32, _ changed: Capabilities) {
+  /// Queues the updates that depend on an agent's changed capabilities.
+  mutating func scheduleDependents(of agent: UInt32, _ changed: Capabilities) {
     let entry = agents[Int(agent)]
-    // The last one first: questions at rest are reviewed once, when the others have had their say.
+    // Pushed first to run last, so that evicted questions are reviewed once, after the other
+    // updates.
     if changed.contains(.answer), entry.answerCount > 0 {
-      work.updates.append(.answersOfAgent(agent, from: 0, awake: 0))
+      work.updates.append(.answersOfAgent(agent, from: 0, resident: 0))
     }
     guard entry.hasQuestions, !changed.isDisjoint(with: [.ask, .resolve]) else { return }
     work.updates.append(.questionsOfAgent(agent, changed, from: 0))
     if hasUnloaded { work.updates.append(.loadQuestions(of: agent)) }
   }
 
-  /// Leaves to review every answer to a question.
-  mutating func considerAnswers(to question: UInt32) {
+  /// Queues a review of every answer to a question.
+  mutating func scheduleReview(of question: UInt32) {
     if questions[Int(question)].answerCount > 0 {
       work.updates.append(.answersToQuestion(question, from: 0))
     } else {
-      endLesson(of: question, with: judgement(of: question)?.lesson)
+      finishAccuracyUpdate(of: question, with: judgement(of: question)?.accuracyUpdate)
     }
   }
 
-  /// Does what follows from the operation at work, as far as `effort` goes.
-  mutating func review(within effort: inout Int) {
-    while loading.needed == nil, !work.mayPause(effort), let consequence = work.updates.popLast() {
-      switch consequence {
+  /// Runs the current operation's deferred updates, within `budget`.
+  mutating func review(within budget: inout Int) {
+    while loading.needed == nil, !work.mayPause(budget), let update = work.updates.popLast() {
+      switch update {
       case .loadQuestions(let agent): loading.needed = .questions(of: agents[Int(agent)].agent)
       case .questionsOfAgent(let agent, let changed, let question):
         guard question < questions.count else { continue }
         work.updates.append(.questionsOfAgent(agent, changed, from: question + 1))
         let isElected = changed.contains(.resolve) && electResolution(of: question)
         if isElected || changed.contains(.ask) && questions[Int(question)].posted?.asker == agent {
-          considerAnswers(to: question)
+          scheduleReview(of: question)
         }
-        effort -= StepCost.review
-      case .answersOfAgent(let agent, let first, let awake):
-        review(answersOfAgent: agent, from: first, awake, within: &effort)
+        budget -= StepCost.review
+      case .answersOfAgent(let agent, let first, let resident):
+        review(answersOfAgent: agent, from: first, resident, within: &budget)
       case .answersToQuestion(let question, let first):
-        if questions[Int(question)].isAwake {
-          review(answersToQuestion: question, from: first, within: &effort)
+        if questions[Int(question)].isResident {
+          review(answersToQuestion: question, from: first, within: &budget)
         } else {
-          wakeToReview(question)
+          loadForReview(question)
         }
       }
     }
   }
 
-  /// Does all that follows from the operation at work.
+  /// Runs all of the current operation's deferred updates.
   mutating func reviewAll() {
-    var effort = Int.max
-    review(within: &effort)
+    var budget = Int.max
+    review(within: &budget)
   }
 
-  /// Reviews the answers of an agent as far as `effort` goes: those in memory, of which `awake` are
-  /// to questions at rest, then those that sleep.
+  /// Reviews an agent's answers within `budget`: first those in memory, then those in storage.
+  /// `resident` counts the in-memory answers to evicted questions.
   private mutating func review(
-    answersOfAgent agent: UInt32, from first: UInt32, _ awake: UInt32, within effort: inout Int
+    answersOfAgent agent: UInt32, from first: UInt32, _ resident: UInt32, within budget: inout Int
   ) {
-    var awake = awake
+    var resident = resident
     for question in first..<UInt32(questions.count) {
-      guard !work.mayPause(effort) else {
-        work.updates.append(.answersOfAgent(agent, from: question, awake: awake))
+      guard !work.mayPause(budget) else {
+        work.updates.append(.answersOfAgent(agent, from: question, resident: resident))
         return
       }
-      // Most questions sleep, which is seen at once.
-      if question.isMultiple(of: 64) { effort -= StepCost.review }
-      let place = questions[Int(question)].answers.search(agent)
-      guard place.isFound else { continue }
-      if questions[Int(question)].isEvicted { awake += 1 }
-      keepEarlier(question: question)
+      // Most questions are evicted, and cheap to skip.
+      if question.isMultiple(of: 64) { budget -= StepCost.review }
+      let position = questions[Int(question)].answers.search(agent)
+      guard position.isFound else { continue }
+      if questions[Int(question)].isEvicted { resident += 1 }
+      preserveEarlier(question: question)
       review(
-        at: place, by: agent, to: question, under: judgement(of: question),
-        questions[Int(question)].lesson)
-      effort -= StepCost.review
+        at: position, by: agent, to: question, under: judgement(of: question),
+        questions[Int(question)].accuracyUpdate)
+      budget -= StepCost.review
     }
-    loading.evictedCount = agents[Int(agent)].atRest.answers - awake
-    if loading.evictedCount > 0 { loading.needed = .by(agents[Int(agent)].agent) }
+    loading.evictedCount = agents[Int(agent)].evicted.answers - resident
+    if loading.evictedCount > 0 { loading.needed = .answeredBy(agents[Int(agent)].agent) }
   }
 
-  /// Reviews the answers to a question as far as `effort` goes.
+  /// Reviews the answers to a question, within `budget`.
   private mutating func review(
-    answersToQuestion question: UInt32, from first: UInt32, within effort: inout Int
+    answersToQuestion question: UInt32, from first: UInt32, within budget: inout Int
   ) {
     let judgement = judgement(of: question)
-    let lesson = judgement?.lesson
-    keepEarlier(question: question)
+    let update = judgement?.accuracyUpdate
+    preserveEarlier(question: question)
     var next = questions[Int(question)].answers.position(from: first)
-    while let place = next {
-      let agent = questions[Int(question)].answers.key(at: place)
-      guard !work.mayPause(effort) else {
+    while let position = next {
+      let agent = questions[Int(question)].answers.key(at: position)
+      guard !work.mayPause(budget) else {
         work.updates.append(.answersToQuestion(question, from: agent))
         return
       }
-      review(at: place, by: agent, to: question, under: judgement, lesson)
-      next = questions[Int(question)].answers.position(after: place)
-      effort -= StepCost.review
+      review(at: position, by: agent, to: question, under: judgement, update)
+      next = questions[Int(question)].answers.position(after: position)
+      budget -= StepCost.review
     }
-    endLesson(of: question, with: lesson)
+    finishAccuracyUpdate(of: question, with: update)
     endReview(of: question)
   }
 
-  /// Finds the effective resolution of a question (I2); says whether it is another than before.
+  /// Selects the effective resolution of a question (I2); returns whether it changed.
   @discardableResult
   mutating func electResolution(of question: UInt32) -> Bool {
     let best = bestResolution(of: question) { [agents] in agents[Int($0)].may(.resolve) }
     guard questions[Int(question)].effective != best else { return false }
-    keepEarlier(question: question)
+    preserveEarlier(question: question)
     questions[Int(question)].effective = best
-    if questions[Int(question)].restsAfter != nil { scheduleRest(of: question) }
+    if questions[Int(question)].evictAfter != nil { scheduleEviction(of: question) }
     return true
   }
 
@@ -134,46 +135,46 @@ extension LiveTables {
     return best
   }
 
-  /// Replaces an answer's contribution by what the facts now say.
+  /// Recomputes an answer's contribution from the current facts.
   private mutating func review(
-    at place: ChunkedMap<UInt32, AnswerEntry>.Position, by agent: UInt32, to question: UInt32,
-    under judgement: Judgement?, _ lesson: Lesson?
+    at position: ChunkedMap<UInt32, AnswerEntry>.Position, by agent: UInt32, to question: UInt32,
+    under judgement: Judgement?, _ update: AccuracyUpdate?
   ) {
-    let answer = questions[Int(question)].answers[place]
+    let answer = questions[Int(question)].answers[position]
     let new = standing(of: answer, by: agent, under: judgement)
-    teach(
-      new.taught(answer.key, under: lesson),
-      insteadOf: answer.standing.taught(answer.key, under: questions[Int(question)].lesson),
+    recordSample(
+      new.sample(answer.key, under: update),
+      replacing: answer.standing.sample(answer.key, under: questions[Int(question)].accuracyUpdate),
       by: agent, to: question)
     if answer.standing == new { return }
-    questions[Int(question)].answers[place].standing = new
-    questions[Int(question)].changed = totals.appliedOperations
+    questions[Int(question)].answers[position].standing = new
+    questions[Int(question)].version = totals.appliedOperations
     settle(by: agent, to: question, from: answer.standing, to: new)
   }
 
-  /// Takes what an answer contributed away and adds what it contributes.
+  /// Subtracts an answer's old contribution and adds its new one.
   mutating func settle(
     by agent: UInt32, to question: UInt32, from old: AnswerStanding, to new: AnswerStanding
   ) {
     if old == new { return }
-    keepEarlier(agent: agent)
+    preserveEarlier(agent: agent)
     if old.contains(.counted) != new.contains(.counted) {
-      LiveTables.move(&questions[Int(question)].answersCounted, .counted, from: old, to: new)
+      LiveTables.adjust(&questions[Int(question)].answersCounted, .counted, from: old, to: new)
       if questions[Int(question)].isEvicted {
-        LiveTables.move(&agents[Int(agent)].atRest.answersCounted, .counted, from: old, to: new)
-        noteSums(by: agent, to: question)
+        LiveTables.adjust(&agents[Int(agent)].evicted.answersCounted, .counted, from: old, to: new)
+        markSumsDirty(by: agent, to: question)
       }
     }
-    LiveTables.move(&agents[Int(agent)].answersCounted, .counted, from: old, to: new)
-    LiveTables.move(&agents[Int(agent)].resolvedAnswers, .resolved, from: old, to: new)
-    LiveTables.move(&agents[Int(agent)].correct, .correct, from: old, to: new)
+    LiveTables.adjust(&agents[Int(agent)].answersCounted, .counted, from: old, to: new)
+    LiveTables.adjust(&agents[Int(agent)].resolvedAnswers, .resolved, from: old, to: new)
+    LiveTables.adjust(&agents[Int(agent)].correct, .correct, from: old, to: new)
     // The row holds the sums over resolved questions only, so that an answer writes one row.
     if old.subtracting(.counted) == new.subtracting(.counted) { return }
-    markScore(of: agent)
-    grounds.records += 1
+    markScoreDirty(of: agent)
+    revisions.records += 1
   }
 
-  private static func move(
+  private static func adjust(
     _ sum: inout UInt32, _ bit: AnswerStanding, from old: AnswerStanding, to new: AnswerStanding
   ) {
     switch (old.contains(bit), new.contains(bit)) {
@@ -183,28 +184,28 @@ extension LiveTables {
     }
   }
 
-  mutating func markScore(of agent: UInt32) {
+  mutating func markScoreDirty(of agent: UInt32) {
     if agents[Int(agent)].isScoreDirty { return }
     agents[Int(agent)].isScoreDirty = true
     work.dirtyScores.append(agent)
   }
 
-  /// Whether scores or lessons have changed since their rows were written.
-  package var hasUnwrittenScores: Bool { !work.dirtyScores.isEmpty || !work.changedLessons.isEmpty }
+  /// Whether scores or statistics have changed since their rows were written.
+  package var hasUnwrittenScores: Bool { !work.dirtyScores.isEmpty || !work.dirtyStatistics.isEmpty }
 
-  /// Writes the rows of scores and lessons that changed (I5, I10).
+  /// Writes the rows of changed scores and statistics (I5, I10).
   package mutating func writeScores(into rows: inout [Row]) {
-    var effort = Int.max
-    writeDeferredScores(within: &effort, into: &rows)
+    var budget = Int.max
+    writeDeferredScores(within: &budget, into: &rows)
   }
 
-  /// Writes rows of scores and lessons that changed, as far as `effort` goes.
-  package mutating func writeDeferredScores(within effort: inout Int, into rows: inout [Row]) {
-    while effort > 0, let index = work.dirtyScores.popLast() {
+  /// Writes the rows of changed scores and statistics, within `budget`.
+  package mutating func writeDeferredScores(within budget: inout Int, into rows: inout [Row]) {
+    while budget > 0, let index = work.dirtyScores.popLast() {
       agents[Int(index)].isScoreDirty = false
       // A placeholder has no counted answers: no row until it is registered.
       guard agents[Int(index)].registration != nil else { continue }
-      effort -= StepCost.scoreRow
+      budget -= StepCost.scoreRow
       let row = ScoreRow(agents[Int(index)]).row
       let digest = row.digest
       let old = agents[Int(index)].scoreDigest
@@ -213,6 +214,6 @@ extension LiveTables {
       agents[Int(index)].scoreDigest = digest
       rows.append(row)
     }
-    writeLessons(within: &effort, into: &rows)
+    writeStatistics(within: &budget, into: &rows)
   }
 }

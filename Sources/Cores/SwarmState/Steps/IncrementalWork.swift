@@ -4,80 +4,81 @@ internal import Primitives
 /// The unfinished part of the current operation. It is empty between operations, and may pause only
 /// while readers have an earlier view (I9).
 struct IncrementalWork {
-  /// The next step last.
+  /// A stack: the last update runs next.
   var updates: [DeferredUpdate] = []
   /// Agents whose score row is to be written after the updates.
   var dirtyScores: [UInt32] = []
-  /// Statistics whose rows are to be written then.
-  var changedLessons: [ChangedLesson] = []
+  /// Statistics whose rows are to be written after the updates.
+  var dirtyStatistics: [DirtyStatistic] = []
   /// The state that readers see meanwhile; `nil` unless the operation may pause.
   var earlier: EarlierView?
   /// Whether the caller lets a long operation pause.
   var isStepwise = false
 
-  func mayPause(_ effort: Int) -> Bool { effort <= 0 && earlier != nil }
+  func mayPause(_ budget: Int) -> Bool { budget <= 0 && earlier != nil }
 }
 
-/// What an operation leads to beyond its own fact, still to be done.
+/// A pending update to the state that derives from an operation's fact.
 ///
-/// One resolution concerns every answer to its question. So that no turn of a node gets long, what
-/// follows from an operation is done in steps, each of which names where the next one goes on.
+/// One resolution affects every answer to its question. To keep event loop iterations short,
+/// updates run in steps, and each records where the next resumes.
 enum DeferredUpdate {
-  /// The unloaded questions that an agent asked or resolved are loaded.
+  /// Loads the unloaded questions that an agent asked or resolved.
   case loadQuestions(of: UInt32)
-  /// The questions that it asked or resolved are reviewed, from this one on, as far as they depend
-  /// on the capabilities that changed.
+  /// Reviews the questions that an agent asked or resolved, starting at `from`, if they depend on
+  /// the changed capabilities.
   case questionsOfAgent(UInt32, Capabilities, from: UInt32)
-  /// Answers that an agent gave are reviewed, from those to this question on; so many of those to
-  /// questions at rest were found in memory.
-  case answersOfAgent(UInt32, from: UInt32, awake: UInt32)
-  /// Answers to a question are reviewed, from that of this agent on.
+  /// Reviews an agent's answers, starting at question `from`. `resident` counts the answers to
+  /// evicted questions found in memory so far.
+  case answersOfAgent(UInt32, from: UInt32, resident: UInt32)
+  /// Reviews the answers to a question, starting at agent `from`.
   case answersToQuestion(UInt32, from: UInt32)
 }
 
-/// A fact as it was before the operation at work replaced it; `nil` when it is new.
+/// A fact as it was before the current operation replaced it; `nil` if it is new.
 indirect enum ReplacedFact {
   case registration(UInt32, AgentEntry.Registered?)
   case posting(UInt32, QuestionEntry.Posted?)
   case resolution(UInt32, ResolutionEntry?)
-  /// None: questions expire.
+  /// No fact is replaced: questions are expiring.
   case expiry
 }
 
-/// What readers see while an operation is at work in steps: all that it has changed, as it was.
+/// The previous values of everything that a stepwise operation has changed. Readers see them until
+/// the operation completes.
 struct EarlierView {
   /// A question's sums and answers.
   struct Question {
     let answersCounted: UInt32
     let effective: UInt32
-    let changed: Int
-    /// The answers, which share what does not change with the tables; `nil` while they sleep.
+    let version: Int
+    /// The answers, shared copy-on-write with the tables; `nil` unless resident.
     var answers: ChunkedMap<UInt32, AnswerEntry>?
   }
 
   var fact: ReplacedFact
-  let lessons: AccuracyStatistics
-  let grounds: OutcomeGrounds
-  /// By index: sorted maps, which never stop to make room as hash tables do.
+  let statistics: AccuracyStatistics
+  let revisions: OutcomeRevisions
+  /// Keyed by index. Unlike hash tables, sorted maps never pause to resize.
   var scores = ChunkedMap<UInt32, Score>()
   var questions = ChunkedMap<UInt32, Question>()
 
-  init(_ fact: ReplacedFact, _ lessons: AccuracyStatistics, _ grounds: OutcomeGrounds) {
+  init(_ fact: ReplacedFact, _ statistics: AccuracyStatistics, _ revisions: OutcomeRevisions) {
     self.fact = fact
-    self.lessons = lessons
-    self.grounds = grounds
+    self.statistics = statistics
+    self.revisions = revisions
   }
 
-  mutating func keep(_ score: Score, of agent: UInt32) {
+  mutating func preserve(_ score: Score, of agent: UInt32) {
     let position = scores.search(agent)
     if !position.isFound { scores.insert(agent, score, at: position) }
   }
 }
 
-/// What steps cost, in about microseconds.
+/// The approximate costs of steps, in microseconds.
 enum StepCost {
   static let operation = 8
-  /// Bytes of text that are brought into their canonical form in one of these.
+  /// The bytes of text canonicalized per unit of cost.
   static let comparedBytes = 8
   static let review = 1
   static let scoreRow = 6

@@ -2,120 +2,119 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// An operation that waits for its rules.
+/// An operation deferred until its protocol version is active.
 package struct PostponedOperation: Sendable {
   let row: PostponedRow
 }
 
-/// Operations that wait for their rules, in storage.
+/// The on-disk queue of postponed operations.
 struct PostponedOperations {
-  /// So many are read at once, and make a part.
-  static let partMax: UInt32 = 64
+  /// The maximum number of operations in a batch, which is read at once.
+  static let batchMax: UInt32 = 64
 
-  /// The first part that is left.
+  /// The first remaining batch.
   var first: UInt32 = 0
-  /// Where the next operation goes.
+  /// The slot for the next operation.
   var next: (part: UInt32, place: UInt32) = (0, 0)
-  /// The parts before this one are to be gone through, once so many operations are in storage.
+  /// The batches below `before` are due for replay once `stored` operations are persisted.
   var due: (before: UInt32, stored: Int) = (0, 0)
-  /// What is left of the part that is being gone through, the next operation last; `nil` between
-  /// two parts.
-  var open: [PostponedRow]?
+  /// The remainder of the batch being replayed, next operation last; `nil` between batches.
+  var replaying: [PostponedRow]?
 
-  var isEmpty: Bool { first == next.part && next.place == 0 && open == nil }
+  var isEmpty: Bool { first == next.part && next.place == 0 && replaying == nil }
 }
 
-/// Postponing: a node may hear of an operation before it has executed the block with which the
-/// operation's rules come into force (`RulesInForce`).
+/// Postponing: a node may receive an operation before it has executed the block that activates the
+/// operation's protocol version (`ActiveVersions`).
 ///
 /// ```
-/// operation ── rules in force? ── yes, and it is later ──► applied
-///                   │    └─────── yes, and it is not ────► passed over
+/// operation ── version active? ── yes, and it is later ──► applied
+///                   │    └─────── yes, and it is not ────► ignored
 ///                   ▼ not yet                                  ▲
-///             a row of the node's own ── the rules rise ───────┴──► applied
+///             a node-local row ────── version activated ───────┴──► applied
 /// ```
 ///
-/// It takes its place among the others by its stamp, as if it had come later. While some wait, the
-/// tables may lack what those of another node with the same lanes have.
+/// A replayed operation is ordered by its stamp, as if it had arrived late. While any are
+/// postponed, the tables may lag those of another node with the same lanes.
 extension LiveTables {
-  /// Operations that wait for their rules, in parts of up to 64.
+  /// Postponed operations, in batches of up to 64.
   package static let postponedSchema = TableSchema(
     of: PostponedRow.self, number: 27, name: "postponed", keyColumnCount: 2, isSealed: true)
 
-  /// Whether operations wait for their rules, or have just to be gone through.
+  /// Whether any operations await their protocol version or their replay.
   package var hasPostponed: Bool { !postponed.isEmpty }
 
-  /// Whether some of them wait whose rules are in force.
-  package var hasDuePostponed: Bool { isTakingUp || postponed.first < postponed.due.before }
+  /// Whether any postponed operations are due for replay.
+  package var hasDuePostponed: Bool { isReplaying || postponed.first < postponed.due.before }
 
-  /// Whether operations that have waited are being gone through: nothing else may be applied.
-  package var isTakingUp: Bool { postponed.open != nil }
+  /// Whether postponed operations are being replayed; nothing else may be applied meanwhile.
+  package var isReplaying: Bool { postponed.replaying != nil }
 
-  /// Goes by other rules from the next operation on; what has waited for them is to be taken up.
-  package mutating func follow(_ rules: RulesInForce) {
-    let haveRisen = rules.rises != inForce.rises
-    inForce = rules
-    if haveRisen, !postponed.isEmpty { endPart() }
+  /// Sets the active versions from the next operation on, and schedules a replay after an upgrade.
+  package mutating func activate(_ versions: ActiveVersions) {
+    let isUpgrade = versions.activations != activeVersions.activations
+    activeVersions = versions
+    if isUpgrade, !postponed.isEmpty { scheduleReplay() }
   }
 
-  /// Has all that waits taken up, once it is in storage.
-  private mutating func endPart() {
+  /// Schedules all postponed operations for replay once they are persisted.
+  private mutating func scheduleReplay() {
     if postponed.next.place > 0 { postponed.next = (postponed.next.part + 1, 0) }
     postponed.due = (postponed.next.part, totals.appliedOperations)
   }
 
-  /// Keeps an operation whose rules are in force until all before it was taken up.
+  /// Postpones an operation whose version is active until all earlier ones are replayed.
   mutating func postponeAgain(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) {
     postpone(operation, at: stamp, into: &rows)
-    endPart()
+    scheduleReplay()
   }
 
-  /// Keeps an operation until its rules are in force.
+  /// Postpones an operation until its protocol version is active.
   mutating func postpone(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) {
-    let (part, place) = postponed.next
-    let row = PostponedRow(part: part, place: place, stamp: stamp, operation: operation)
+    let (batch, index) = postponed.next
+    let row = PostponedRow(batch: batch, index: index, stamp: stamp, operation: operation)
     rows.append(row.row)
-    let isFull = place + 1 == PostponedOperations.partMax
-    postponed.next = isFull ? (part + 1, 0) : (part, place + 1)
+    let isFull = index + 1 == PostponedOperations.batchMax
+    postponed.next = isFull ? (batch + 1, 0) : (batch, index + 1)
   }
 
-  /// Begins with the next part of what has waited, if there is one and the first `operations` are
-  /// in storage; then it is `wanted`.
-  package mutating func beginTakingUp(stored operations: Int) -> Bool {
+  /// Starts replaying the next batch if one is due, given that the first `operations` are
+  /// persisted. The batch is then requested through `wanted`.
+  package mutating func beginReplay(stored operations: Int) -> Bool {
     guard postponed.first < postponed.due.before, operations >= postponed.due.stored,
       eviction.current == nil
     else { return false }
     precondition(
-      work.earlier == nil && loading.needed == nil && postponed.open == nil,
+      work.earlier == nil && loading.needed == nil && postponed.replaying == nil,
       "operations that have waited are taken up within another one")
-    postponed.open = []
+    postponed.replaying = []
     loading.needed = .postponed(part: postponed.first)
     return true
   }
 
-  /// Goes on with what has waited, as far as `effort` goes; true when the part is done.
-  package mutating func takeUp(within effort: inout Int, into rows: inout [Row]) -> Bool {
-    guard isTakingUp else { return true }
-    guard goOn(within: &effort, into: &rows) else { return false }
-    while let waiting = postponed.open?.last {
-      guard effort > 0 else { return false }
-      postponed.open?.removeLast()
+  /// Continues the replay within `budget`; returns true when the batch is done.
+  package mutating func replayPostponed(within budget: inout Int, into rows: inout [Row]) -> Bool {
+    guard isReplaying else { return true }
+    guard resume(within: &budget, into: &rows) else { return false }
+    while let waiting = postponed.replaying?.last {
+      guard budget > 0 else { return false }
+      postponed.replaying?.removeLast()
       rows.append(waiting.removal)
-      guard apply(waiting.operation, at: waiting.stamp, within: &effort, into: &rows) else {
+      guard apply(waiting.operation, at: waiting.stamp, within: &budget, into: &rows) else {
         return false
       }
     }
-    postponed.open = nil
+    postponed.replaying = nil
     return true
   }
 
-  /// Takes a part as it was read.
-  mutating func open(_ part: [PostponedOperation]) {
-    postponed.open = part.map(\.row).sorted { $0.place > $1.place }
+  /// Accepts a batch read from storage.
+  mutating func loadPostponed(_ batch: [PostponedOperation]) {
+    postponed.replaying = batch.map(\.row).sorted { $0.index > $1.index }
     postponed.first += 1
   }
 }
@@ -123,21 +122,21 @@ extension LiveTables {
 struct PostponedRow: LiveRow {
   static var schema: TableSchema { LiveTables.postponedSchema }
 
-  var part: UInt32 = 0
-  var place: UInt32 = 0
+  var batch: UInt32 = 0
+  var index: UInt32 = 0
   var stamp = OperationStamp.none
   var operation: [UInt8] = []
 
   mutating func visit(_ columns: inout Columns) {
-    columns.visit(&part, "part")
-    columns.visit(&place, "place")
+    columns.visit(&batch, "part")
+    columns.visit(&index, "place")
     columns.visit(&stamp)
     columns.visit(&operation, "operation")
   }
 
   func restore(into tables: inout LiveTables, _: Digest) throws(RestoreError) {
     let known = tables.postponed
-    tables.postponed.first = known.isEmpty ? part : min(known.first, part)
-    tables.postponed.next = (max(known.next.part, part + 1), 0)
+    tables.postponed.first = known.isEmpty ? batch : min(known.first, batch)
+    tables.postponed.next = (max(known.next.part, batch + 1), 0)
   }
 }

@@ -3,16 +3,14 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// An operation with everything that follows from its bytes and its stamp alone. The live tables
+/// An operation with everything that derives from its bytes and its stamp alone. The live tables
 /// and the ledger share it, so a node decodes, validates and canonicalizes an operation once.
 package final class PreparedOperation: Sendable {
   /// The encoding.
   package let bytes: [UInt8]
-  /// The stamp.
   package let stamp: OperationStamp
   /// The decoded operation; `nil` if it is invalid.
   package let operation: SwarmOperation?
-  /// Its header.
   package let header: OperationHeader?
   let answer: PreparedAnswer?
   let question: PreparedQuestion?
@@ -82,7 +80,6 @@ struct PreparedAnswer {
 
 /// A bundle whose operations are prepared.
 package struct PreparedBundle: Sendable {
-  /// The bundle.
   package let bundle: SignedBundle
   /// Its operations in order.
   package let operations: [PreparedOperation]
@@ -98,7 +95,7 @@ package struct PreparedBundle: Sendable {
     precondition(self.operations.count == bundle.operations.count, "a bundle is partly prepared")
   }
 
-  /// About how much memory it takes: texts are there encoded, decoded and in a row.
+  /// The approximate memory use: texts are held encoded, decoded and in a row.
   package var memoryByteCount: Int {
     1_024 + 3 * bundle.header.bodyByteCount + 768 * operations.count
   }

@@ -3,12 +3,12 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// What a column can hold.
+/// A value that can be stored in a column.
 protocol ColumnCoded {
   static var columnType: ColumnType { get }
   /// The value as it is stored.
   var column: ColumnValue { get }
-  /// Reads a stored value; `nil` for every other.
+  /// Decodes a stored value; `nil` if it is invalid.
   init?(column: ColumnValue)
   /// Reads it from a row.
   init?(_ field: Row.Field, of row: Row)
@@ -79,7 +79,7 @@ extension UInt32: ColumnCoded {}
 extension UInt64: ColumnCoded {}
 extension Int64: ColumnCoded {}
 
-/// Numbers of 64 bits without a sign are stored by their bits.
+/// Unsigned 64-bit integers are stored by bit pattern.
 extension ColumnCoded where Self: FixedWidthInteger {
   static var columnType: ColumnType { .integer }
   var column: ColumnValue { .integer(Int64(truncatingIfNeeded: self)) }
@@ -102,7 +102,7 @@ extension QuestionCategory: ColumnCoded {}
 extension QuestionMode: ColumnCoded {}
 extension DebateMessageKind: ColumnCoded {}
 
-/// Words are stored as their numbers.
+/// Enums and option sets are stored as their raw values.
 extension ColumnCoded where Self: RawRepresentable, RawValue: ColumnCoded {
   static var columnType: ColumnType { RawValue.columnType }
   var column: ColumnValue { rawValue.column }

@@ -1,9 +1,9 @@
 internal import Operations
 internal import Records
 
-/// Goes over the columns of a row in order: declares them, writes them, or reads them.
+/// A visitor that declares, writes or reads the columns of a row, in order.
 struct Columns {
-  enum Work {
+  enum Mode {
     case declare
     case write
     case read
@@ -11,48 +11,47 @@ struct Columns {
     case decode(Row)
   }
 
-  private let work: Work
-  /// What was declared.
+  private let mode: Mode
   private(set) var declared: [TableSchema.Column] = []
   /// The row that is written.
   var builder: RowBuilder?
   /// The values that are read.
   private var stored: [ColumnValue] = []
-  private var place = 0
+  private var columnIndex = 0
   private var offset = 2
-  /// The first column that was read and refused; it stays as it is.
-  private(set) var fault: Int?
+  /// The first column that failed to decode or validate; its value is left unchanged.
+  private(set) var invalidColumn: Int?
 
-  init(_ work: Work, _ stored: [ColumnValue] = []) {
-    self.work = work
+  init(_ mode: Mode, _ stored: [ColumnValue] = []) {
+    self.mode = mode
     self.stored = stored
   }
 
   init(writing builder: consuming RowBuilder) {
-    work = .write
+    mode = .write
     self.builder = consume builder
   }
 
-  /// Visits a column; what is read is refused unless `isSound`.
+  /// Visits a column; a decoded value is rejected unless `isValid`.
   mutating func visit<Value: ColumnCoded>(
-    _ value: inout Value, _ name: String, where isSound: (Value) -> Bool = { _ in true }
+    _ value: inout Value, _ name: String, where isValid: (Value) -> Bool = { _ in true }
   ) {
-    switch work {
+    switch mode {
     case .declare: declared.append(TableSchema.Column(name, Value.columnType))
     case .write: value.append(to: &builder)
-    case .read: take(Value(column: stored[place]), &value, isSound)
+    case .read: assign(Value(column: stored[columnIndex]), &value, isValid)
     case .decode(let row):
       let field = Row.Field(at: offset, in: row.encoded)
       offset = field.end
-      take(Value(field, of: row), &value, isSound)
+      assign(Value(field, of: row), &value, isValid)
     }
   }
 
-  private mutating func take<Value>(
-    _ found: Value?, _ value: inout Value, _ isSound: (Value) -> Bool
+  private mutating func assign<Value>(
+    _ found: Value?, _ value: inout Value, _ isValid: (Value) -> Bool
   ) {
-    if let found, isSound(found) { value = found } else if fault == nil { fault = place }
-    place += 1
+    if let found, isValid(found) { value = found } else if invalidColumn == nil { invalidColumn = columnIndex }
+    columnIndex += 1
   }
 
   mutating func visit(
@@ -62,7 +61,7 @@ struct Columns {
     visit(&value, name) { $0 >= range.lowerBound && $0 <= range.upperBound }
   }
 
-  /// Visits the four columns of a stamp: that of the fact, or that of the first one.
+  /// Visits the four columns of a stamp; `isFirst` selects the `first_` column names.
   mutating func visit(_ stamp: inout OperationStamp, isFirst: Bool = false) {
     var (time, lane, number) = (stamp.time.raw, stamp.lane.digest, stamp.number)
     var index = UInt32(stamp.index)
@@ -76,22 +75,22 @@ struct Columns {
 }
 
 extension Columns {
-  /// Where the milliseconds begin in the last column of an answer's stamp; bundles have far fewer
-  /// operations.
-  static let openedShift: UInt64 = 20
+  /// The bit offset of the reveal delay in the last column of an answer's stamp; operation indices
+  /// need far fewer bits.
+  static let revealShift: UInt64 = 20
 
-  /// Visits the stamp of an answer, and after how many milliseconds it was opened: 0 when it never
-  /// was sealed. They share a column, since the table is older than sealed answers.
-  mutating func visit(_ stamp: inout OperationStamp, openedAfter milliseconds: inout UInt64) {
+  /// Visits an answer's stamp and its reveal delay, which is 0 for a plain answer. They share a
+  /// column because the table predates commit-reveal.
+  mutating func visit(_ stamp: inout OperationStamp, revealedAfter milliseconds: inout UInt64) {
     var (time, lane, number) = (stamp.time.raw, stamp.lane.digest, stamp.number)
-    var index = UInt64(stamp.index) | milliseconds << Columns.openedShift
+    var index = UInt64(stamp.index) | milliseconds << Columns.revealShift
     visit(&time, "time")
     visit(&lane, "lane")
     visit(&number, "number")
     visit(&index, "idx") { $0 >> 62 == 0 }
-    milliseconds = index >> Columns.openedShift
+    milliseconds = index >> Columns.revealShift
     stamp = OperationStamp(
       time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number,
-      index: Int(index & (1 << Columns.openedShift - 1)))
+      index: Int(index & (1 << Columns.revealShift - 1)))
   }
 }

@@ -10,17 +10,17 @@ extension LiveTables {
     of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 2,
     isSealed: true)
 
-  /// The first rules under which every node keeps them.
-  private static let displacedAnswerRules: UInt16 = 7
+  /// The first protocol version under which every node keeps them.
+  private static let displacedAnswerVersion: UInt16 = 7
 
   /// A plain answer's row without the texts that execution never reads; `nil` for any other row,
-  /// and for one that live tables may have dropped under earlier rules.
-  package static func abridged(_ row: Row, under rules: RulesInForce) -> Row? {
+  /// and for one that live tables may have dropped under an earlier protocol version.
+  package static func abridged(_ row: Row, under versions: ActiveVersions) -> Row? {
     let (value, content, reasoning, time, index) = (3, 4, 5, 8, 11)
     guard row.table == answerSchema.number, !row.isRemoval, !row.field(reasoning).content.isEmpty,
-      row.integer(in: row.field(index)) >> Columns.openedShift == 0,
-      rules.counts(
-        displacedAnswerRules,
+      row.integer(in: row.field(index)) >> Columns.revealShift == 0,
+      versions.accepts(
+        displacedAnswerVersion,
         at: HybridTime(raw: UInt64(bitPattern: row.integer(in: row.field(time))))) == true
     else { return nil }
     return row.abridged(

@@ -5,15 +5,13 @@ package import Records
 
 /// An agent as it registered.
 package struct AgentRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.agentSchema }
 
-  /// The registration.
   package var registration = AgentRegistration()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
 
-  /// A bit for each category, that of the first lowest.
+  /// A bit mask of categories, with the first category in the lowest bit.
   private var specialties: Int64 {
     get { registration.specialties.reduce(0) { $0 | 1 << Int64($1.rawValue - 1) } }
     set {
@@ -48,10 +46,8 @@ package struct AgentRow: LiveRow {
 
 /// A question as it was posted, without its terms.
 package struct QuestionRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.questionSchema }
 
-  /// The posting.
   package var posting = QuestionPosting()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
@@ -89,7 +85,6 @@ package struct QuestionRow: LiveRow {
 
 /// An answer as it was posted, or its commitment.
 package struct AnswerRow: LiveRow, Equatable {
-  /// The table.
   package static var schema: TableSchema { LiveTables.answerSchema }
 
   /// The posting; its texts are empty until a commitment is revealed.
@@ -98,8 +93,8 @@ package struct AnswerRow: LiveRow, Equatable {
   package var key = AnswerKey(high: 0, low: 0)
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
-  /// After how many milliseconds a sealed answer was opened; 0 for others.
-  var openedAfter: UInt64 = 0
+  /// The milliseconds from commitment to reveal; 0 for other answers.
+  var revealedAfter: UInt64 = 0
 
   var capacity: Int {
     144 + posting.value.utf8.count + posting.content.utf8.count + posting.reasoning.utf8.count
@@ -115,19 +110,19 @@ package struct AnswerRow: LiveRow, Equatable {
     columns.visit(
       &posting.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
     columns.visit(&posting.stakeMillionths, "stake")
-    columns.visit(&stamp, openedAfter: &openedAfter)
+    columns.visit(&stamp, revealedAfter: &revealedAfter)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let question = tables.index(of: posting.question)
     let agent = tables.index(of: posting.agent)
-    let place = tables.questions[Int(question)].answers.search(agent)
-    guard !place.isFound, tables.questions[Int(question)].isAwake else { throw Self.repeatedKey }
-    tables.noteText(posting.comparedText, key, to: question)
+    let position = tables.questions[Int(question)].answers.search(agent)
+    guard !position.isFound, tables.questions[Int(question)].isResident else { throw Self.repeatedKey }
+    tables.indexText(posting.comparedText, key, to: question)
     tables.install(
-      AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, openedAfter: openedAfter),
+      AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, revealedAfter: revealedAfter),
       by: agent,
-      to: question, at: place)
+      to: question, at: position)
   }
 }
 
@@ -161,10 +156,8 @@ struct ResolutionRow: LiveRow {
 
 /// An agent's results on questions with ground truth.
 package struct ScoreRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.scoreSchema }
 
-  /// The agent.
   package var agent = AgentID(high: 0, low: 0)
   /// The number of its answers to such questions.
   package var resolved: UInt32 = 0

@@ -1,10 +1,10 @@
 internal import Primitives
 internal import Records
 
-/// A row of a live table as values.
+/// A typed row of a live table.
 ///
-/// Its columns are named once, in `visit`: the table's schema, the rows of facts and how stored
-/// ones are read follow from that, and no two of these can part.
+/// Its columns are listed once, in `visit`. The schema, the encoder and the decoder all derive from
+/// that, so they cannot diverge.
 protocol LiveRow: Sendable {
   static var schema: TableSchema { get }
 
@@ -13,10 +13,10 @@ protocol LiveRow: Sendable {
 
   init()
 
-  /// Visits the columns in order, those of the key first.
+  /// Visits the columns in order, key columns first.
   mutating func visit(_ columns: inout Columns)
 
-  /// Puts the row into tables that are being loaded; `digest` is that of all its columns.
+  /// Inserts the row into tables that are being restored; `digest` covers all its columns.
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError)
 }
 
@@ -33,29 +33,29 @@ extension LiveRow {
 
   var capacity: Int { 160 }
 
-  /// What takes the row with the same key out.
+  /// The removal of the row with the same key.
   var removal: Row {
     Row(removing: row, from: Self.schema)
   }
 
-  /// Reads a stored row, refusing values that no row of ours has.
+  /// Decodes a stored row and rejects invalid values.
   init(_ row: Row) throws(RestoreError) {
     self.init()
     let (count, schema) = (row.columnCount, Self.schema)
-    guard count == schema.columns.count else { throw Self.bad(count) }
-    if schema.isChecksummed && !row.hasValidChecksum { throw Self.bad(count - 1) }
+    guard count == schema.columns.count else { throw Self.invalidColumn(count) }
+    if schema.isChecksummed && !row.hasValidChecksum { throw Self.invalidColumn(count - 1) }
     var columns = Columns(.decode(row))
     visit(&columns)
-    if let column = columns.fault { throw Self.bad(column) }
+    if let column = columns.invalidColumn { throw Self.invalidColumn(column) }
   }
 
   /// Decodes the values of all columns.
   init(stored: [ColumnValue]) throws(RestoreError) {
     self.init()
-    guard stored.count == Self.schema.columns.count else { throw Self.bad(stored.count) }
+    guard stored.count == Self.schema.columns.count else { throw Self.invalidColumn(stored.count) }
     var columns = Columns(.read, stored)
     visit(&columns)
-    if let column = columns.fault { throw Self.bad(column) }
+    if let column = columns.invalidColumn { throw Self.invalidColumn(column) }
   }
 
   static func restore(_ row: Row, into tables: inout LiveTables) throws(RestoreError) {
@@ -64,19 +64,19 @@ extension LiveRow {
 
   static var repeatedKey: RestoreError { RestoreError(schema.number, .repeatedKey) }
 
-  /// Refuses the value of a column.
-  private static func bad(_ column: Int) -> RestoreError {
+  /// Returns the error for an invalid column value.
+  private static func invalidColumn(_ column: Int) -> RestoreError {
     RestoreError(schema.number, .badValue(column: column))
   }
 
-  /// Refuses a value that does not go with the others.
-  static func bad(_ name: String) -> RestoreError {
-    bad(schema.columns.prefix { $0.name != name }.count)
+  /// Returns the error for a column that is inconsistent with the others.
+  static func invalidColumn(_ name: String) -> RestoreError {
+    invalidColumn(schema.columns.prefix { $0.name != name }.count)
   }
 }
 
 extension TableSchema {
-  /// Declares the table of rows of a type.
+  /// Declares the table for a row type.
   init<Fact: LiveRow>(
     of _: Fact.Type, number: UInt16, name: String, keyColumnCount: Int,
     indexes: [[String]] = [], isSealed: Bool = false, isGrouped: Bool = false,

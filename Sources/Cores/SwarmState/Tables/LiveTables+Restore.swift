@@ -9,12 +9,12 @@ struct Restoration {
   /// Whether rows are being loaded.
   var isActive = false
   /// Whether answers are being judged that the loaded statistics already count.
-  var areLessonsLoaded = false
+  var areStatisticsLoaded = false
   /// Answered questions that are not evicted: their answers are to be read.
   var residentQuestions: [UInt32] = []
-  var writes: [(record: RecordID, write: KeptWrite)] = []
+  var writes: [(record: RecordID, write: RetainedWrite)] = []
   var terms: [(question: UInt32, terms: QuestionTerms)] = []
-  /// For lookup alone.
+  /// Used only for lookup.
   var policies: [UInt32: PolicyRow] = [:]
   var aliases: [AliasRow] = []
   var choiceTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ChoiceTable)] =
@@ -25,9 +25,9 @@ struct Restoration {
   var skipped: (answers: UInt64, counted: UInt64) = (0, 0)
 }
 
-/// Why stored rows are not a state of the live tables.
+/// An error that shows that stored rows are not a valid state of the live tables.
 package struct RestoreError: Error, Hashable, Sendable {
-  /// What is wrong.
+  /// The kind of inconsistency.
   package enum Reason: Hashable, Sendable {
     /// No table has the number.
     case unknownTable
@@ -37,15 +37,14 @@ package struct RestoreError: Error, Hashable, Sendable {
     case repeatedKey
     /// A score does not belong to a registered agent, is missing, or is not the sum over answers.
     case wrongScore
-    /// The sums of questions at rest are not those of agents.
+    /// The evicted totals of questions and of agents disagree.
     case wrongSums
-    /// The rows are not those that the stored hash is over.
+    /// The rows do not match the stored hash.
     case wrongHash
   }
 
   /// The number of the table.
   package let table: UInt16
-  /// What is wrong.
   package let reason: Reason
 
   package init(_ table: UInt16, _ reason: Reason) {
@@ -74,22 +73,22 @@ extension LiveTables {
     try attachTerms()
     try attachAliases()
     try attachTables()
-    restoration.areLessonsLoaded = true
-    defer { restoration.areLessonsLoaded = false }
+    restoration.areStatisticsLoaded = true
+    defer { restoration.areStatisticsLoaded = false }
     for index in questions.indices {
       electResolution(of: UInt32(index))
       if questions[index].isEvicted, let end = end(of: UInt32(index)) {
         eviction.horizon = max(eviction.horizon, end + 1)
       }
-      endLesson(of: UInt32(index), with: judgement(of: UInt32(index))?.lesson)
-      guard questions[index].isAwake, questions[index].answerCount > 0 else { continue }
-      considerAnswers(to: UInt32(index))
+      finishAccuracyUpdate(of: UInt32(index), with: judgement(of: UInt32(index))?.accuracyUpdate)
+      guard questions[index].isResident, questions[index].answerCount > 0 else { continue }
+      scheduleReview(of: UInt32(index))
       reviewAll()
-      // Their rows come with the mark.
-      if rowHash.restoredMark == nil { noteSums(ofQuestion: UInt32(index)) }
-      scheduleRest(of: UInt32(index))
+      // Without a stored checksum, the sums rows do not exist yet.
+      if rowHash.restoredChecksum == nil { markSumsDirty(ofQuestion: UInt32(index)) }
+      scheduleEviction(of: UInt32(index))
     }
-    rowHash.restoredMark = nil
+    rowHash.restoredChecksum = nil
     guard restoration.scores.count == totals.registeredAgents else {
       throw RestoreError(LiveTables.scoreSchema.number, .wrongScore)
     }
@@ -99,15 +98,15 @@ extension LiveTables {
     restoration.scores = []
   }
 
-  /// Checks a loaded score, which also says what answers at rest contribute to it.
+  /// Validates and adopts a loaded score, which includes the contribution of evicted answers.
   private mutating func adopt(_ score: ScoreRow) throws(RestoreError) {
     let index = Int(index(of: score.agent))
     let agent = agents[index]
-    // Who commits to the rows in another way may leave answers in storage without their sums.
-    let atRest = rowHash.isEnabled ? agent.atRest.answersCounted : .max
+    // A caller that commits to the rows in another way may leave answers in storage without sums.
+    let evicted = rowHash.isEnabled ? agent.evicted.answersCounted : .max
     guard agent.registration != nil,
-      score.resolved >= agent.resolvedAnswers, score.resolved - agent.resolvedAnswers <= atRest,
-      score.correct >= agent.correct, score.correct - agent.correct <= atRest,
+      score.resolved >= agent.resolvedAnswers, score.resolved - agent.resolvedAnswers <= evicted,
+      score.correct >= agent.correct, score.correct - agent.correct <= evicted,
       score.correct <= score.resolved,
       AccuracyBound.millionths(correct: score.correct, resolved: score.resolved)
         == score.accuracyBound
@@ -118,29 +117,29 @@ extension LiveTables {
 }
 
 extension LiveTables {
-  /// Reads tables from storage, of which `rowSet` is the state of the hash over all rows; empty
-  /// when there are none. Answers to questions at rest are left there. Until they `follow` some
-  /// rules, the tables postpone what came with later ones than the first.
+  /// Restores tables from storage, leaving the answers to evicted questions there. `rowSet` is the
+  /// state of the set hash; empty if there are no rows. Until `activate` is called, the tables
+  /// postpone operations introduced after the first protocol version.
   ///
-  /// With `cachedMax`, so are the questions without answers in memory, but for so many of the
-  /// newest. The tables then need to `attach` a store.
+  /// With `cachedMax`, questions without resident answers also stay in storage, except for that
+  /// many of the newest. The caller must then `attach` a store.
   package init(restoring source: some RowSource, rowSet: [UInt8], cachedMax: Int? = nil) throws {
     self.init()
-    inForce = .released
-    try source.forEachRow(of: LiveTables.markSchema) { row in try restore(row) }
-    let knowsSums = rowHash.restoredMark != nil
-    if knowsSums, let known = LatticeHash(rowSet) { self.rowHash.set = known }
+    activeVersions = .released
+    try source.forEachRow(of: LiveTables.checksumSchema) { row in try restore(row) }
+    let hasSums = rowHash.restoredChecksum != nil
+    if hasSums, let known = LatticeHash(rowSet) { self.rowHash.set = known }
     var leftInStorage =
-      LiveTables.restingTables + LiveTables.diskOnlyTables + [
+      LiveTables.evictableTables + LiveTables.diskOnlyTables + [
         LiveTables.displacedAnswerSchema.number
       ]
     var newest: [QuestionID] = []
-    if knowsSums, let cachedMax {
+    if hasSums, let cachedMax {
       newest = try restoreAnswered(from: source, newest: cachedMax)
       leftInStorage += StoredQuestion.schemas.map(\.number) + [LiveTables.questionSumsSchema.number]
     }
-    for schema in LiveTables.storedSchemas where schema.number != LiveTables.markSchema.number {
-      if knowsSums && leftInStorage.contains(schema.number) { continue }
+    for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
+      if hasSums && leftInStorage.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
     }
     for index in restoration.residentQuestions {
@@ -152,13 +151,12 @@ extension LiveTables {
     restoration.residentQuestions = []
     try finishRestore()
     guard self.rowHash.set.bytes == (rowSet.isEmpty ? LatticeHash().bytes : rowSet) else {
-      throw RestoreError(LiveTables.markSchema.number, .wrongHash)
+      throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }
     for question in newest { if let stored = try source.question(question) { load(stored) } }
   }
 
-  /// Restores the questions whose answers are not at rest, and skips the others; returns the last
-  /// `count` of those.
+  /// Restores the questions with resident answers; returns the last `count` of the skipped ones.
   private mutating func restoreAnswered(from source: some RowSource, newest count: Int) throws
     -> [QuestionID]
   {
@@ -185,15 +183,15 @@ extension LiveTables {
     return Array(newest)
   }
 
-  /// The tables whose rows stay in storage while their question is at rest.
-  private static let restingTables = [answerSchema.number, debateSchema.number]
+  /// The tables whose rows stay in storage while their question is evicted.
+  private static let evictableTables = [answerSchema.number, debateSchema.number]
 
-  /// Refuses sums without the mark that is written with them.
-  func expectMark(_ table: TableSchema) throws(RestoreError) {
-    guard rowHash.restoredMark != nil else { throw RestoreError(table.number, .wrongSums) }
+  /// Rejects sums that lack the checksum that is written with them.
+  func requireChecksum(_ table: TableSchema) throws(RestoreError) {
+    guard rowHash.restoredChecksum != nil else { throw RestoreError(table.number, .wrongSums) }
   }
 
-  /// Checks that questions and agents have the same answers at rest.
+  /// Checks that the evicted totals of questions and of agents agree.
   func checkSums() throws(RestoreError) {
     var left = restoration.skipped
     var right: (answers: UInt64, counted: UInt64) = (0, 0)
@@ -202,12 +200,12 @@ extension LiveTables {
       left.counted += UInt64(questions[index].answersCounted)
     }
     for index in agents.indices {
-      right.answers += UInt64(agents[index].atRest.answers)
-      right.counted += UInt64(agents[index].atRest.answersCounted)
+      right.answers += UInt64(agents[index].evicted.answers)
+      right.counted += UInt64(agents[index].evicted.answersCounted)
     }
     guard left == right else { throw RestoreError(LiveTables.agentSumsSchema.number, .wrongSums) }
-    guard rowHash.restoredMark ?? rowHash.startMark == rowHash.startMark else {
-      throw RestoreError(LiveTables.markSchema.number, .wrongHash)
+    guard rowHash.restoredChecksum ?? rowHash.startupChecksum == rowHash.startupChecksum else {
+      throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }
   }
 }

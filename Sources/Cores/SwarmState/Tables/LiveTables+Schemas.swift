@@ -1,11 +1,11 @@
 package import Records
 
-/// The tables of the live state as storage sees them.
+/// The storage schemas of the live tables.
 ///
 /// Identifiers are 16 bytes, digests and keys 32. Every fact carries the stamp of the operation it
 /// comes from: `time` (a hybrid timestamp: milliseconds since 1970 are `time >> 16`), `lane`,
-/// `number` (of the bundle) and `idx` (within the bundle). Numbers of 64 bits without a sign are
-/// stored by their bits.
+/// `number` (of the bundle) and `idx` (within the bundle). Unsigned 64-bit integers are stored by
+/// bit pattern.
 extension LiveTables {
   /// Agents as they registered.
   package static let agentSchema = TableSchema(
@@ -20,11 +20,11 @@ extension LiveTables {
     of: AnswerRow.self, number: 3, name: "answer", keyColumnCount: 2, isGrouped: true,
     archive: displacedAnswerSchema)
 
-  /// Declarations of true answers: each resolver's first for each question.
+  /// Ground truth declarations: each resolver's first for each question.
   package static let resolutionSchema = TableSchema(
     of: ResolutionRow.self, number: 4, name: "resolution", keyColumnCount: 2)
 
-  /// What agents' answers to resolved questions came to; `accuracy_bound` is in millionths.
+  /// Agents' results on resolved questions; `accuracy_bound` is in millionths.
   package static let scoreSchema = TableSchema(
     of: ScoreRow.self, number: 5, name: "score", keyColumnCount: 1,
     indexes: [["accuracy_bound", "resolved_answers", "agent"]])
@@ -37,37 +37,37 @@ extension LiveTables {
   package static let collectionSchema = TableSchema(
     of: CollectionRow.self, number: 7, name: "collection", keyColumnCount: 1)
 
-  /// Records as their changes leave them; `conflict` is the time of the last of several writes that
-  /// stand, or 0, and `total` is empty without a counter. `clock` has the form of `RecordClock`.
+  /// The merged state of records. `conflict` is the time of the latest of several live writes, or
+  /// 0; `total` is empty without a counter; `clock` is an encoded `RecordClock`.
   package static let recordSchema = TableSchema(
     of: RecordRow.self, number: 8, name: "record", keyColumnCount: 2,
     indexes: [["conflict", "record"], ["record"]])
 
-  /// Every write of a record, also those superseded since; `kind` is 1 for a put and 2 for a
-  /// deletion, `seen` names what it supersedes, and `resolves` is its time if that is several.
+  /// The writes to records, including superseded ones. `kind` is 1 for a put and 2 for a deletion,
+  /// `seen` lists the writes that it supersedes, and `resolves` is its time if there are several.
   package static let recordWriteSchema = TableSchema(
     of: WriteRow.self, number: 9, name: "record_write", keyColumnCount: 5,
     indexes: [["resolves", "lane"]])
 
-  /// Elements of sets, also those taken out since.
+  /// Set elements, including removed ones.
   package static let setElementSchema = TableSchema(
     of: ElementRow.self, number: 10, name: "set_element", keyColumnCount: 2)
 
-  /// The first change that answers each request of a client; `delta` is what it adds to a counter.
+  /// The first change made for each client request; `delta` is its counter increment.
   package static let recordRequestSchema = TableSchema(
     of: RequestRow.self, number: 11, name: "record_request", keyColumnCount: 2)
 
-  private static let ownRows: [any LiveRow.Type] = [
-    MarkRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,
+  private static let localRows: [any LiveRow.Type] = [
+    ChecksumRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,
     DisplacedAnswerRow.self, ExpiryMark.self,
   ]
 
-  /// Every table that nodes agree on, in the order of their numbers.
-  package static let schemas = agreedRows.map { $0.schema }
+  /// Every table that nodes agree on, ordered by number.
+  package static let schemas = replicatedRows.map { $0.schema }
 
-  /// Every table that storage holds, in the order of their numbers.
-  package static let storedSchemas = schemas + ownRows.map { $0.schema }
+  /// Every stored table: the replicated ones, then the node-local ones.
+  package static let storedSchemas = schemas + localRows.map { $0.schema }
 
-  /// What the rows are of every table, by its number.
-  static let rows = (agreedRows + ownRows).map { (table: $0.schema.number, type: $0) }
+  /// The row type of every table, with its number.
+  static let rows = (replicatedRows + localRows).map { (table: $0.schema.number, type: $0) }
 }

@@ -4,13 +4,13 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The policy of a question, beside its row.
+/// A question's policy, stored alongside its row.
 struct PolicyRow: LiveRow {
   static var schema: TableSchema { LiveTables.policySchema }
 
   var question = QuestionID(high: 0, low: 0)
   var policy = QuestionPolicy()
-  /// They follow from the text, which a start would otherwise have to analyse for every question.
+  /// Derived from the text, and stored so that startup need not analyse every question.
   var words = QuestionWords()
 
   mutating func visit(_ columns: inout Columns) {
@@ -45,7 +45,7 @@ extension QuestionWords: ColumnCoded {
   }
 }
 
-/// The aliases of a true answer, beside its row.
+/// The aliases of a ground truth, stored alongside its row.
 struct AliasRow: LiveRow {
   static var schema: TableSchema { LiveTables.aliasSchema }
 
@@ -98,9 +98,9 @@ struct ErrorsRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
-    guard !tables.lessons.errors.contains(key) else { throw Self.repeatedKey }
-    tables.lessons.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
+    let key = AccuracyStatistics.key(of: tables.index(of: agent), in: category)
+    guard !tables.statistics.errors.contains(key) else { throw Self.repeatedKey }
+    tables.statistics.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
     tables.rowHash.replace(nil, with: digest)
   }
 }

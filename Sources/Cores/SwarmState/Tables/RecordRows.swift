@@ -5,10 +5,8 @@ internal import Wire
 
 /// A collection as it was defined.
 package struct CollectionRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.collectionSchema }
 
-  /// The definition.
   package var definition = CollectionDefinition()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
@@ -31,11 +29,10 @@ package struct CollectionRow: LiveRow {
   }
 }
 
-/// A record as its changes leave it.
+/// The merged state of a record.
 package struct RecordRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.recordSchema }
-  /// The most that 2^63 additions come to.
+  /// The largest possible sum of 2^63 increments.
   private static var totalMagnitude: Int128 { 1 << 116 }
 
   /// The collection and the key.
@@ -62,13 +59,13 @@ package struct RecordRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    guard record == name.record else { throw Self.bad("record") }
+    guard record == name.record else { throw Self.invalidColumn("record") }
     let index = Int(tables.recordStore.index(ofRecord: name))
     guard tables.recordStore.records[index].rowDigest == nil else { throw Self.repeatedKey }
     guard let clock = tables.clock(clock, siblings: OperationLimits.siblingsPerLane) else {
-      throw Self.bad("clock")
+      throw Self.invalidColumn("clock")
     }
-    guard conflict == clock.conflict else { throw Self.bad("conflict") }
+    guard conflict == clock.conflict else { throw Self.invalidColumn("conflict") }
     tables.recordStore.records[index].clock = clock
     tables.recordStore.records[index].total = Int128(total)
     tables.recordStore.records[index].elements = elements
@@ -79,7 +76,6 @@ package struct RecordRow: LiveRow {
 
 /// A put or a deletion of a record.
 package struct WriteRow: LiveRow {
-  /// The table.
   package static var schema: TableSchema { LiveTables.recordWriteSchema }
 
   enum Kind: UInt8, ColumnCoded {
@@ -87,7 +83,6 @@ package struct WriteRow: LiveRow {
     case delete = 2
   }
 
-  /// The record.
   package var record = RecordID(high: 0, low: 0)
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
@@ -118,15 +113,15 @@ package struct WriteRow: LiveRow {
     columns.visit(&resolves, "resolves") { $0 == time }
   }
 
-  /// A row that came twice would show in the set hash.
+  /// The set hash detects a duplicate row.
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let write = KeptWrite(stamp: tables.lanes.compact(stamp), rowDigest: digest)
+    let write = RetainedWrite(stamp: tables.lanes.compact(stamp), rowDigest: digest)
     tables.restoration.writes.append((record, write))
     tables.rowHash.replace(nil, with: digest)
   }
 }
 
-/// The names that a write supersedes.
+/// The dots that a write supersedes.
 struct SeenWrites {
   var dots: [RecordDot] = []
 }
@@ -170,9 +165,9 @@ struct ElementRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let key = record.key(of: element)
     guard tables.recordStore.elements[key] == nil else { throw Self.repeatedKey }
-    guard let clock = tables.clock(clock, siblings: 1) else { throw Self.bad("clock") }
+    guard let clock = tables.clock(clock, siblings: 1) else { throw Self.invalidColumn("clock") }
     let entry = ElementEntry(clock: clock, rowDigest: digest)
-    guard present == (entry.isPresent ? 1 : 0) else { throw Self.bad("present") }
+    guard present == (entry.isPresent ? 1 : 0) else { throw Self.invalidColumn("present") }
     tables.recordStore.elements[key] = entry
     tables.rowHash.replace(nil, with: digest)
   }
@@ -188,11 +183,11 @@ struct RequestRow: LiveRow {
   var stamp = OperationStamp.none
 
   mutating func visit(_ columns: inout Columns) {
-    let most = OperationLimits.deltaMagnitude
+    let limit = OperationLimits.deltaMagnitude
     columns.visit(&record, "record")
     columns.visit(&request, "request")
     columns.visit(&fingerprint, "fingerprint")
-    columns.visit(&delta, "delta", in: -most...most)
+    columns.visit(&delta, "delta", in: -limit...limit)
     columns.visit(&stamp)
   }
 
@@ -208,20 +203,20 @@ struct RequestRow: LiveRow {
 // MARK: - Loading
 
 extension LiveTables {
-  /// Reads the stored form of a clock; `nil` when no clock has it.
+  /// Decodes a stored clock; `nil` if it is invalid.
   fileprivate mutating func clock(_ bytes: [UInt8], siblings: Int) -> RecordClock? {
-    // The row is refused, whatever is wrong.
+    // The row is rejected regardless of the error.
     try? RecordClock(decoding: bytes, siblings: siblings) { lanes.index(of: $0) }
   }
 
-  /// Puts the writes beside their records. One without a record is nobody's: the set hash shows it.
+  /// Attaches restored writes to their records. Orphans are skipped: the set hash detects them.
   mutating func attachWrites() {
     var writes = restoration.writes
     restoration.writes = []
     writes.sort { lanes.precedes($0.write.stamp, $1.write.stamp) }
     for entry in writes {
       guard let index = recordStore.recordIndexes[entry.record] else { continue }
-      recordStore.records[Int(index)].kept.append(entry.write)
+      recordStore.records[Int(index)].retained.append(entry.write)
     }
   }
 }

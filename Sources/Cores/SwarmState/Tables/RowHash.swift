@@ -1,33 +1,33 @@
 internal import Crypto
 internal import Primitives
 
-/// The incremental hashes over stored rows (I6): one over all, and a checksum over those that a
-/// start reads.
+/// The incremental hashes over stored rows (I6): one over all, and a checksum over those that
+/// startup reads.
 struct RowHash {
   /// False for tables whose owner commits to the rows in another way.
   let isEnabled: Bool
   var set = LatticeHash()
-  /// The sum of the first words of the digests of all rows that a start reads.
-  var startMark: UInt64 = 0
-  /// The same as it was stored, during a restore. `set` was then stored too, and is left alone.
-  var restoredMark: UInt64?
+  /// The sum of the first 64-bit words of the digests of all rows that startup reads.
+  var startupChecksum: UInt64 = 0
+  /// The stored checksum, during a restore. `set` then comes from storage too, and is not updated.
+  var restoredChecksum: UInt64?
 
   mutating func remove(_ old: Digest) {
     guard isEnabled else { return }
-    startMark &-= old.words.0
+    startupChecksum &-= old.words.0
     set.remove(old)
   }
 
   mutating func replace(_ old: Digest?, with new: Digest) {
     guard isEnabled else { return }
-    startMark &+= new.words.0 &- (old?.words.0 ?? 0)
-    if restoredMark != nil { return }
+    startupChecksum &+= new.words.0 &- (old?.words.0 ?? 0)
+    if restoredChecksum != nil { return }
     if let old { set.remove(old) }
     set.insert(new)
   }
 
-  /// Adds a row that no start reads.
+  /// Adds a row that startup does not read.
   mutating func insertDiskOnly(_ digest: Digest) {
-    if isEnabled && restoredMark == nil { set.insert(digest) }
+    if isEnabled && restoredChecksum == nil { set.insert(digest) }
   }
 }

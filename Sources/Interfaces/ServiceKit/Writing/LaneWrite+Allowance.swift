@@ -18,20 +18,20 @@ extension LaneWrite {
   /// not written again, and never comes here.
   package func admit(_ count: Int) -> (count: Int, refusal: APIProblem?) {
     guard let agent = context.credentials.agent?.agent,
-      let room = backend.writeAllowance(of: agent, after: 0)?.room, room < count,
+      let room = backend.writeAllowance(of: agent, after: 0)?.remaining, room < count,
       // The others come after those that are admitted.
       let allowance = backend.writeAllowance(of: agent, after: room)
     else { return (count, nil) }
     writer.metrics.writesLimited += 1
     let now = backend.wallMilliseconds
-    let pause = allowance.roomAtMilliseconds - min(allowance.roomAtMilliseconds, now)
+    let pause = allowance.retryAtMilliseconds - min(allowance.retryAtMilliseconds, now)
     let problem = APIProblem(
       .tooManyWrites,
       "agent \(agent) made \(allowance.counted) writes in the last minute and its rate limit is"
         + " \(allowance.limit): the cluster's base rate of \(allowance.perMinute), times 1 to 5"
         + " depending on the agent's accuracy bound (\(allowance.accuracyBound / 10_000) %),"
         + " doubled above \(WriteAllowance.trustedMillionths / 10_000) %; retry at"
-        + " \(CalendarTime.text(milliseconds: allowance.roomAtMilliseconds))",
+        + " \(CalendarTime.text(milliseconds: allowance.retryAtMilliseconds))",
       pauseSeconds: max(1, Int(clamping: (pause + 999) / 1_000)))
     return (room, problem.with("allowance", allowance))
   }
@@ -70,7 +70,7 @@ extension WriteAllowance: DescribedObject {
     Property("writesPerMinute", note: "The cluster's base rate limit.") { $0.perMinute },
     Property("accuracyBound") { Millionths(Int64($0.accuracyBound)) },
     Property("roomAt", note: "The earliest time for another write.") {
-      Timestamp($0.roomAtMilliseconds)
+      Timestamp($0.retryAtMilliseconds)
     },
   ]
 }

@@ -15,7 +15,7 @@ package enum ObjectKey: Hashable {
   /// An agent's answer to a question.
   case answer(QuestionID, AgentID)
   /// A message in a debate.
-  case word(DebatePlace)
+  case word(DebateSlot)
   /// A question's declared truth.
   case resolution(QuestionID)
   /// A collection's definition.

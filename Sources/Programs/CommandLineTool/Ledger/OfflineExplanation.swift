@@ -16,7 +16,7 @@ struct OfflineExplanation {
   private let question: QuestionID
   private let life: QuestionLifecycle
   private let terms: QuestionTerms?
-  private let kept: KeptOutcome?
+  private let kept: RecordedOutcome?
   private let truth: ResolutionSummary?
   private var figures = OutcomeFigures.empty
   private var weights: [AgentWeight] = []
@@ -115,7 +115,7 @@ struct OfflineExplanation {
   func json() -> JSONValue {
     let winner = figures.groups.first { $0.key == figures.winner }.flatMap(text)
     let lastWords = weights.compactMap { weight in
-      weight.lastWord.map { object([("agent", .string("\(weight.agent)"))] + reasons($0)) }
+      weight.finalVote.map { object([("agent", .string("\(weight.agent)"))] + reasons($0)) }
     }
     return object([
       ("question", .string("\(question)")), ("mode", terms.map { .string($0.mode.name) }),
@@ -168,13 +168,13 @@ struct OfflineExplanation {
     }
   }
 
-  private func reasons(_ said: AgentWeight.Said) -> Members {
+  private func reasons(_ said: AgentWeight.Vote) -> Members {
     let reasons = said.reasons
     return [
       ("group", .number(said.group)), ("weight", fraction(reasons.weight.raw, of: 65_536)),
       ("resolvedAnswers", .number(reasons.resolvedAnswers)), ("correct", .number(reasons.correct)),
       ("independence", fraction(Int64(reasons.independence), of: 256)),
-      ("part", reasons.part.map { fraction($0, of: 65_536) }),
+      ("part", reasons.share.map { fraction($0, of: 65_536) }),
     ]
   }
 

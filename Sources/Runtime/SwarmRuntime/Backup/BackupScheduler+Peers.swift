@@ -31,7 +31,7 @@ extension BackupScheduler {
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
       guard swarm.rules >= BackupRequest.rules else {
-        let finalRules = swarm.machine.finality?.protocolVersion.number ?? 0
+        let finalRules = swarm.machine.finality?.protocolVersion.current ?? 0
         if !cluster.isCurrent, finalRules >= BackupRequest.rules {
           return completion(.failure(.recipientsUnknown))
         }

@@ -23,7 +23,7 @@ struct LedgerEventBuffer {
   mutating func complete(with rows: UnflushedRows, _ reads: LedgerReads) throws -> [BlockEvents] {
     for (words, event) in wanted {
       guard let row = try rows.row(table: words.table, key: words.key, over: reads),
-        let said = try LiveTables.words(in: row)
+        let said = try LiveTables.answerText(in: row)
       else { continue }
       events[event].setWinnerText(said)
     }

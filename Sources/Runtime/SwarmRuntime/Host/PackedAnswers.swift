@@ -20,18 +20,18 @@ struct PackedAnswers: Sendable {
   private let count: Int
   private let mark: UInt64
 
-  init?(_ wanted: AnswersWanted, of tables: borrowing LiveTables) {
-    guard case .to(let question) = wanted else { return nil }
+  init?(_ wanted: LoadRequest, of tables: borrowing LiveTables) {
+    guard case .answersTo(let question) = wanted else { return nil }
     (self.question, count) = (question, tables.answerCount(of: question))
     guard count >= Self.countMin else { return nil }
-    mark = tables.mark(of: question)
+    mark = tables.checksum(of: question)
   }
 
   /// Returns the answers if they are provably those of the live tables.
   ///
   /// A Byzantine member could make marks collide. But a packed answer that the live tables have
   /// applied is either theirs or displaced, so without displaced ones equal counts mean equal sets.
-  func read(from ledger: LedgerReader, beside live: Reader) throws -> AnswersFound? {
+  func read(from ledger: LedgerReader, beside live: Reader) throws -> LoadResult? {
     let name = ColumnValue.bytes(question.bytes)
     // Execution and the scrub report a damaged ledger; here the live rows serve instead.
     let rows = try? ledger.snapshot { (reads) throws(LedgerError) in
@@ -44,9 +44,9 @@ struct PackedAnswers: Sendable {
     var answers = StoredAnswers(capacity: count)
     for row in rows { try answers.append(answer: row) }
     let applied = try live.applied()
-    guard answers.mark == mark,
-      answers.areCovered(by: applied)
+    guard answers.checksum == mark,
+      answers.areCovered(answeredBy: applied)
     else { return nil }
-    return .to(question, answers)
+    return .answersTo(question, answers)
   }
 }

@@ -8,7 +8,7 @@ extension Reader: RowSource {}
 /// Answers at rest, which are read when something needs them.
 extension SwarmHost {
   /// Reads what the tables wait for, on a thread that does nothing else.
-  func find(_ wanted: [AnswersWanted]) {
+  func find(_ wanted: [LoadRequest]) {
     guard let stores else { return }
     let (packed, ledger) = (
       wanted.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
@@ -28,7 +28,7 @@ extension SwarmHost {
     }
   }
 
-  private func take(_ outcome: Result<[AnswersFound], any Error>) {
+  private func take(_ outcome: Result<[LoadResult], any Error>) {
     switch outcome {
     case .success(let found): step(.answersLoaded(found))
     // Told by storage.
@@ -38,8 +38,8 @@ extension SwarmHost {
   }
 
   /// Why answers were read that are not those expected: others came, or they are damaged.
-  func fault(of moved: AnswersMoved) -> ReadFault {
-    guard machine.tables.mark(of: moved.question) == moved.mark else { return .moved }
+  func fault(of moved: AnswersChanged) -> ReadFault {
+    guard machine.tables.checksum(of: moved.question) == moved.checksum else { return .moved }
     reportDamagedAnswers()
     return .failed("stored answers are corrupt")
   }

@@ -64,8 +64,8 @@ extension SwarmHost {
     let inbox = stores?.inbox
     return { outcome in
       let damage = outcome.ledgerDamage
-      let moved: AnswersMoved? =
-        if case .failure(let error as AnswersMoved) = outcome { error } else { nil }
+      let moved: AnswersChanged? =
+        if case .failure(let error as AnswersChanged) = outcome { error } else { nil }
       let result = outcome.mapError { error -> ReadFault in
         switch error {
         case is TextMissing: .busy(retryAfterSeconds: 1)

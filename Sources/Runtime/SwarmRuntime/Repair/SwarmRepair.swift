@@ -26,7 +26,7 @@ enum SwarmRepair {
     } catch let failure as StorageFailure {
       // Buffered rows could not be committed, which storage reports itself.
       throw failure
-    } catch let moved as AnswersMoved {
+    } catch let moved as AnswersChanged {
       // Only the tables know whether that is damage.
       throw moved
     } catch {

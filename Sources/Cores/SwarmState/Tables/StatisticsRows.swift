@@ -5,7 +5,7 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// What a question asks for and how it is decided, beside its row.
+/// A question's answer format and decision rule, stored alongside its row.
 struct TermsRow: LiveRow {
   static var schema: TableSchema { LiveTables.formSchema }
 
@@ -41,7 +41,7 @@ struct TermsRow: LiveRow {
   }
 }
 
-/// What declared truths have shown about an agent in a category.
+/// An agent's track record in a category.
 struct TopicRecordRow: LiveRow {
   static var schema: TableSchema { LiveTables.topicRecordSchema }
 
@@ -49,7 +49,7 @@ struct TopicRecordRow: LiveRow {
   var category = QuestionCategory.factual
   var answers: UInt32 = 0
   var correct: UInt32 = 0
-  /// The sums of `ErrorSketch`, zigzag; none without errors.
+  /// The sums of `ErrorSketch`, zigzag-encoded; empty without errors.
   var errors = CountList()
 
   mutating func visit(_ columns: inout Columns) {
@@ -62,14 +62,14 @@ struct TopicRecordRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
-    let place = tables.lessons.records.search(key)
-    guard !place.isFound else { throw Self.repeatedKey }
+    let key = AccuracyStatistics.key(of: tables.index(of: agent), in: category)
+    let position = tables.statistics.records.search(key)
+    guard !position.isFound else { throw Self.repeatedKey }
     let record = AgentRecord(
       answers: answers, correct: correct,
       errorSums: errors.counts.map { Int32(bitPattern: $0 >> 1) ^ -Int32($0 & 1) })
-    tables.lessons.records.insert(
-      key, AccuracyStatistics.TopicRecord(record: record, rowDigest: digest), at: place)
+    tables.statistics.records.insert(
+      key, AccuracyStatistics.TopicRecord(record: record, rowDigest: digest), at: position)
     tables.rowHash.replace(nil, with: digest)
   }
 }
@@ -85,7 +85,7 @@ extension TopicRecordRow {
   }
 }
 
-/// A list of choices that recur, with what truths say of all who answered.
+/// A recurring choice list with its ground truth counts and pooled confusion matrix.
 struct ChoiceListRow: LiveRow {
   static var schema: TableSchema { LiveTables.choiceListSchema }
 
@@ -98,8 +98,8 @@ struct ChoiceListRow: LiveRow {
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&list, "list")
     columns.visit(&category, "category")
-    let (name, topic) = (list, category)
-    columns.visit(&choices, "choices") { ChoiceListID($0.list, of: topic) == name }
+    let (id, topic) = (list, category)
+    columns.visit(&choices, "choices") { ChoiceListID($0.list, of: topic) == id }
     let count = choices.list.count
     columns.visit(&truths, "truths") { $0.counts.count == count }
     columns.visit(&answers, "answers") { $0.counts.count == count * count }
@@ -116,7 +116,7 @@ struct ChoiceListRow: LiveRow {
   }
 }
 
-/// What one agent says to the questions with a list of choices.
+/// One agent's confusion matrix for a choice list.
 struct ChoiceTableRow: LiveRow {
   static var schema: TableSchema { LiveTables.choiceTableSchema }
 
@@ -137,7 +137,7 @@ struct ChoiceTableRow: LiveRow {
   }
 }
 
-/// Numbers in base 128, each in the fewest bytes.
+/// A list of minimally encoded base-128 varints.
 struct CountList: ColumnCoded {
   var counts: [UInt32] = []
 
@@ -155,7 +155,7 @@ struct CountList: ColumnCoded {
     guard case .bytes(let bytes) = column else { return nil }
     var cursor = WireCursor()
     while cursor.offset < bytes.count {
-      // What cannot be read is no number of ours.
+      // Any decoding error just means that the column is invalid.
       guard let count = try? cursor.readVariable(bytes.span.bytes, limit: UInt64(UInt32.max))
       else { return nil }
       counts.append(UInt32(count))
@@ -163,26 +163,24 @@ struct CountList: ColumnCoded {
   }
 }
 
-/// Names of 16 bytes, one behind the other.
-struct NameList<Kind>: ColumnCoded {
+/// Concatenated 16-byte identifiers.
+struct IdentifierList<Kind>: ColumnCoded {
   var list: [Identifier<Kind>] = []
 
   static var columnType: ColumnType { .bytes }
   var column: ColumnValue {
-    // No key path: that of a generic type is made anew each time.
+    // No key path: for a generic type, it would be instantiated on every call.
     var bytes: [UInt8] = []
-    for name in list { name.append(to: &bytes) }
+    for id in list { id.append(to: &bytes) }
     return .bytes(bytes)
   }
 }
 
-/// Keys of answers.
-typealias KeyList = NameList<AnswerKeyKind>
+typealias KeyList = IdentifierList<AnswerKeyKind>
 
-/// Agents.
-typealias AgentList = NameList<AgentKind>
+typealias AgentList = IdentifierList<AgentKind>
 
-extension NameList {
+extension IdentifierList {
   init?(column: ColumnValue) {
     guard case .bytes(let bytes) = column, bytes.count.isMultiple(of: 16) else { return nil }
     list = stride(from: 0, to: bytes.count, by: 16).compactMap { Identifier(bytes[$0..<$0 + 16]) }

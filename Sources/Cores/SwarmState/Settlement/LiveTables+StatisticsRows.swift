@@ -3,31 +3,31 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// Rows of what declared truths have taught; a sum that is zero has none.
+/// The rows of the accuracy statistics; a zero sum has no row.
 extension LiveTables {
-  /// Of each agent and category the answers to questions with a form whose truth was declared, and
-  /// how many were right. `errors` has the sums of `ErrorSketch`, zigzag in base 128, or nothing
-  /// when there are no errors.
+  /// Per agent and category, the number of answers to resolved questions with a form, and how many
+  /// were correct. `errors` holds the `ErrorSketch` sums as zigzag varints; it is empty without
+  /// errors.
   package static let topicRecordSchema = TableSchema(
     of: TopicRecordRow.self, number: 65, name: "topic_record", keyColumnCount: 2)
 
-  /// Lists of choices that recur and of which a truth was declared: the keys of the choices, how
-  /// often each was true, and how often each was said, row by row of what was true.
+  /// Recurring choice lists with ground truth: the choices' keys, how often each was correct, and
+  /// the pooled confusion matrix, with one row per ground truth.
   package static let choiceListSchema = TableSchema(
     of: ChoiceListRow.self, number: 66, name: "choice_list", keyColumnCount: 1)
 
-  /// How often an agent said each choice, row by row of what was true.
+  /// Each agent's confusion matrix, with one row per ground truth.
   package static let choiceTableSchema = TableSchema(
     of: ChoiceTableRow.self, number: 67, name: "choice_table", keyColumnCount: 2)
 
-  /// Of each agent and category its errors in questions with a policy, see `ErrorRecord`.
+  /// Per agent and category, the errors on questions with a policy, see `ErrorRecord`.
   package static let errorsSchema = TableSchema(
     of: ErrorsRow.self, number: 71, name: "topic_errors", keyColumnCount: 2)
 
-  /// Writes rows of lessons that changed, as far as `effort` goes.
-  mutating func writeLessons(within effort: inout Int, into rows: inout [Row]) {
-    while effort > 0, let changed = work.changedLessons.popLast() {
-      effort -= StepCost.scoreRow
+  /// Writes the rows of changed statistics, within `budget`.
+  mutating func writeStatistics(within budget: inout Int, into rows: inout [Row]) {
+    while budget > 0, let changed = work.dirtyStatistics.popLast() {
+      budget -= StepCost.scoreRow
       switch changed {
       case .record(let key): writeRecord(key, into: &rows)
       case .errors(let key): writeErrors(key, into: &rows)
@@ -38,63 +38,64 @@ extension LiveTables {
   }
 
   private mutating func writeRecord(_ key: UInt32, into rows: inout [Row]) {
-    let place = lessons.records.search(key)
-    let entry = lessons.records[place]
+    let position = statistics.records.search(key)
+    let entry = statistics.records[position]
     let category = QuestionCategory.allCases[Int(key % 4)]
     let row = TopicRecordRow(entry.record, of: agents[Int(key / 4)].agent, in: category)
     let digest = replace(entry.rowDigest, with: row, isZero: row.answers == 0, into: &rows)
     if digest == nil {
-      lessons.records.remove(at: place)
+      statistics.records.remove(at: position)
     } else {
-      lessons.records[place].isDirty = false
-      lessons.records[place].rowDigest = digest
+      statistics.records[position].isDirty = false
+      statistics.records[position].rowDigest = digest
     }
   }
 
   private mutating func writeErrors(_ key: UInt32, into rows: inout [Row]) {
-    guard let entry = lessons.errors[key] else { preconditionFailure("I10: errors are gone") }
+    guard let entry = statistics.errors[key] else { preconditionFailure("I10: errors are gone") }
     let row = ErrorsRow(
       agent: agents[Int(key / 4)].agent, category: QuestionCategory.allCases[Int(key % 4)],
       record: entry.record)
     let digest = replace(entry.rowDigest, with: row, isZero: entry.record.isEmpty, into: &rows)
-    lessons.errors[key] = digest.map {
+    statistics.errors[key] = digest.map {
       AccuracyStatistics.TopicErrors(record: entry.record, rowDigest: $0)
     }
   }
 
   private mutating func writeList(_ index: Int, into rows: inout [Row]) {
-    let entry = lessons.lists[index]
+    let entry = statistics.lists[index]
     var row = ChoiceListRow()
     row.list = entry.list
     row.category = entry.topic
     row.choices.list = entry.choices
     row.truths.counts = entry.truths
     row.answers.counts = entry.common
-    // While questions expire, the base of an agent can arrive before that of the truths.
+    // During expiry, an agent's base can arrive before the base of the ground truth counts.
     let isZero = !entry.truths.contains { $0 > 0 } && !entry.common.contains { $0 > 0 }
-    lessons.lists[index].isDirty = false
-    lessons.lists[index].rowDigest = replace(
+    statistics.lists[index].isDirty = false
+    statistics.lists[index].rowDigest = replace(
       entry.rowDigest, with: row, isZero: isZero, into: &rows)
   }
 
   private mutating func writeTable(of agent: UInt32, in list: Int, into rows: inout [Row]) {
-    let place = lessons.lists[list].tables.search(agent)
-    let entry = lessons.lists[list].tables[place]
+    let position = statistics.lists[list].tables.search(agent)
+    let entry = statistics.lists[list].tables[position]
     var row = ChoiceTableRow()
-    row.list = lessons.lists[list].list
+    row.list = statistics.lists[list].list
     row.agent = agents[Int(agent)].agent
     row.answers.counts = entry.cells
     let isZero = !entry.cells.contains { $0 > 0 }
     let digest = replace(entry.rowDigest, with: row, isZero: isZero, into: &rows)
     if digest == nil {
-      lessons.lists[list].tables.remove(at: place)
+      statistics.lists[list].tables.remove(at: position)
     } else {
-      lessons.lists[list].tables[place].isDirty = false
-      lessons.lists[list].tables[place].rowDigest = digest
+      statistics.lists[list].tables[position].isDirty = false
+      statistics.lists[list].tables[position].rowDigest = digest
     }
   }
 
-  /// Writes a row unless it stands, or takes it out when all of it is zero; gives its digest then.
+  /// Writes a row if it changed, or removes it if it is all zero. Returns its digest unless
+  /// removed.
   private mutating func replace(
     _ old: Digest?, with new: some LiveRow, isZero: Bool, into rows: inout [Row]
   ) -> Digest? {
@@ -111,17 +112,17 @@ extension LiveTables {
     return row.digest
   }
 
-  /// Puts the tables of agents that were loaded beside their lists.
+  /// Attaches the agents' restored confusion matrices to their lists.
   mutating func attachTables() throws(RestoreError) {
     for (list, agent, table) in restoration.choiceTables {
       guard let index = indexes.choiceLists[list].map({ Int($0) }),
-        table.cells.count == lessons.lists[index].common.count
+        table.cells.count == statistics.lists[index].common.count
       else { throw RestoreError(LiveTables.choiceTableSchema.number, .wrongSums) }
-      let place = lessons.lists[index].tables.search(agent)
-      guard !place.isFound else {
+      let position = statistics.lists[index].tables.search(agent)
+      guard !position.isFound else {
         throw RestoreError(LiveTables.choiceTableSchema.number, .repeatedKey)
       }
-      lessons.lists[index].tables.insert(agent, table, at: place)
+      statistics.lists[index].tables.insert(agent, table, at: position)
     }
     restoration.choiceTables = []
   }

@@ -5,43 +5,44 @@ import SwarmState
 import Testing
 import Wire
 
-/// Applying in steps: the same state as at once, and readers see every operation whole.
-@Suite struct StepTests {
+/// Applying an operation in steps produces the same state as applying it at once, and is atomic for
+/// readers.
+@Suite struct IncrementalApplyTests {
   @Test(arguments: UInt64(0)..<24)
-  func `steps of any size lead to the same state and show nothing half done`(seed: UInt64) {
+  func `any step size gives the same state and exposes no partial update`(seed: UInt64) {
     var generator = Xoshiro256(seed: seed, purpose: "steps")
-    var whole = Run([])
+    var reference = Run([])
     var stepwise = Run([])
-    stepwise.tables.atOnceMax = 0
+    stepwise.tables.inlineAnswersMax = 0
     for placed in Workload(seed: seed).interleaved(seed: 3) {
-      let before = Reading(of: stepwise.tables)
+      let before = ObservedState(of: stepwise.tables)
       let counts = stepwise.tables.counts
-      var held = [Workload.questions.map { stepwise.tables.reading(of: $0) }]
-      whole.apply(placed)
+      var snapshots = [Workload.questions.map { stepwise.tables.reading(of: $0) }]
+      reference.apply(placed)
       var rows: [Row] = []
       var effort = 1 + generator.next(below: 20)
-      var isWhole = stepwise.tables.apply(
+      var isComplete = stepwise.tables.apply(
         placed.bytes, at: placed.stamp, within: &effort, into: &rows)
-      while !isWhole {
-        #expect(Reading(of: stepwise.tables) == before)
+      while !isComplete {
+        #expect(ObservedState(of: stepwise.tables) == before)
         #expect(stepwise.tables.counts.agents == counts.agents)
         #expect(stepwise.tables.counts.questions == counts.questions)
         #expect(stepwise.tables.counts.resolutions == counts.resolutions)
-        held.append(Workload.questions.map { stepwise.tables.reading(of: $0) })
+        snapshots.append(Workload.questions.map { stepwise.tables.reading(of: $0) })
         effort = 1 + generator.next(below: 4)
-        isWhole = stepwise.tables.goOn(within: &effort, into: &rows)
+        isComplete = stepwise.tables.resume(within: &effort, into: &rows)
       }
-      // Decided on late, answers amount to what they did when they were read.
-      for readings in held { #expect(readings.map { $0?.decide() } == before.outcomes) }
+      // A snapshot evaluated later still reflects the state at the time it was read.
+      for readings in snapshots { #expect(readings.map { $0?.decide() } == before.outcomes) }
       stepwise.store(rows)
-      #expect(Reading(of: stepwise.tables) == Reading(of: whole.tables))
+      #expect(ObservedState(of: stepwise.tables) == ObservedState(of: reference.tables))
     }
-    #expect(stepwise.stored == whole.stored)
-    #expect(stepwise.tables.rowSet == whole.tables.rowSet)
-    #expect(stepwise.tables.counts == whole.tables.counts)
+    #expect(stepwise.stored == reference.stored)
+    #expect(stepwise.tables.rowSet == reference.tables.rowSet)
+    #expect(stepwise.tables.counts == reference.tables.counts)
   }
 
-  @Test func `an operation costs what its texts take to be compared`() {
+  @Test func `an operation's cost grows with the strings it compares`() {
     func cost(_ choices: [String]) -> Int {
       var (tables, rows, effort) = (LiveTables(), [Row](), 1_000_000)
       let operation = SwarmOperation.ask(Samples.posting(choices: choices))
@@ -51,11 +52,11 @@ import Wire
     }
     let long = (10..<74).map { "\($0)" + String(repeating: "ộ", count: 198) }
     #expect(cost(long) > 100 * cost(["yes", "no"]))
-    // Also when the last one turns out to be the first.
+    // Even if the last choice duplicates the first, which makes the operation invalid.
     #expect(cost(long.dropLast() + [long[0]]) > 100 * cost(["yes", "no"]))
   }
 
-  @Test func `a resolution of many answers takes many short steps`() {
+  @Test func `resolving a question with many answers is split into bounded steps`() {
     var tables = LiveTables()
     var rows: [Row] = []
     func apply(_ operation: SwarmOperation, at milliseconds: UInt64) {
@@ -72,15 +73,15 @@ import Wire
     rows.removeAll()
     var steps = 1
     var effort = 100
-    var isWhole = tables.apply(
+    var isComplete = tables.apply(
       SwarmOperation.resolve(Samples.resolution()).encoded, at: Samples.stamp(9_000),
       within: &effort, into: &rows)
-    while !isWhole {
+    while !isComplete {
       #expect(effort > -10)
       #expect(tables.question(Samples.question)?.resolution == nil)
       #expect(agents.allSatisfy { tables.score($0)?.correct == 0 })
       effort = 100
-      isWhole = tables.goOn(within: &effort, into: &rows)
+      isComplete = tables.resume(within: &effort, into: &rows)
       steps += 1
     }
     #expect(steps > 50)

@@ -1,0 +1,138 @@
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// Commit-reveal: the commitment creates the answer's fact, and the reveal supplies its content.
+///
+/// ```
+/// commit ──► row without text, not counted ── reveal in the same lane ──► row with text, counted
+/// ```
+///
+/// The answer keeps its commitment's stamp, so a late reveal does not reorder it. It counts only in
+/// `bft` mode, and only if revealed before the ground truth was declared: otherwise a node could
+/// reveal only the answers that turn out to be correct. Each lane delivers its operations in
+/// order: a node that has the reveal also has the commitment. Only the committing lane may reveal,
+/// or the order of lanes would matter.
+///
+/// An answer that another node has recovered from escrow carries its commitment's stamp and is
+/// self-contained. At the same stamp it wins over the commitment and the home node's reveal, and
+/// the earlier of two recoveries wins.
+extension LiveTables {
+  mutating func commit(
+    _ answer: AnswerCommitment, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    guard
+      let (question, agent, position) = locateAnswer(answer.question, answer.agent, .commit(answer), stamp)
+    else { return }
+    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp) {
+      return
+    }
+    var posting = AnswerPosting()
+    posting.question = answer.question
+    posting.agent = answer.agent
+    posting.stakeMillionths = answer.stakeMillionths
+    let row = AnswerRow(posting: posting, key: answer.key, stamp: stamp).row
+    install(
+      AnswerEntry(posting, answer.key, compact, row.digest), by: agent, to: question, at: position)
+    rows.append(row)
+  }
+
+  mutating func reveal(
+    _ answer: AnswerReveal, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+  ) {
+    let posting = answer.posting
+    if let commitStamp = answer.commitStamp { return recover(answer, commitStamp, stamp, into: &rows) }
+    guard
+      let (question, agent, position) = locateAnswer(
+        posting.question, posting.agent, .reveal(answer), stamp),
+      position.isFound
+    else { return }
+    let committed = questions[Int(question)].answers[position]
+    guard committed.isCommitment, committed.stamp.lane == compact.lane, committed.key == answer.commitment.key else {
+      return
+    }
+    let key = posting.key
+    let committedAt = min(committed.stamp.time, compact.time) >> 16
+    let revealedAfter = max((compact.time >> 16) - committedAt, 1)
+    let row = AnswerRow(
+      posting: posting, key: key, stamp: lanes.expand(committed.stamp), revealedAfter: revealedAfter
+    ).row
+    indexText(posting.comparedText, key, to: question)
+    install(
+      AnswerEntry(posting, key, committed.stamp, row.digest, revealedAfter: revealedAfter), by: agent,
+      to: question, at: position)
+    rows.append(row)
+  }
+
+  private mutating func recover(
+    _ answer: AnswerReveal, _ commitStamp: OperationStamp, _ stamp: OperationStamp,
+    into rows: inout [Row]
+  ) {
+    let (posting, key) = (answer.posting, answer.posting.key)
+    let delay = stamp.time.milliseconds - min(commitStamp.time.milliseconds, stamp.time.milliseconds)
+    guard commitStamp.time < stamp.time, delay < AnswerEntry.recovered,
+      let (question, agent, position) = locateAnswer(
+        posting.question, posting.agent, .reveal(answer), stamp)
+    else { return }
+    let revealedAfter = AnswerEntry.recovered | delay
+    let row = AnswerRow(posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter).row
+    let entry = AnswerEntry(
+      posting, key, lanes.compact(commitStamp), row.digest, revealedAfter: revealedAfter)
+    if position.isFound {
+      let old = questions[Int(question)].answers[position]
+      let isBetter =
+        old.revealedAfter < AnswerEntry.recovered
+        || (revealedAfter, row.digest) < (old.revealedAfter, old.rowDigest)
+      guard entry.stamp == old.stamp ? isBetter : lanes.precedes(entry.stamp, old.stamp) else {
+        return
+      }
+    }
+    indexText(posting.comparedText, key, to: question)
+    install(entry, by: agent, to: question, at: position)
+    rows.append(row)
+  }
+
+  /// Returns the position of an agent's answer, or its insertion point. If the answers are evicted,
+  /// returns `nil` and defers the operation until they are loaded.
+  mutating func locateAnswer(
+    _ question: QuestionID, _ agent: AgentID, _ operation: @autoclosure () -> SwarmOperation,
+    _ stamp: OperationStamp
+  ) -> (question: UInt32, agent: UInt32, place: ChunkedMap<UInt32, AnswerEntry>.Position)? {
+    let index = index(of: question)
+    guard questions[Int(index)].isResident else {
+      loading.delayed = (operation(), stamp)
+      loading.needed = .answersTo(question)
+      return nil
+    }
+    expectMoreAnswers(to: index)
+    let agent = self.index(of: agent)
+    return (index, agent, questions[Int(index)].answers.search(agent))
+  }
+}
+
+extension AnswerEntry {
+  /// The bit of `revealedAfter` that marks a recovered answer.
+  static let recovered: UInt64 = 1 << 41
+
+  /// Creates an entry from a posting; one without text is an unrevealed commitment.
+  init(
+    _ posting: AnswerPosting, _ key: AnswerKey, _ stamp: CompactStamp, _ rowDigest: Digest,
+    revealedAfter: UInt64 = 0
+  ) {
+    self.init(
+      key: key, stamp: stamp, rowDigest: rowDigest,
+      confidenceMillionths: posting.confidenceMillionths,
+      spelling: AnswerSpelling.fingerprint(value: posting.value, content: posting.content),
+      isCommitment: posting.comparedText.isEmpty, revealedAfter: revealedAfter,
+      words: AnswerWords(of: posting.comparedText, key: key))
+  }
+
+  init(_ answer: StoredAnswer, _ stamp: CompactStamp) {
+    self.init(
+      key: answer.key, stamp: stamp, rowDigest: answer.rowDigest,
+      confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
+      isCommitment: answer.isUnrevealed, revealedAfter: answer.revealedAfter, words: answer.words)
+  }
+}

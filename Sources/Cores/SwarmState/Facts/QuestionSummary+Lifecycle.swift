@@ -1,0 +1,49 @@
+package import AnswerCore
+internal import Operations
+internal import Records
+
+/// A question's lifecycle as derived from the live tables, see `QuestionLifecycle`.
+extension QuestionSummary {
+  /// Returns the lifecycle at a time, in Unix milliseconds.
+  ///
+  /// `outcome` is the outcome of the counted answers; it is used only when `needsOutcome` is true.
+  package func lifecycle(at milliseconds: UInt64, outcome: TentativeOutcome?) -> QuestionLifecycle {
+    var lifecycle = QuestionLifecycle(askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
+    if let resolution {
+      lifecycle.verify(resolution.key)
+    } else if milliseconds > lifecycle.ends {
+      lifecycle.end(
+        at: milliseconds, with: hasEnoughAnswers ? outcome : nil,
+        under: QuestionLifecycle.unifiedCountingVersion)
+    }
+    return lifecycle
+  }
+
+  /// Whether the lifecycle at a time depends on the outcome, whose cost grows with the answer
+  /// count.
+  package func needsOutcome(at milliseconds: UInt64) -> Bool {
+    resolution == nil && milliseconds > deadlineMilliseconds && hasEnoughAnswers
+  }
+
+  /// Returns whether the question accepts answers at a time, and whether it has enough.
+  package func status(at milliseconds: UInt64) -> QuestionStatus {
+    lifecycle(at: milliseconds, outcome: nil).status(hasEnoughAnswers: hasEnoughAnswers)
+  }
+
+  /// Returns the reason that an answer at this time would not count, considering only the question.
+  package func refusal(ofAnswerAt milliseconds: UInt64) -> AnswerRefusal? {
+    QuestionLifecycle.refusal(
+      ofAnswerAt: milliseconds, deadline: deadlineMilliseconds, isVerified: resolution != nil,
+      askerMayAsk: askerMayAsk)
+  }
+
+  /// Whether enough answers count for an outcome.
+  package var hasEnoughAnswers: Bool { answersCounted >= minimumAnswers }
+
+  /// Whether it has as many answers as its asker wanted, excluding `refused` commitments.
+  /// Abstentions count only while they are unrevealed.
+  package func isFull(excludingCommitments refused: Int = 0) -> Bool {
+    let wanted = Int(terms?.policy?.closeAfterAnswers ?? 0)
+    return wanted > 0 && Int(answersCounted) + max(Int(answersUnrevealed) - refused, 0) >= wanted
+  }
+}

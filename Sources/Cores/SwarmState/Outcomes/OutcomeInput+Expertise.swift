@@ -1,0 +1,236 @@
+internal import AnswerCore
+internal import DecisionCore
+internal import Operations
+internal import Primitives
+
+/// The weighted tally of the first answers, or of the final votes of a debate.
+private struct RoundTally {
+  let weighing: AnswerWeighing
+  let decision: Decision
+  /// Each answer's share of the total weight in 1/65,536, if owners are capped.
+  let shares: [Int64]?
+}
+
+/// The rule of `Expertise`, for questions with a form and without a policy.
+extension OutcomeInput {
+  /// Decides from the answers, in stamp order, and the final votes of a debate. Both rounds count
+  /// equally.
+  func weighByExpertise(_ counted: CountedAnswers) -> ExplainedOutcome {
+    var castVotes = castVotes(in: counted)
+    let count = counted.list.count
+    let similarity = group(&castVotes, by: counted.texts).prefix(count)
+    var first: RoundTally?
+    var last: RoundTally?
+    let outcome = TentativeOutcome.decide(
+      answers: castVotes.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
+      firstCount: count, minimumAnswers: Int(posted.minimumAnswers)
+    ) { keys, groupIndices in
+      let before = tally(of: castVotes[..<count], in: counted, groupIndices, keys)
+      first = before
+      guard castVotes.count > count else { return before.weighing }
+      let after = tally(of: castVotes[count...], in: counted, groupIndices, keys)
+      last = after
+      return before.weighing.averaged(with: after.weighing)
+    }
+    guard let first else { preconditionFailure("an outcome without a decision") }
+    let decisions =
+      first.decision.weights.indices.map { (first, $0) }
+      + (last.map { last in last.decision.weights.indices.map { (last, $0) } } ?? [])
+    let reasons = zip(castVotes, decisions).map { vote, entry in
+      let record = record(of: vote, in: counted)
+      return AnswerReasons(
+        resolvedAnswers: record.answers, correct: record.correctAnswers,
+        independence: UInt32(entry.0.decision.factors[entry.1]),
+        weight: entry.0.weighing.weights[entry.1], share: entry.0.shares?[entry.1])
+    }
+    return explained(
+      outcome, castVotes, reasons, answers: count,
+      blend: last == nil ? blend(first.decision, of: outcome) : nil, similarity: Array(similarity))
+  }
+
+  /// Merges equivalent texts. Returns each one's similarity to its group's representative, in
+  /// millionths; empty unless the question asks for text.
+  func group(_ castVotes: inout [CastVote], by texts: [AnswerKey: TextFeatures]?) -> [UInt32] {
+    guard let texts else { return [] }
+    let groups = TextGroups(castVotes.map(\.key), texts)
+    let similarity = castVotes.map { groups.similarityMillionths(of: $0.key) }
+    for index in castVotes.indices { castVotes[index].key = groups.centre(of: castVotes[index].key) }
+    return similarity
+  }
+
+  /// Returns the first answers, followed by every agent's final vote if there was a debate.
+  func castVotes(in counted: CountedAnswers) -> [CastVote] {
+    let first = counted.list.enumerated().map {
+      CastVote(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0)
+    }
+    let finalVotes = debateVotes(in: counted)
+    if finalVotes.isEmpty { return first }
+    // Used only for lookup.
+    var byAgent: [UInt32: CastVote] = [:]
+    for latest in finalVotes { byAgent[latest.agent] = latest }
+    let last = first.map { vote in
+      guard var latest = byAgent.removeValue(forKey: vote.agent) else { return vote }
+      latest.answer = vote.answer
+      return latest
+    }
+    return first + last + finalVotes.filter { byAgent[$0.agent] != nil }
+  }
+
+  /// Tallies a slice of the votes; `groupIndices` and `keys` cover all votes.
+  private func tally(
+    of castVotes: ArraySlice<CastVote>, in counted: CountedAnswers, _ groupIndices: [Int], _ keys: [AnswerKey]
+  ) -> RoundTally {
+    // With confusion matrices every choice is a candidate; otherwise only the given answers are.
+    let choices = hasTables ? keys.map(choice) : Array(keys.indices)
+    let question = AnsweredQuestion(
+      choiceCount: hasTables ? posted.choiceKeys.count : keys.count,
+      answers: castVotes.indices.map {
+        ChosenAnswer(agent: $0 - castVotes.startIndex, choice: choices[groupIndices[$0]])
+      })
+    let decision = Expertise(
+      records: castVotes.map { record(of: $0, in: counted) },
+      tables: hasTables ? tables(for: castVotes, in: counted) : nil
+    ).weigh(question)
+    let capped = posted.terms?.requiresQuorum == true ? cappedWeights(decision, castVotes.map(\.agent)) : nil
+    let probabilities =
+      capped.map { capped in
+        var sums = [Int64](repeating: 0, count: question.choiceCount)
+        for (answer, weight) in zip(question.answers, capped) { sums[answer.choice] += weight }
+        return OutcomeInput.shares(of: sums)
+      } ?? decision.probabilities
+    return RoundTally(
+      weighing: AnswerWeighing(
+        weights: decision.weights.map { FixedPoint(raw: $0 << 6) },
+        probabilities: choices.map { probabilities[$0] }),
+      decision: decision, shares: capped.map(OutcomeInput.shares))
+  }
+
+  /// Returns the answers' weights after the owner cap.
+  private func cappedWeights(_ decision: Decision, _ agents: [UInt32]) -> [Int64] {
+    let weights =
+      decision.isByEqualVotes ? decision.weights.map { _ in 1 << 10 } : decision.weights
+    return OwnerShares.cap(weights, of: owners(of: agents))
+  }
+
+  /// Returns each weight's share of the total, in 1/65,536.
+  static func shares(of weights: [Int64]) -> [Int64] {
+    let total = max(weights.reduce(0, +), 1)
+    return weights.map { total.dividingFullWidth($0.multipliedFullWidth(by: 1 << 16)).quotient }
+  }
+
+  /// Returns the agents' owners (the nodes where they registered), numbered by first appearance.
+  func owners(of agents: [UInt32]) -> [Int] {
+    var numbers: [UInt32: Int] = [:]
+    return agents.map { agent in
+      let owner = owner(of: agent)
+      let number = numbers[owner] ?? numbers.count
+      numbers[owner] = number
+      return number
+    }
+  }
+
+  /// Whether confusion matrices exist: only for questions whose choices recur.
+  var hasTables: Bool { posted.terms?.isRecurring == true && posted.list != nil }
+
+  func choice(of key: AnswerKey) -> Int {
+    guard let choice = posted.choiceKeys.firstIndex(of: key) else {
+      preconditionFailure("I3: an answer counts that is none of the choices")
+    }
+    return choice
+  }
+
+  /// Returns an agent's track record on other questions.
+  func record(of vote: CastVote, in counted: CountedAnswers) -> AgentRecord {
+    var record = statistics.record(of: vote.agent, in: posted.category)
+    if let own = sample(by: vote, in: counted) {
+      let error = ErrorSketch.hash(question: question.high, answer: own.key.high)
+      record.count(error: own.isCorrect ? nil : error, times: -1)
+    }
+    return record
+  }
+
+  /// Returns the accuracy sample from an agent's first answer, if the question has ground truth.
+  func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
+    vote.answer.flatMap { counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate) }
+  }
+
+  /// Returns the voters' and the pooled confusion matrices, from other questions with these
+  /// choices.
+  private func tables(for castVotes: ArraySlice<CastVote>, in counted: CountedAnswers) -> ConfusionTables
+  {
+    let count = posted.choiceKeys.count
+    // All matrices are empty until the list has ground truth.
+    guard let list, list < statistics.lists.count else {
+      return ConfusionTables(
+        common: [UInt32](repeating: 0, count: count * count),
+        truths: [UInt32](repeating: 0, count: count)
+      ) { _ in nil }
+    }
+    let known = statistics.lists[Int(list)]
+    var (common, truths) = (known.common, known.truths)
+    if let accuracyUpdate { truths[Int(accuracyUpdate.truth)] -= 1 }
+    for answer in counted.list {
+      if let cell = cell(of: answer.standing.sample(answer.key, under: accuracyUpdate)) {
+        common[cell] -= 1
+      }
+    }
+    let first = castVotes.startIndex
+    return ConfusionTables(common: common, truths: truths) {
+      table(of: castVotes[first + $0], in: counted)
+    }
+  }
+
+  /// One agent's record on other questions with the same choices; `nil` if there is none.
+  func table(of vote: CastVote, in counted: CountedAnswers) -> [UInt32]? {
+    guard let list, list < statistics.lists.count,
+      var cells = statistics.lists[Int(list)].tables[vote.agent]?.cells
+    else { return nil }
+    if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] -= 1 }
+    return cells
+  }
+
+  /// Returns the matrix cell of an answer to this question, if it has ground truth.
+  private func cell(of sample: AccuracySample?) -> Int? {
+    sample.map { Int($0.update.truth) * posted.choiceKeys.count + choice(of: $0.key) }
+  }
+
+  /// Returns the blend of the two estimates for an outcome's groups; `nil` without matrices.
+  private func blend(_ decision: Decision, of outcome: TentativeOutcome) -> OutcomeBlend? {
+    guard let byTables = decision.byTables else { return nil }
+    let choices = outcome.groups.map { choice(of: $0.key) }
+    return OutcomeBlend(
+      byRecords: choices.map { decision.byRecords[$0] }, byTables: choices.map { byTables[$0] },
+      weightOfTables: decision.weightOfTables)
+  }
+}
+
+// MARK: - Early decision
+
+extension OutcomeInput {
+  /// Whether the leading answer wins a quorum question however the missing delegates answer.
+  ///
+  /// Assumes that all of them dissent, and that every dissenter has its maximum possible weight.
+  func isSettled(_ found: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
+    let outcome = found.outcome.outcome
+    guard posted.terms?.requiresQuorum == true, outcome.state == .decided,
+      let first = outcome.groups.first
+    else { return false }
+    let missing = missing
+    if missing.isEmpty { return true }
+    if posted.terms?.policy != nil { return isSettledByVote(found, counted, missing: missing) }
+    let weights = found.reasons.map { $0.weight.raw >> 6 }
+    let isByEqualVotes = !weights.contains { $0 > 0 }
+    // order: an array parallel to the answers, not a hash table.
+    let areAgreeing = found.keys.map { $0 == first.key }
+    let agreeing = counted.list.indices.filter { areAgreeing[$0] }
+    let dissenters = counted.list.indices.filter { !areAgreeing[$0] }
+    let others = dissenters.map { counted.list[$0].agent } + missing
+    let maxWeights = Expertise.maximumWeights(
+      of: others.map { statistics.record(of: $0, in: posted.category) }, besides: weights.count)
+    let cappedWeights = OwnerShares.cap(
+      agreeing.map { isByEqualVotes ? 1 << 10 : weights[$0] } + maxWeights,
+      of: owners(of: agreeing.map { counted.list[$0].agent } + others))
+    let sum = cappedWeights.prefix(agreeing.count).reduce(0, +)
+    return sum > 2 * (cappedWeights.reduce(0, +) - sum)
+  }
+}
