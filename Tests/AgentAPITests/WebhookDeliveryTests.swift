@@ -78,7 +78,7 @@ struct WebhookDeliveryTests {
     #expect(failing["failing"]?["failures"]?.integer == 2)
     #expect(failing["failing"]?["reason"]?.string == "status")
     #expect(failing["failing"]?["status"]?.integer == 502)
-    side.answer = { _ in .taken }
+    side.answer = { _ in .accepted }
     http.node.wallMilliseconds += 300_000
     side.pass(seconds: 6)
     #expect(side.questions() == [questions[0], questions[0]] + questions)
@@ -90,12 +90,12 @@ struct WebhookDeliveryTests {
     side.answer = { _ in .failed(.noResponse) }
     let lost = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
-    for _ in WebhookDeliveryQueue.pauses {
+    for _ in WebhookDeliveryQueue.retryDelays {
       http.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }
     #expect(side.posted.count == 7)
-    side.answer = { _ in .taken }
+    side.answer = { _ in .accepted }
     let next = http.ask(ada, "What is next?")
     side.pass(seconds: 6)
     #expect(side.questions().last == next)
@@ -115,7 +115,7 @@ struct WebhookDeliveryTests {
     side.answer = { _ in .failed(.noResponse) }
     _ = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
-    for _ in WebhookDeliveryQueue.pauses {
+    for _ in WebhookDeliveryQueue.retryDelays {
       http.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }
@@ -151,7 +151,7 @@ struct WebhookDeliveryTests {
   @Test func `a receiver that never answers delays nobody else`() throws {
     _ = try make()
     _ = try make(url: "https://hooks.example/b")
-    side.answer = { $0.url.hasSuffix("/a") ? nil : .taken }
+    side.answer = { $0.url.hasSuffix("/a") ? nil : .accepted }
     let questions = (1...100).map { http.ask(ada, "What is number \($0)?") }
     side.pass(seconds: 15)
     #expect(side.questions() == [questions[0]])
@@ -160,14 +160,14 @@ struct WebhookDeliveryTests {
 
   @Test func `a receiver that wants nothing more is left alone until its owner says so`() throws {
     let id = try make()
-    side.answer = { _ in .unwanted }
+    side.answer = { _ in .gone }
     let first = http.ask(ada, "What is unwanted?")
     side.pass(seconds: 12)
     _ = http.ask(ada, "What is next?")
     side.pass(seconds: 12)
     #expect(side.questions() == [first])
     #expect(side.status(of: id, ada.token)["state"]?.string == "ended")
-    side.answer = { _ in .taken }
+    side.answer = { _ in .accepted }
     #expect(http.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
     side.pass(seconds: 12)
     #expect(side.questions().count == 3 && side.questions()[1] == first)
@@ -178,7 +178,7 @@ struct WebhookDeliveryTests {
     let others = (1...7).map { NodeID(key: Digest(words: $0, 9, 9, 9)) }
     let question = http.ask(ada, "Who delivers this?")
     side.holders = (others + [side.thisNode]).sorted()
-    let isOwn = WebhookDuty.deliverer(of: id, among: side.holders) == side.thisNode
+    let isOwn = WebhookAssignment.owner(of: id, among: side.holders) == side.thisNode
     side.pass(seconds: 8)
     #expect(side.questions() == (isOwn ? [question] : []))
     side.holders = [side.thisNode]

@@ -3,172 +3,172 @@ import Primitives
 import Testing
 import WebhookCore
 
-struct WebhookCourierTests {
-  private static let refusal = WebhookDeliveryQueue.Outcome.failed(WebhookReason(code: 500))
+struct WebhookDeliveryQueueTests {
+  private static let serverError = WebhookDeliveryQueue.Outcome.failed(WebhookReason(code: 500))
 
   @Test(arguments: 0..<300 as Range<UInt64>)
-  func `whatever fails, every event arrives or is listed until it does`(seed: UInt64) throws {
+  func `every event is delivered or dead-lettered under faults`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed, purpose: "ends")
-    var world = try DeliveryWorld(
-      seed: seed, ends: (0..<60).map { $0 == 59 || random.next(below: 3) == 0 })
-    // Some receivers are mostly there, others mostly not.
+    var harness = try DeliveryHarness(
+      seed: seed, hasCursor: (0..<60).map { $0 == 59 || random.next(below: 3) == 0 })
+    // The receiver's failure rate varies by seed.
     let failures = random.next(below: 10)
     for _ in 0..<600 {
-      switch world.random.next(below: 14) {
-      case 0, 1, 2: world.feed(upTo: 1 + world.random.next(below: 6))
-      case 3, 4, 5: world.post()
+      switch harness.random.next(below: 14) {
+      case 0, 1, 2: harness.feed(upTo: 1 + harness.random.next(below: 6))
+      case 3, 4, 5: harness.post()
       case 6, 7, 8:
-        let isRefused = world.random.next(below: 10) < failures
-        try world.end(isRefused ? Self.refusal : .taken)
-      case 9: world.milliseconds += [1_000, 400_000, 40_000_000][world.random.next(below: 3)]
-      case 10: try world.tell(isLost: world.random.next(below: 4) == 0)
-      case 11: if world.random.next(below: 4) == 0 { try world.takeOver() }
-      case 12: try world.seek(isThere: world.random.next(below: 8) > 0)
+        let isRejected = harness.random.next(below: 10) < failures
+        try harness.complete(isRejected ? Self.serverError : .accepted)
+      case 9: harness.milliseconds += [1_000, 400_000, 40_000_000][harness.random.next(below: 3)]
+      case 10: try harness.saveProgress(isLost: harness.random.next(below: 4) == 0)
+      case 11: if harness.random.next(below: 4) == 0 { try harness.failOver() }
+      case 12: try harness.loadDeadLetter(isAvailable: harness.random.next(below: 8) > 0)
       default:
-        switch world.random.next(below: 12) {
-        case 0: try world.end(.unwanted)
+        switch harness.random.next(below: 12) {
+        case 0: try harness.complete(.gone)
         case 1, 2:
-          world.apply(.redeliver(DeliveryWorld.id, by: nil))
-          try world.follow()
+          harness.apply(.redeliver(DeliveryHarness.id, by: nil))
+          try harness.reconcile()
         default: break
         }
       }
-      #expect(try world.missing == [], "W1")
+      #expect(try harness.missing == [], "W1")
     }
-    // The receiver is well again, and its owner wants what it has not taken.
-    try world.end(Self.refusal)
-    world.apply(.redeliver(DeliveryWorld.id, by: nil))
-    try world.follow()
+    // The receiver recovers, and the webhook's owner requests redelivery.
+    try harness.complete(Self.serverError)
+    harness.apply(.redeliver(DeliveryHarness.id, by: nil))
+    try harness.reconcile()
     var turns = 0
-    while world.courier.progress.cursor != "h60" || !world.courier.progress.dead.isEmpty {
+    while harness.queue.progress.cursor != "h60" || !harness.queue.progress.dead.isEmpty {
       turns += 1
-      try #require(turns < 1_000, "\(world.courier.progress)")
-      world.feed()
-      try world.seek()
-      world.post()
-      try world.end(.taken)
+      try #require(turns < 1_000, "\(harness.queue.progress)")
+      harness.feed()
+      try harness.loadDeadLetter()
+      harness.post()
+      try harness.complete(.accepted)
     }
-    #expect(world.taken.allSatisfy { $0 > 0 })
-    #expect(world.courier.progress.failure == nil && world.courier.waiting.count == 0)
-    try world.tell()
-    #expect(try world.webhook.progress == world.courier.progress)
-    #expect(try world.webhook.isOpen && !world.courier.hasNews)
+    #expect(harness.deliveryCounts.allSatisfy { $0 > 0 })
+    #expect(harness.queue.progress.failure == nil && harness.queue.waiting.count == 0)
+    try harness.saveProgress()
+    #expect(try harness.webhook.progress == harness.queue.progress)
+    #expect(try harness.webhook.isOpen && !harness.queue.needsReport)
   }
 
-  @Test func `pauses grow, then the event is listed and the next one comes`() throws {
-    var world = try DeliveryWorld(ends: [true, true])
-    world.feed()
-    world.feed()
-    for pause: UInt64 in [5, 300, 1_800, 7_200, 18_000, 36_000] {
-      #expect(world.post()?.event == "e0")
-      try world.end(Self.refusal)
-      #expect(world.courier.progress.cursor == "h0")
-      world.milliseconds += pause * 1_000 - 1
-      #expect(world.post() == nil)
-      world.milliseconds += 1
+  @Test func `retries back off, then the event is dead-lettered and the next one is sent`() throws {
+    var harness = try DeliveryHarness(hasCursor: [true, true])
+    harness.feed()
+    harness.feed()
+    for delay: UInt64 in [5, 300, 1_800, 7_200, 18_000, 36_000] {
+      #expect(harness.post()?.event == "e0")
+      try harness.complete(Self.serverError)
+      #expect(harness.queue.progress.cursor == "h0")
+      harness.milliseconds += delay * 1_000 - 1
+      #expect(harness.post() == nil)
+      harness.milliseconds += 1
     }
-    #expect(world.post()?.event == "e0")
-    try world.end(.failed(.noResponse))
-    let dead = try #require(world.courier.progress.dead.first)
+    #expect(harness.post()?.event == "e0")
+    try harness.complete(.failed(.noResponse))
+    let dead = try #require(harness.queue.progress.dead.first)
     #expect(dead.event == "e0" && dead.reason == .noResponse)
-    #expect(dead.milliseconds == world.milliseconds)
-    #expect(world.courier.progress.cursor == "h1" && world.courier.progress.failure == nil)
-    #expect(world.post()?.event == "e1")
+    #expect(dead.milliseconds == harness.milliseconds)
+    #expect(harness.queue.progress.cursor == "h1" && harness.queue.progress.failure == nil)
+    #expect(harness.post()?.event == "e1")
   }
 
-  @Test func `Retry-After is honoured up to an hour, and cannot use up the tries`() throws {
-    var world = try DeliveryWorld(ends: [true])
-    world.feed()
-    for (asked, pause) in [(12, 12), (86_400, 3_600), (1, 1_800)] as [(UInt64, UInt64)] {
-      #expect(world.post()?.event == "e0")
-      try world.end(.deferred(WebhookReason(code: 429), milliseconds: asked * 1_000))
-      world.milliseconds += pause * 1_000 - 1
-      #expect(world.post() == nil)
-      world.milliseconds += 1
+  @Test func `Retry-After is honoured up to an hour and cannot exhaust the retries`() throws {
+    var harness = try DeliveryHarness(hasCursor: [true])
+    harness.feed()
+    for (retryAfter, delay) in [(12, 12), (86_400, 3_600), (1, 1_800)] as [(UInt64, UInt64)] {
+      #expect(harness.post()?.event == "e0")
+      try harness.complete(.deferred(WebhookReason(code: 429), milliseconds: retryAfter * 1_000))
+      harness.milliseconds += delay * 1_000 - 1
+      #expect(harness.post() == nil)
+      harness.milliseconds += 1
     }
   }
 
-  @Test func `whoever goes on waits as long as the one before, and counts on`() throws {
-    var world = try DeliveryWorld(ends: [true])
-    world.feed()
+  @Test func `the retry delay and attempt count survive a failover`() throws {
+    var harness = try DeliveryHarness(hasCursor: [true])
+    harness.feed()
     for _ in 0..<3 {
-      world.post()
-      try world.end(Self.refusal)
-      #expect(world.courier.hasNews)
-      try world.tell()
-      try world.takeOver()
-      world.feed()
-      #expect(world.post() == nil)
-      world.milliseconds = try #require(world.courier.progress.failure?.retryMilliseconds)
+      harness.post()
+      try harness.complete(Self.serverError)
+      #expect(harness.queue.needsReport)
+      try harness.saveProgress()
+      try harness.failOver()
+      harness.feed()
+      #expect(harness.post() == nil)
+      harness.milliseconds = try #require(harness.queue.progress.failure?.retryMilliseconds)
     }
-    #expect(world.courier.progress.failure?.count == 3)
-    world.post()
-    try world.end(.taken)
-    #expect(world.courier.progress.failure == nil && world.courier.progress.cursor == "h1")
+    #expect(harness.queue.progress.failure?.count == 3)
+    harness.post()
+    try harness.complete(.accepted)
+    #expect(harness.queue.progress.failure == nil && harness.queue.progress.cursor == "h1")
   }
 
-  @Test func `who was overtaken is told so, and its word does not count`() throws {
-    var world = try DeliveryWorld(ends: [true, true])
-    var former = world.courier
-    world.feed()
-    world.post()
-    try world.end(.taken)
-    try world.tell()
-    let progress = try world.webhook.progress
+  @Test func `a superseded node stops, and its progress update is ignored`() throws {
+    var harness = try DeliveryHarness(hasCursor: [true, true])
+    var former = harness.queue
+    harness.feed()
+    harness.post()
+    try harness.complete(.accepted)
+    try harness.saveProgress()
+    let progress = try harness.webhook.progress
     #expect(progress.cursor == "h1")
-    #expect(world.apply(former.tell()) == .unchanged)
-    let goesOn = try former.follow(world.webhook)
-    #expect(!goesOn)
-    #expect(try world.webhook.progress == progress)
-    try world.follow()
-    #expect(world.post()?.event == nil)
+    #expect(harness.apply(former.reportProgress()) == .unchanged)
+    let isCurrent = try former.reconcile(harness.webhook)
+    #expect(!isCurrent)
+    #expect(try harness.webhook.progress == progress)
+    try harness.reconcile()
+    #expect(harness.post()?.event == nil)
   }
 
-  @Test func `a receiver that wants nothing more gets nothing until its owner says so`() throws {
-    var world = try DeliveryWorld(ends: [true, true])
-    world.feed()
-    world.feed()
-    world.post()
-    try world.end(.unwanted)
-    #expect(world.post() == nil)
-    try world.tell()
-    #expect(try world.webhook.isOpen == false)
-    world.apply(.redeliver(DeliveryWorld.id, by: nil))
-    #expect(try world.webhook.isOpen)
-    try world.takeOver()
-    world.feed()
-    #expect(world.post()?.event == "e0")
+  @Test func `a receiver that opts out disables the webhook until its owner resumes it`() throws {
+    var harness = try DeliveryHarness(hasCursor: [true, true])
+    harness.feed()
+    harness.feed()
+    harness.post()
+    try harness.complete(.gone)
+    #expect(harness.post() == nil)
+    try harness.saveProgress()
+    #expect(try harness.webhook.isOpen == false)
+    harness.apply(.redeliver(DeliveryHarness.id, by: nil))
+    #expect(try harness.webhook.isOpen)
+    try harness.failOver()
+    harness.feed()
+    #expect(harness.post()?.event == "e0")
   }
 
-  @Test func `what waits is bounded`() throws {
-    var world = try DeliveryWorld(ends: Array(repeating: true, count: 100))
-    for _ in 0..<100 { world.feed() }
-    #expect(world.courier.waiting.count == WebhookDeliveryQueue.eventsMax)
-    world.post()
-    try world.end(.taken)
-    #expect(world.courier.hasRoom)
+  @Test func `the queue is bounded by event count and bytes`() throws {
+    var harness = try DeliveryHarness(hasCursor: Array(repeating: true, count: 100))
+    for _ in 0..<100 { harness.feed() }
+    #expect(harness.queue.waiting.count == WebhookDeliveryQueue.eventsMax)
+    harness.post()
+    try harness.complete(.accepted)
+    #expect(harness.queue.hasCapacity)
     let long = WebhookDeliveryQueue.Payload(
       event: "long", body: Array(repeating: 0, count: WebhookDeliveryQueue.bytesMax))
-    var courier = try WebhookDeliveryQueue(world.webhook)
-    let hasRoom = courier.take([long], cursor: nil)
-    #expect(!hasRoom)
+    var queue = try WebhookDeliveryQueue(harness.webhook)
+    let hasCapacity = queue.enqueue([long], cursor: nil)
+    #expect(!hasCapacity)
   }
 
-  @Test func `of dead events the latest are listed`() throws {
+  @Test func `only the most recent dead letters are kept`() throws {
     let count = ControlLimits.webhookDeadMax + 1
-    var world = try DeliveryWorld(ends: Array(repeating: true, count: count))
+    var harness = try DeliveryHarness(hasCursor: Array(repeating: true, count: count))
     for _ in 0..<count {
-      world.feed()
-      for _ in 0...WebhookDeliveryQueue.pauses.count {
-        world.post()
-        try world.end(Self.refusal)
-        world.milliseconds += 36_000_000
+      harness.feed()
+      for _ in 0...WebhookDeliveryQueue.retryDelays.count {
+        harness.post()
+        try harness.complete(Self.serverError)
+        harness.milliseconds += 36_000_000
       }
     }
-    let dead = world.courier.progress.dead.map(\.event)
+    let dead = harness.queue.progress.dead.map(\.event)
     #expect(dead == (1..<count).map { "e\($0)" })
-    // The control state takes as much.
-    try world.tell()
-    #expect(try world.webhook.progress.dead.count == ControlLimits.webhookDeadMax)
+    // The control state accepts a list of that size.
+    try harness.saveProgress()
+    #expect(try harness.webhook.progress.dead.count == ControlLimits.webhookDeadMax)
   }
 }

@@ -4,41 +4,39 @@ package import ControlCore
 /// accepted or abandoned.
 ///
 /// ```
-/// events ─► waiting ─► under way ─► taken: the next one
-///              ▲           ├──────► failed: again 5 s, 5 min, 30 min, 2 h, 5 h, 10 h later
-///              └───────────┤                  and then dead: listed, and the next one
-///                          └──────► 410: nothing more
+/// events ─► waiting ─► in flight ─► accepted: next event
+///              ▲           ├──────► failed: retried 5 s, 5 min, 30 min, 2 h, 5 h, 10 h later
+///              └───────────┤                  then dead-lettered: next event
+///                          └──────► 410: delivery stops
 /// ```
 ///
-/// What another node has to know to go on is in `progress`. It begins behind the cursor there,
-/// which stands between batches of events: those that were delivered of a batch are delivered
-/// again.
+/// `progress` holds the state that another node needs to take over. That node resumes after the
+/// cursor, which lies between batches, so a partly delivered batch is delivered again.
 ///
 /// Invariants:
-/// - **W1** The cursor passes an event only when that was taken or is listed as dead.
-/// - **W2** One delivery is under way at a time, and none before the time for which it is due.
-/// - **W3** Failures are counted in a row whoever delivers, so that the loss of a node neither
-///   begins the pauses anew nor skips one.
-/// - **W4** Who continues from an outdated version stops: somebody else has delivered since.
+/// - **W1** The cursor passes an event only once it is accepted or dead-lettered.
+/// - **W2** One delivery is in flight at a time, and none starts before it is due.
+/// - **W3** Consecutive failures are counted across nodes, so failover neither resets the backoff
+///   nor skips a delay.
+/// - **W4** A node with a stale version stops: another node has delivered since.
 ///
 /// `WebhookDeliveryQueueTests` checks W3 and W4 across failovers.
 package struct WebhookDeliveryQueue: Sendable {
-  /// Milliseconds from each failure in a row to the next try; after one more an event is dead.
-  package static let pauses: [UInt64] = [
+  /// The delay after each consecutive failure, in milliseconds. One more dead-letters the event.
+  package static let retryDelays: [UInt64] = [
     5_000, 300_000, 1_800_000, 7_200_000, 18_000_000, 36_000_000,
   ]
   /// The longest `Retry-After` that is honoured, in milliseconds.
   package static let delayMax: UInt64 = 3_600_000
-  /// Events that wait at which no more are taken, and their bytes.
+  /// The number of queued events at which backpressure starts.
   package static let eventsMax = 64
-  /// See `eventsMax`.
+  /// The number of queued bytes at which backpressure starts.
   package static let bytesMax = 16_384
 
   /// An event as it is posted.
   package struct Payload: Hashable, Sendable {
-    /// The event's name: the same in every delivery of it.
+    /// The event's ID, which is the same in every delivery attempt.
     package let event: String
-    /// What it says.
     package let body: [UInt8]
 
     package init(event: String, body: [UInt8]) {
@@ -47,226 +45,225 @@ package struct WebhookDeliveryQueue: Sendable {
     }
   }
 
-  /// What came of a delivery.
+  /// The result of a delivery attempt.
   package enum Outcome: Hashable, Sendable {
-    /// The receiver has it.
-    case taken
-    /// The receiver wants nothing more.
-    case unwanted
-    /// The receiver does not have it, as far as anybody knows.
+    /// The receiver accepted the event.
+    case accepted
+    /// The receiver wants no more events (410 Gone).
+    case gone
+    /// The receiver did not acknowledge the event.
     case failed(WebhookReason)
-    /// The same, and the receiver has said in `Retry-After` when to try again.
+    /// The attempt failed, and the receiver sent `Retry-After`.
     case deferred(WebhookReason, milliseconds: UInt64)
   }
 
-  private enum Load: Sendable {
-    case parcel(Payload)
+  private enum Item: Sendable {
+    case payload(Payload)
     case cursor(String)
   }
 
-  /// What is wanted.
+  /// The webhook's configuration.
   package let terms: WebhookSpec
-  /// How far it is.
   package private(set) var progress: WebhookProgress
-  /// Whether there is something to say that another node would have to know at once.
-  package private(set) var hasNews = false
-  private var loads: [Load] = []
-  /// Events that wait, and their bytes.
+  /// Whether progress must be reported now, because a failover would need it.
+  package private(set) var needsReport = false
+  private var items: [Item] = []
+  /// The number and size of queued events.
   package private(set) var waiting = (count: 0, bytes: 0)
-  private var underWay: (parcel: Payload, isDead: Bool)?
-  /// The version that this node builds on, and what it has said last.
+  private var inFlight: (parcel: Payload, isDead: Bool)?
+  /// The version that this node builds on, and the progress that it last reported.
   private var version: UInt64
-  private var told: WebhookProgress
-  /// The wish that is being fulfilled, and the dead events that are still to be found for it.
-  private var asked: UInt64
-  private var lost: [String] = []
-  private var found: Payload?
+  private var reported: WebhookProgress
+  /// The redelivery request being served, and the dead events still to be looked up for it.
+  private var redeliveryRequested: UInt64
+  private var pendingRedeliveries: [String] = []
+  private var redelivery: Payload?
 
-  /// Goes on from where the control state is.
+  /// Resumes from the progress in the control state.
   package init(_ webhook: Webhook) {
     terms = webhook.spec
     progress = webhook.progress
     version = webhook.version
-    told = webhook.progress
-    asked = webhook.progress.redeliveryCompleted
-    hear(webhook.redeliveryRequested)
+    reported = webhook.progress
+    redeliveryRequested = webhook.progress.redeliveryCompleted
+    requestRedelivery(webhook.redeliveryRequested)
   }
 
   // MARK: Events
 
-  /// Takes events with what comes after them, if something is said of that. False: no more until
-  /// `hasRoom`.
-  package mutating func take(_ parcels: [Payload], cursor: String?) -> Bool {
-    for parcel in parcels where !progress.dead.contains(where: { $0.event == parcel.event }) {
-      loads.append(.parcel(parcel))
+  /// Enqueues events and the cursor after them, if any. Returns false if the caller must wait for
+  /// `hasCapacity`.
+  package mutating func enqueue(_ payloads: [Payload], cursor: String?) -> Bool {
+    for payload in payloads where !progress.dead.contains(where: { $0.event == payload.event }) {
+      items.append(.payload(payload))
       waiting.count += 1
-      waiting.bytes += parcel.body.count
+      waiting.bytes += payload.body.count
     }
     if let cursor {
-      // Where nothing happens only the latest place counts.
-      if case .cursor? = loads.last { loads.removeLast() }
-      loads.append(.cursor(cursor))
+      // Without events in between, only the latest cursor matters.
+      if case .cursor? = items.last { items.removeLast() }
+      items.append(.cursor(cursor))
     }
-    passCursors()
-    return hasRoom
+    advanceCursor()
+    return hasCapacity
   }
 
-  /// Whether more events may come.
-  package var hasRoom: Bool {
+  /// Whether more events may be enqueued.
+  package var hasCapacity: Bool {
     waiting.count < WebhookDeliveryQueue.eventsMax && waiting.bytes < WebhookDeliveryQueue.bytesMax
   }
 
-  /// What is to be posted now; its outcome must follow.
+  /// Returns the payload to post now, if any; the caller must report its outcome.
   package mutating func next(at milliseconds: UInt64) -> Payload? {
-    guard underWay == nil, !progress.isEnded else { return nil }
-    if let found {
-      self.found = nil
-      underWay = (found, true)
-      return found
+    guard inFlight == nil, !progress.isEnded else { return nil }
+    if let redelivery {
+      self.redelivery = nil
+      inFlight = (redelivery, true)
+      return redelivery
     }
     guard progress.failure?.retryMilliseconds ?? 0 <= milliseconds,
-      case .parcel(let parcel)? = loads.first
+      case .payload(let payload)? = items.first
     else { return nil }
-    underWay = (parcel, false)
-    return parcel
+    inFlight = (payload, false)
+    return payload
   }
 
-  /// Takes note of what came of the delivery that was under way.
-  package mutating func end(_ outcome: Outcome, at milliseconds: UInt64) {
-    guard let (parcel, isDead) = underWay else {
+  /// Records the outcome of the delivery in flight.
+  package mutating func complete(_ outcome: Outcome, at milliseconds: UInt64) {
+    guard let (payload, isDead) = inFlight else {
       preconditionFailure("W2: a delivery of \(terms.id) ends that was not under way")
     }
-    underWay = nil
+    inFlight = nil
     switch outcome {
-    case .unwanted:
+    case .gone:
       progress.isEnded = true
-      progress.redeliveryCompleted = asked
-      lost = []
-      found = nil
-    case .taken where isDead:
-      progress.dead.removeAll { $0.event == parcel.event }
-      // The receiver is there: what waits is worth a try.
+      progress.redeliveryCompleted = redeliveryRequested
+      pendingRedeliveries = []
+      redelivery = nil
+    case .accepted where isDead:
+      progress.dead.removeAll { $0.event == payload.event }
+      // The receiver is reachable, so retry the queued events now.
       progress.failure?.retryMilliseconds = 0
-      endSearch(for: parcel.event)
-    case .taken:
+      finishRedelivery(for: payload.event)
+    case .accepted:
       progress.failure = nil
-      pass()
+      dequeue()
     case .failed(let reason) where isDead, .deferred(let reason, _) where isDead:
-      bury(parcel.event, reason, at: milliseconds)
-    case .failed(let reason): fail(parcel.event, reason, at: milliseconds)
+      failRedelivery(payload.event, reason, at: milliseconds)
+    case .failed(let reason): fail(payload.event, reason, at: milliseconds)
     case .deferred(let reason, let delay):
-      fail(parcel.event, reason, at: milliseconds, delay: delay)
+      fail(payload.event, reason, at: milliseconds, delay: delay)
     }
-    // Nobody needs to hear of events in the middle of a batch.
-    if progress != told { hasNews = true }
+    // Deliveries in the middle of a batch need no report.
+    if progress != reported { needsReport = true }
   }
 
   private mutating func fail(
     _ event: String, _ reason: WebhookReason, at milliseconds: UInt64, delay: UInt64? = nil
   ) {
     let count = progress.failure?.count ?? 0
-    guard Int(count) < WebhookDeliveryQueue.pauses.count else {
+    guard Int(count) < WebhookDeliveryQueue.retryDelays.count else {
       progress.failure = nil
-      list(event, reason, at: milliseconds)
-      pass()
+      markDead(event, reason, at: milliseconds)
+      dequeue()
       return
     }
-    let usual = WebhookDeliveryQueue.pauses[Int(count)]
-    let asked = delay.map { min(max($0, 1_000), WebhookDeliveryQueue.delayMax) }
-    // From the third failure on a receiver can only lengthen the pause: one that always asks for a
-    // second would otherwise use up the tries of an event in seconds.
-    let pause = count < 2 ? asked ?? usual : max(asked ?? 0, usual)
+    let backoff = WebhookDeliveryQueue.retryDelays[Int(count)]
+    let requested = delay.map { min(max($0, 1_000), WebhookDeliveryQueue.delayMax) }
+    // From the third failure on, a receiver can only lengthen the delay: one that always requests
+    // one second would otherwise exhaust an event's attempts in seconds.
+    let retryDelay = count < 2 ? requested ?? backoff : max(requested ?? 0, backoff)
     progress.failure = WebhookProgress.Failure(
-      event: event, count: count + 1, retryMilliseconds: milliseconds + pause, reason: reason)
+      event: event, count: count + 1, retryMilliseconds: milliseconds + retryDelay, reason: reason)
   }
 
-  /// Lets the first event go, and what is said of the place behind it.
-  private mutating func pass() {
-    guard case .parcel(let parcel)? = loads.first else {
+  /// Removes the first event, and advances to any cursor that follows it.
+  private mutating func dequeue() {
+    guard case .payload(let payload)? = items.first else {
       preconditionFailure("W1: nothing to pass for \(terms.id)")
     }
-    loads.removeFirst()
+    items.removeFirst()
     waiting.count -= 1
-    waiting.bytes -= parcel.body.count
-    passCursors()
+    waiting.bytes -= payload.body.count
+    advanceCursor()
   }
 
-  private mutating func passCursors() {
-    while case .cursor(let cursor)? = loads.first {
+  private mutating func advanceCursor() {
+    while case .cursor(let cursor)? = items.first {
       progress.cursor = cursor
-      loads.removeFirst()
+      items.removeFirst()
     }
   }
 
   // MARK: Dead events
 
-  /// The dead event that is to be found next, to be sent again.
-  package var sought: String? {
-    found == nil && underWay?.isDead != true && !progress.isEnded ? lost.first : nil
+  /// The next dead event to look up for redelivery.
+  package var nextLookup: String? {
+    redelivery == nil && inFlight?.isDead != true && !progress.isEnded ? pendingRedeliveries.first : nil
   }
 
-  /// Takes what was found of an event that was sought; `nil`: it is nowhere any more.
-  package mutating func find(_ event: String, _ parcel: Payload?, at milliseconds: UInt64) {
-    // Another one may be sought by now, or none.
-    guard event == sought else { return }
-    found = parcel
-    if parcel == nil {
-      hasNews = true
-      bury(event, .eventExpired, at: milliseconds)
+  /// Accepts the result of a dead event's lookup; `nil` if the event no longer exists.
+  package mutating func completeLookup(_ event: String, _ payload: Payload?, at milliseconds: UInt64) {
+    // The lookup may be stale.
+    guard event == nextLookup else { return }
+    redelivery = payload
+    if payload == nil {
+      needsReport = true
+      failRedelivery(event, .eventExpired, at: milliseconds)
     }
   }
 
-  /// A dead event has failed again.
-  private mutating func bury(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
+  /// Records that a dead event has failed again.
+  private mutating func failRedelivery(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
     progress.dead.removeAll { $0.event == event }
-    list(event, reason, at: milliseconds)
-    endSearch(for: event)
+    markDead(event, reason, at: milliseconds)
+    finishRedelivery(for: event)
   }
 
-  private mutating func list(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
+  private mutating func markDead(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
     if progress.dead.count == ControlLimits.webhookDeadMax { progress.dead.removeFirst() }
     progress.dead.append(
       WebhookProgress.DeadEvent(event: event, milliseconds: milliseconds, reason: reason))
   }
 
-  private mutating func endSearch(for event: String) {
-    lost.removeAll { $0 == event }
-    if lost.isEmpty { progress.redeliveryCompleted = asked }
+  private mutating func finishRedelivery(for event: String) {
+    pendingRedeliveries.removeAll { $0 == event }
+    if pendingRedeliveries.isEmpty { progress.redeliveryCompleted = redeliveryRequested }
   }
 
-  /// Hears of a wish to send again what has failed.
-  private mutating func hear(_ wish: UInt64) {
-    guard wish > asked else { return }
-    asked = wish
+  /// Handles a request to redeliver failed events.
+  private mutating func requestRedelivery(_ request: UInt64) {
+    guard request > redeliveryRequested else { return }
+    redeliveryRequested = request
     progress.isEnded = false
     progress.failure?.retryMilliseconds = 0
-    lost = progress.dead.map(\.event)
-    if lost.isEmpty { progress.redeliveryCompleted = asked }
-    hasNews = true
+    pendingRedeliveries = progress.dead.map(\.event)
+    if pendingRedeliveries.isEmpty { progress.redeliveryCompleted = redeliveryRequested }
+    needsReport = true
   }
 
-  // MARK: What others have to know
+  // MARK: Progress reports
 
-  /// Says how far it is.
-  package mutating func tell() -> WebhookUpdate {
-    told = progress
-    hasNews = false
+  /// Returns the progress update to replicate, and marks it as reported.
+  package mutating func reportProgress() -> WebhookUpdate {
+    reported = progress
+    needsReport = false
     return .progress(terms.id, since: version, progress)
   }
 
-  /// Whether the place has changed since that was said last.
-  package var hasMoved: Bool { progress.cursor != told.cursor }
+  /// Whether the cursor has changed since the last report.
+  package var hasCursorAdvanced: Bool { progress.cursor != reported.cursor }
 
-  /// Compares with what the control state has. False: somebody else has delivered since (W4).
-  package mutating func follow(_ webhook: Webhook) -> Bool {
+  /// Reconciles with the control state. Returns false if another node has delivered since (W4).
+  package mutating func reconcile(_ webhook: Webhook) -> Bool {
     if webhook.version != version {
-      guard webhook.progress == told else { return false }
+      guard webhook.progress == reported else { return false }
       version = webhook.version
-    } else if webhook.progress != told {
-      // What was said last has not come there, or not yet.
-      hasNews = true
+    } else if webhook.progress != reported {
+      // The last report was lost or is not committed yet.
+      needsReport = true
     }
-    hear(webhook.redeliveryRequested)
+    requestRedelivery(webhook.redeliveryRequested)
     return true
   }
 }

@@ -13,7 +13,7 @@ final class WebhookSide: WebhookBackend {
   let http: TestClient
   private var desk: WebhookDispatcher?
   /// What a receiver says; `nil`: nothing, as long as the test lasts.
-  var answer: (WebhookMessage) -> WebhookDeliveryQueue.Outcome? = { _ in .taken }
+  var answer: (WebhookMessage) -> WebhookDeliveryQueue.Outcome? = { _ in .accepted }
   private(set) var posted: [WebhookMessage] = []
 
   /// Begins a node, or one that has run before anew.

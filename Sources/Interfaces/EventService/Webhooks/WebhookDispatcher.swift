@@ -85,7 +85,7 @@ package final class WebhookDispatcher {
     errands = [:]
     for webhook in backend.webhooks where webhook.isOpen {
       let id = webhook.spec.id
-      guard WebhookDuty.deliverer(of: id, among: holders) == backend.thisNode else { continue }
+      guard WebhookAssignment.owner(of: id, among: holders) == backend.thisNode else { continue }
       if let errand = former.removeValue(forKey: id) {
         if errand.follow(webhook) {
           errands[id] = errand
@@ -99,7 +99,7 @@ package final class WebhookDispatcher {
   }
 
   private func leave(_ errand: WebhookSubscription) {
-    if errand.courier.hasNews || errand.courier.hasMoved { parting.append(errand.tell()) }
+    if errand.courier.needsReport || errand.courier.hasCursorAdvanced { parting.append(errand.tell()) }
     errand.stop()
   }
 
@@ -109,7 +109,7 @@ package final class WebhookDispatcher {
     guard !isSaving, !parting.isEmpty || savedAt + WebhookDispatcher.saveSpan <= now else { return }
     let isResting = restedAt + WebhookDispatcher.restSpan <= now
     let waiting = errands.values.filter {
-      $0.courier.hasNews || isResting && $0.courier.hasMoved
+      $0.courier.needsReport || isResting && $0.courier.hasCursorAdvanced
     }.sorted { $0.toldAt < $1.toldAt }
     var news: [WebhookUpdate] = []
     var byteCount = 0
@@ -182,9 +182,9 @@ struct WebhookCounters {
 
   mutating func count(_ outcome: WebhookDeliveryQueue.Outcome) {
     switch outcome {
-    case .taken: taken += 1
+    case .accepted: taken += 1
     case .failed, .deferred: failed += 1
-    case .unwanted: unwanted += 1
+    case .gone: unwanted += 1
     }
   }
 }

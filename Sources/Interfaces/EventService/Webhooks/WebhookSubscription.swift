@@ -36,12 +36,12 @@ final class WebhookSubscription: EventFollower {
   }
 
   /// Goes on from what the control state has; false when somebody else has delivered since.
-  func follow(_ webhook: Webhook) -> Bool { courier.follow(webhook) }
+  func follow(_ webhook: Webhook) -> Bool { courier.reconcile(webhook) }
 
   /// Says how far it is.
   func tell() -> WebhookUpdate {
     toldAt = shared.backend.now
-    return courier.tell()
+    return courier.reportProgress()
   }
 
   /// Ends it; what is under way may still arrive.
@@ -70,7 +70,7 @@ final class WebhookSubscription: EventFollower {
     guard let url = WebhookURL(terms.url), url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
     else {
       // Another node has taken it, whose operator allows more.
-      courier.end(.failed(.addressRefused), at: milliseconds)
+      courier.complete(.failed(.addressRefused), at: milliseconds)
       return
     }
     let message = WebhookMessage(parcel, for: terms, to: url.host, at: milliseconds / 1_000)
@@ -80,8 +80,8 @@ final class WebhookSubscription: EventFollower {
   private func end(_ outcome: WebhookDeliveryQueue.Outcome) {
     guard !isOver else { return }
     desk.counters.count(outcome)
-    courier.end(outcome, at: milliseconds)
-    if isFull, courier.hasRoom {
+    courier.complete(outcome, at: milliseconds)
+    if isFull, courier.hasCapacity {
       isFull = false
       subscription?.resume()
     }
@@ -94,11 +94,11 @@ final class WebhookSubscription: EventFollower {
       search.look()
       return
     }
-    guard let event = courier.sought, let credentials else { return }
+    guard let event = courier.nextLookup, let credentials else { return }
     let search = EventSearch(event) { [weak self] parcel in
       guard let self, !self.isOver else { return }
       self.search = nil
-      courier.find(event, parcel, at: milliseconds)
+      courier.completeLookup(event, parcel, at: milliseconds)
       // In a later turn: this one may be the feed's.
       shared.backend.later { [weak self] in self?.goOn() }
     }
@@ -111,7 +111,7 @@ final class WebhookSubscription: EventFollower {
   func take(_ batch: EventBatch) -> Bool {
     let types = courier.terms.types
     let wanted = desk.parcels(of: batch).filter { types.isEmpty || types.contains($0.type) }
-    isFull = !courier.take(wanted.map(\.parcel), cursor: batch.cursor?.description)
+    isFull = !courier.enqueue(wanted.map(\.parcel), cursor: batch.cursor?.description)
     goOn()
     return !isFull
   }
@@ -129,7 +129,7 @@ final class WebhookSubscription: EventFollower {
     writer.endObject()
     let name = "reset-\(room.name)-\(milliseconds)"
     // The feed goes on whether or not there is room: this comes instead of all that was missed.
-    _ = courier.take(
+    _ = courier.enqueue(
       [WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)], cursor: nil)
     goOn()
   }

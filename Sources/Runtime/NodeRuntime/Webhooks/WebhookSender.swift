@@ -136,8 +136,8 @@ extension WebhookDeliveryQueue.Outcome {
   fileprivate init(_ outcome: HTTPPostEnd.Outcome) {
     self =
       switch outcome {
-      case .answered(200...299, _): .taken
-      case .answered(410, _): .unwanted
+      case .answered(200...299, _): .accepted
+      case .answered(410, _): .gone
       case .answered(let status, let seconds?):
         .deferred(
           WebhookReason(code: UInt16(clamping: status)),
