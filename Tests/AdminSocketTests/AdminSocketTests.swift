@@ -6,14 +6,14 @@ import Reactor
 import Synchronization
 import Testing
 
-/// A directory for one test's sockets.
-final class Place {
+/// A temporary directory for one test's sockets.
+final class SocketFixture {
   let directory: String
 
   init() throws {
     var template = Array("/tmp/admin-socket-XXXXXX".utf8CString)
-    let made = try #require(mkdtemp(&template))
-    directory = String(cString: made)
+    let created = try #require(mkdtemp(&template))
+    directory = String(cString: created)
   }
 
   deinit {
@@ -29,7 +29,7 @@ final class Place {
   }
 }
 
-/// A server on a thread of its own, with what its owner's handler does.
+/// Starts a server on its own thread.
 func serve(
   _ path: String, limits: AdminServer.Limits = .init(),
   counters: @escaping @Sendable (AdminServer.Counters) -> Void = { _ in },
@@ -45,7 +45,7 @@ func serve(
   }
 }
 
-/// A client that can do what the polite one does not.
+/// A raw socket client that can send input that `AdminClient` would not.
 final class RawClient {
   private let descriptor: Int32
 
@@ -73,68 +73,68 @@ final class RawClient {
 
   func finish() { shutdown(descriptor, Int32(SHUT_WR)) }
 
-  /// Reads until so many lines have come or the server ends the connection.
+  /// Reads until `count` lines have arrived or the server closes the connection.
   func lines(_ count: Int) -> [String] {
     var bytes: [UInt8] = []
-    var part = [UInt8](repeating: 0, count: 65_536)
+    var chunk = [UInt8](repeating: 0, count: 65_536)
     while bytes.count(where: { $0 == 10 }) < count {
-      let read = recv(descriptor, &part, part.count, 0)
+      let read = recv(descriptor, &chunk, chunk.count, 0)
       guard read > 0 else { break }
-      bytes.append(contentsOf: part[..<read])
+      bytes.append(contentsOf: chunk[..<read])
     }
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 }
 
 @Suite struct AdminSocketTests {
-  @Test func `a line is answered by a line`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { line, reply, _ in reply.send("<\(line)>") }
+  @Test func `a request line gets a response line`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send("<\(line)>") }
     for line in ["{\"verb\":\"status\"}", "ü", String(repeating: "x", count: 60_000)] {
-      #expect(try AdminClient.call(path: place.path, line: line) == "<\(line)>")
+      #expect(try AdminClient.call(path: fixture.path, line: line) == "<\(line)>")
     }
     try thread.stopAndJoin()
   }
 
-  @Test func `the file is its owner's alone and vanishes with the server`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { line, reply, _ in reply.send(line) }
-    let mode = try #require(place.mode())
+  @Test func `the socket file has mode 0600 and is removed when the server stops`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send(line) }
+    let mode = try #require(fixture.mode())
     #expect(mode & 0o777 == 0o600 && mode & S_IFMT == S_IFSOCK)
     try thread.stopAndJoin()
-    #expect(place.mode() == nil)
+    #expect(fixture.mode() == nil)
   }
 
-  @Test func `lines of one connection are answered one by one and in order`() throws {
-    let place = try Place()
-    let open = Mutex(0)
-    let most = Mutex(0)
-    let thread = try serve(place.path) { line, reply, loop in
-      let now = open.withLock {
+  @Test func `requests on one connection are handled serially and in order`() throws {
+    let fixture = try SocketFixture()
+    let inFlight = Mutex(0)
+    let peak = Mutex(0)
+    let thread = try serve(fixture.path) { line, reply, loop in
+      let now = inFlight.withLock {
         $0 += 1; return $0
       }
-      most.withLock { $0 = max($0, now) }
-      // Answered in a later turn, the first ones later than the last ones.
+      peak.withLock { $0 = max($0, now) }
+      // Responds in a later loop iteration, with the longest delay for the first request.
       let delay = line == "0" ? 5_000_000 : 100_000
       loop.schedule(at: loop.now() + UInt64(delay)) {
-        open.withLock { $0 -= 1 }
+        inFlight.withLock { $0 -= 1 }
         reply.send(line)
       }
     }
-    let client = try RawClient(place.path)
+    let client = try RawClient(fixture.path)
     let lines = (0..<20).map { "\($0)" }
     client.send(lines.joined(separator: "\n\n") + "\n")
     #expect(client.lines(20) == lines)
-    #expect(most.withLock { $0 } == 1)
+    #expect(peak.withLock { $0 } == 1)
     try thread.stopAndJoin()
   }
 
-  @Test func `a client that has said all still gets its answer`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { line, reply, loop in
+  @Test func `a client that half-closes still receives its responses`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { line, reply, loop in
       loop.schedule(at: loop.now() + 2_000_000) { reply.send(line) }
     }
-    let client = try RawClient(place.path)
+    let client = try RawClient(fixture.path)
     client.send("a\nb\nrest without an end")
     client.finish()
     #expect(client.lines(9) == ["a", "b"])
@@ -142,27 +142,27 @@ final class RawClient {
   }
 
   enum BadLine: CaseIterable {
-    case noText
+    case invalidUTF8
     case tooLong
-    case tooLongAnswer
+    case tooLongResponse
   }
 
   @Test(arguments: BadLine.allCases)
-  func `a bad line ends its connection and no other`(bad line: BadLine) throws {
-    let place = try Place()
+  func `an invalid line closes only its own connection`(bad line: BadLine) throws {
+    let fixture = try SocketFixture()
     let refused = Mutex<UInt64>(0)
     let thread = try serve(
-      place.path, counters: { counters in refused.withLock { $0 = counters.linesRefused } },
+      fixture.path, counters: { counters in refused.withLock { $0 = counters.linesRefused } },
       handler: { line, reply, _ in
         reply.send(line == "ask" ? String(repeating: "a", count: 65_537) : line)
       })
-    let (bad, good) = (try RawClient(place.path), try RawClient(place.path))
+    let (bad, good) = (try RawClient(fixture.path), try RawClient(fixture.path))
     good.send("1\n")
     #expect(good.lines(1) == ["1"])
     switch line {
-    case .noText: bad.send([0xff, 0xfe, 10])
+    case .invalidUTF8: bad.send([0xff, 0xfe, 10])
     case .tooLong: bad.send([UInt8](repeating: 97, count: 65_537))
-    case .tooLongAnswer: bad.send("ask\n")
+    case .tooLongResponse: bad.send("ask\n")
     }
     #expect(bad.lines(1) == [])
     good.send("2\n")
@@ -171,53 +171,53 @@ final class RawClient {
     #expect(refused.withLock { $0 } == 1)
   }
 
-  @Test func `the longest line passes both ways`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { line, reply, _ in reply.send(line) }
+  @Test func `a line of the maximum length is accepted in both directions`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send(line) }
     let line = String(repeating: "z", count: 64 << 10)
-    #expect(try AdminClient.call(path: place.path, line: line) == line)
+    #expect(try AdminClient.call(path: fixture.path, line: line) == line)
     #expect(throws: AdminSocketError.self) {
-      try AdminClient.call(path: place.path, line: line + "z")
+      try AdminClient.call(path: fixture.path, line: line + "z")
     }
-    #expect(throws: AdminSocketError.self) { try AdminClient.call(path: place.path, line: "a\nb") }
+    #expect(throws: AdminSocketError.self) { try AdminClient.call(path: fixture.path, line: "a\nb") }
     try thread.stopAndJoin()
   }
 
-  @Test func `connections beyond the limit are closed and room is reused`() throws {
-    let place = try Place()
+  @Test func `connections over the limit are closed, and freed slots are reused`() throws {
+    let fixture = try SocketFixture()
     let refused = Mutex<UInt64>(0)
     let thread = try serve(
-      place.path, counters: { counters in refused.withLock { $0 = counters.connectionsRefused } },
+      fixture.path, counters: { counters in refused.withLock { $0 = counters.connectionsRefused } },
       handler: { line, reply, _ in reply.send(line) })
-    var clients = try (0..<8).map { _ in try RawClient(place.path) }
+    var clients = try (0..<8).map { _ in try RawClient(fixture.path) }
     for client in clients {
       client.send("in\n")
       #expect(client.lines(1) == ["in"])
     }
-    let ninth = try RawClient(place.path)
+    let ninth = try RawClient(fixture.path)
     #expect(ninth.lines(1) == [])
     clients.removeLast()
-    var answer: [String] = []
-    // The server may hear of the new client before it hears of the end of the old one.
-    while answer.isEmpty {
+    var response: [String] = []
+    // The server may accept the new client before it notices that the old one has closed.
+    while response.isEmpty {
       pause_between_attempts()
-      let next = try RawClient(place.path)
+      let next = try RawClient(fixture.path)
       next.send("in\n")
-      answer = next.lines(1)
+      response = next.lines(1)
     }
-    #expect(answer == ["in"])
+    #expect(response == ["in"])
     try thread.stopAndJoin()
     #expect(refused.withLock { $0 } >= 1)
   }
 
-  @Test func `an idle connection is closed, one that waits for its owner is not`() throws {
-    let place = try Place()
+  @Test func `an idle connection is closed, but not one that awaits a response`() throws {
+    let fixture = try SocketFixture()
     var limits = AdminServer.Limits()
     limits.idleTimeout = 1_000_000_000
-    let thread = try serve(place.path, limits: limits) { line, reply, loop in
+    let thread = try serve(fixture.path, limits: limits) { line, reply, loop in
       loop.schedule(at: loop.now() + 1_500_000_000) { reply.send(line) }
     }
-    let (idle, busy) = (try RawClient(place.path), try RawClient(place.path))
+    let (idle, busy) = (try RawClient(fixture.path), try RawClient(fixture.path))
     busy.send("slow\n")
     #expect(idle.lines(1) == [])
     #expect(busy.lines(1) == ["slow"])
@@ -225,22 +225,22 @@ final class RawClient {
     try thread.stopAndJoin()
   }
 
-  @Test func `an answer that is never given ends the connection`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { _, _, _ in }
+  @Test func `a dropped reply closes the connection`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { _, _, _ in }
     #expect {
-      try AdminClient.call(path: place.path, line: "a")
+      try AdminClient.call(path: fixture.path, line: "a")
     } throws: { error in
       if case AdminSocketError.connectionLost = error { true } else { false }
     }
     try thread.stopAndJoin()
   }
 
-  @Test func `an answer to a client that left goes nowhere`() throws {
+  @Test func `a response to a disconnected client is discarded`() throws {
     let replied = DispatchSemaphore(value: 0)
-    let place = try Place()
+    let fixture = try SocketFixture()
     let results = Mutex<[Bool]>([])
-    let thread = try serve(place.path) { line, reply, loop in
+    let thread = try serve(fixture.path) { line, reply, loop in
       guard line == "leave" else { return _ = reply.send(line) }
       loop.schedule(at: loop.now() + 30_000_000) {
         let result = reply.send(line)
@@ -248,22 +248,22 @@ final class RawClient {
         replied.signal()
       }
     }
-    var leaver: RawClient? = try RawClient(place.path)
-    leaver?.send("leave\n")
-    leaver = nil
-    let stayer = try RawClient(place.path)
+    var departed: RawClient? = try RawClient(fixture.path)
+    departed?.send("leave\n")
+    departed = nil
+    let connected = try RawClient(fixture.path)
     try #require(replied.wait(timeout: .now() + 40) == .success)
-    stayer.send("tick\n")
-    #expect(stayer.lines(1) == ["tick"])
+    connected.send("tick\n")
+    #expect(connected.lines(1) == ["tick"])
     #expect(results.withLock { $0 } == [false])
     try thread.stopAndJoin()
   }
 
-  @Test func `a client does not wait for ever`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { _, reply, loop in loop.attach(reply) }
+  @Test func `a client times out without a response`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { _, reply, loop in loop.attach(reply) }
     #expect {
-      try AdminClient.call(path: place.path, line: "a", timeoutMilliseconds: 30)
+      try AdminClient.call(path: fixture.path, line: "a", timeoutMilliseconds: 30)
     } throws: { error in
       if case AdminSocketError.timedOut(_, 30) = error { true } else { false }
     }

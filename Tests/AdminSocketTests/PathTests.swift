@@ -3,15 +3,15 @@ import Glibc
 import Reactor
 import Testing
 
-/// Who gets a path, and what is said when nobody does.
+/// Socket path ownership and bind errors.
 @Suite struct PathTests {
-  @Test func `the socket of a process that is gone is replaced`() throws {
-    let place = try Place()
+  @Test func `a dead process's stale socket is replaced`() throws {
+    let fixture = try SocketFixture()
     // Bound, and closed without being removed, as a killed process leaves it.
     let stale = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: place.path.utf8) }
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: fixture.path.utf8) }
     let bound = withUnsafePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         bind(stale, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
@@ -20,31 +20,31 @@ import Testing
     try #require(bound == 0)
     close(stale)
     #expect {
-      try AdminClient.call(path: place.path, line: "a")
+      try AdminClient.call(path: fixture.path, line: "a")
     } throws: { error in
-      if case AdminSocketError.nobodyAnswers = error { true } else { false }
+      if case AdminSocketError.noListener = error { true } else { false }
     }
-    let thread = try serve(place.path) { line, reply, _ in reply.send(line) }
-    #expect(try AdminClient.call(path: place.path, line: "a") == "a")
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send(line) }
+    #expect(try AdminClient.call(path: fixture.path, line: "a") == "a")
     try thread.stopAndJoin()
   }
 
-  @Test func `a path that somebody serves is left alone`() throws {
-    let place = try Place()
-    let thread = try serve(place.path) { line, reply, _ in reply.send(line) }
+  @Test func `a socket that is in use is not replaced`() throws {
+    let fixture = try SocketFixture()
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send(line) }
     let loop = try EventLoop()
     #expect {
-      try AdminServer(path: place.path, loop: loop) { _, _ in }
+      try AdminServer(path: fixture.path, loop: loop) { _, _ in }
     } throws: { error in
-      if case AdminSocketError.isInUse = error { true } else { false }
+      if case AdminSocketError.inUse = error { true } else { false }
     }
-    #expect(try AdminClient.call(path: place.path, line: "still here") == "still here")
+    #expect(try AdminClient.call(path: fixture.path, line: "still here") == "still here")
     try thread.stopAndJoin()
   }
 
-  @Test func `a file that is no socket is left alone`() throws {
-    let place = try Place()
-    let file = "\(place.directory)/file"
+  @Test func `a file that is not a socket is not replaced`() throws {
+    let fixture = try SocketFixture()
+    let file = "\(fixture.directory)/file"
     let descriptor = creat(file, 0o600)
     try #require(descriptor >= 0)
     close(descriptor)
@@ -52,57 +52,57 @@ import Testing
     #expect {
       try AdminServer(path: file, loop: loop) { _, _ in }
     } throws: { error in
-      if case AdminSocketError.isNoSocket = error { true } else { false }
+      if case AdminSocketError.notSocket = error { true } else { false }
     }
     #expect(access(file, F_OK) == 0)
   }
 
   @Test func `a server that stops does not remove its successor's socket`() throws {
-    let place = try Place()
+    let fixture = try SocketFixture()
     let loop = try EventLoop()
-    let first = try AdminServer(path: place.path, loop: loop) { _, _ in }
-    try #require(unlink(place.path) == 0)
-    let thread = try serve(place.path) { line, reply, _ in reply.send(line) }
+    let first = try AdminServer(path: fixture.path, loop: loop) { _, _ in }
+    try #require(unlink(fixture.path) == 0)
+    let thread = try serve(fixture.path) { line, reply, _ in reply.send(line) }
     first.stop()
-    #expect(try AdminClient.call(path: place.path, line: "a") == "a")
+    #expect(try AdminClient.call(path: fixture.path, line: "a") == "a")
     try thread.stopAndJoin()
   }
 
-  @Test func `a path may be longer than the kernel takes for a socket`() throws {
-    let place = try Place()
+  @Test func `a path may exceed the kernel's limit for socket addresses`() throws {
+    let fixture = try SocketFixture()
     let names = ["Projekte für später", String(repeating: "d", count: 200), "b"]
-    let deep = names.reduce(into: [place.directory]) { $0.append("\($0[$0.count - 1])/\($1)") }
+    let deep = names.reduce(into: [fixture.directory]) { $0.append("\($0[$0.count - 1])/\($1)") }
     for directory in deep.dropFirst() { try #require(mkdir(directory, 0o700) == 0) }
     defer { for directory in deep.dropFirst().reversed() { rmdir(directory) } }
     let path = "\(deep[3])/admin.sock"
     let thread = try serve(path) { line, reply, _ in reply.send(line) }
     #expect(try AdminClient.call(path: path, line: "a") == "a")
-    #expect(AdminClient.server(path: path) == getpid())
+    #expect(AdminClient.serverPID(path: path) == getpid())
     try thread.stopAndJoin()
     #expect(access(path, F_OK) != 0)
-    #expect(AdminClient.server(path: path) == nil)
+    #expect(AdminClient.serverPID(path: path) == nil)
   }
 
   @Test(arguments: [
     "/tmp/" + String(repeating: "n", count: 103), String(repeating: "n", count: 4_000),
   ])
-  func `a name that no socket can have is refused`(path: String) throws {
+  func `a file name too long for a socket address is rejected`(path: String) throws {
     let loop = try EventLoop()
-    func isNamed(_ error: any Error) -> Bool {
+    func isPathTooLong(_ error: any Error) -> Bool {
       if case AdminSocketError.pathTooLong(path) = error { true } else { false }
     }
     #expect {
       try AdminServer(path: path, loop: loop) { _, _ in }
-    } throws: { isNamed($0) }
+    } throws: { isPathTooLong($0) }
     #expect {
       try AdminClient.call(path: path, line: "a")
-    } throws: { isNamed($0) }
+    } throws: { isPathTooLong($0) }
   }
 
-  @Test func `the longest path that the kernel takes works`() throws {
-    let place = try Place()
-    let rest = 107 - place.directory.utf8.count - 1
-    let path = place.directory + "/" + String(repeating: "n", count: rest)
+  @Test func `a path at the kernel's length limit works`() throws {
+    let fixture = try SocketFixture()
+    let nameLength = 107 - fixture.directory.utf8.count - 1
+    let path = fixture.directory + "/" + String(repeating: "n", count: nameLength)
     let thread = try serve(path) { line, reply, _ in reply.send(line) }
     #expect(try AdminClient.call(path: path, line: "a") == "a")
     try thread.stopAndJoin()

@@ -3,13 +3,13 @@ internal import Glibc
 internal import Platform
 internal import Reactor
 
-/// Asks a node through its admin socket; blocks the calling thread.
+/// A blocking client of a node's admin socket.
 package enum AdminClient {
   private static let bytesPerRead = 16 << 10
 
-  /// Sends one line and waits for the one that answers it.
+  /// Sends one request line and waits for the response line.
   ///
-  /// - Throws: ``AdminSocketError``; after a time-out the node may still do what the line asks for.
+  /// - Throws: ``AdminSocketError``; after a timeout the node may still execute the request.
   package static func call(
     path: String, line: String, timeoutMilliseconds: Int = 10_000
   ) throws(AdminSocketError) -> String {
@@ -21,9 +21,9 @@ package enum AdminClient {
     return try call.receive(on: descriptor, bytesPerRead: bytesPerRead)
   }
 
-  /// The number of the process that serves a socket, also while it stands still; `nil` when nobody
-  /// does, or nobody whom this process can see.
-  package static func server(path: String) -> Int32? {
+  /// Returns the PID of the process listening on a socket, even if it is stopped; `nil` if there is
+  /// none or it is not visible to this process.
+  package static func serverPID(path: String) -> Int32? {
     let descriptor = cplatform_local_connect(path)
     guard descriptor >= 0 else { return nil }
     defer { _ = cplatform_close(descriptor) }
@@ -32,7 +32,7 @@ package enum AdminClient {
   }
 }
 
-/// One call and the time that is left for it.
+/// One request with its deadline.
 private struct Call {
   let path: String
   let timeoutMilliseconds: Int
@@ -43,8 +43,8 @@ private struct Call {
     self.timeoutMilliseconds = timeoutMilliseconds
     let (nanoseconds, overflow) = UInt64(clamping: timeoutMilliseconds)
       .multipliedReportingOverflow(by: 1_000_000)
-    let (sum, isEndless) = SystemClock.nanoseconds.addingReportingOverflow(nanoseconds)
-    deadline = overflow || isEndless ? .max : sum
+    let (sum, sumOverflow) = SystemClock.nanoseconds.addingReportingOverflow(nanoseconds)
+    deadline = overflow || sumOverflow ? .max : sum
   }
 
   private func failure(_ number: Int64, _ call: String) -> AdminSocketError {
@@ -57,12 +57,12 @@ private struct Call {
       switch descriptor {
       case 0...: return descriptor
       case -EAGAIN:
-        // The backlog is full; there is nothing to wait on but time.
+        // The backlog is full, which cannot be polled for, so sleep briefly.
         try wait(for: -1, writing: false, atMost: 5_000_000)
       case -EINTR: continue
       case -ENAMETOOLONG: throw .pathTooLong(path)
       case -ENOENT, -ECONNREFUSED:
-        throw .nobodyAnswers(path, SystemCallError(number: -descriptor, call: "connect"))
+        throw .noListener(path, SystemCallError(number: -descriptor, call: "connect"))
       default: throw failure(Int64(descriptor), "connect")
       }
     }
@@ -72,8 +72,8 @@ private struct Call {
     var offset = 0
     while offset < bytes.count {
       let count = bytes.withUnsafeBufferPointer { buffer in
-        let rest = UnsafeBufferPointer(rebasing: buffer[offset...])
-        return cplatform_local_send(descriptor, rest.baseAddress, rest.count)
+        let unsent = UnsafeBufferPointer(rebasing: buffer[offset...])
+        return cplatform_local_send(descriptor, unsent.baseAddress, unsent.count)
       }
       switch count {
       case 0...: offset += Int(count)
@@ -88,23 +88,23 @@ private struct Call {
   mutating func receive(
     on descriptor: Int32, bytesPerRead: Int
   ) throws(AdminSocketError) -> String {
-    var answer: [UInt8] = []
-    var part = [UInt8](repeating: 0, count: bytesPerRead)
+    var response: [UInt8] = []
+    var buffer = [UInt8](repeating: 0, count: bytesPerRead)
     while true {
-      let count = part.withUnsafeMutableBufferPointer {
+      let count = buffer.withUnsafeMutableBufferPointer {
         cplatform_local_receive(descriptor, $0.baseAddress, $0.count)
       }
       switch count {
       case 0, Int64(-ECONNRESET): throw .connectionLost(path)
       case 1...:
-        let fresh = part[..<Int(count)]
-        if let end = fresh.firstIndex(of: AdminLine.end) {
-          answer.append(contentsOf: fresh[..<end])
-          return String(decoding: answer, as: UTF8.self)
+        let received = buffer[..<Int(count)]
+        if let end = received.firstIndex(of: AdminLine.terminator) {
+          response.append(contentsOf: received[..<end])
+          return String(decoding: response, as: UTF8.self)
         }
-        answer.append(contentsOf: fresh)
-        guard answer.count <= AdminLine.bytesMax else {
-          throw .badLine(byteCount: answer.count, bytesMax: AdminLine.bytesMax)
+        response.append(contentsOf: received)
+        guard response.count <= AdminLine.bytesMax else {
+          throw .badLine(byteCount: response.count, bytesMax: AdminLine.bytesMax)
         }
       case Int64(-EAGAIN): try wait(for: descriptor, writing: false)
       case Int64(-EINTR): continue
@@ -116,9 +116,9 @@ private struct Call {
   private func wait(for descriptor: Int32, writing: Bool, atMost nanoseconds: UInt64 = .max)
     throws(AdminSocketError)
   {
-    let left = min(deadline - min(deadline, SystemClock.nanoseconds), nanoseconds)
-    guard left > 0 else { throw .timedOut(path, milliseconds: timeoutMilliseconds) }
-    let result = cplatform_wait(descriptor, writing, Int64(clamping: left))
+    let remaining = min(deadline - min(deadline, SystemClock.nanoseconds), nanoseconds)
+    guard remaining > 0 else { throw .timedOut(path, milliseconds: timeoutMilliseconds) }
+    let result = cplatform_wait(descriptor, writing, Int64(clamping: remaining))
     guard result >= 0 else { throw failure(Int64(result), "ppoll") }
   }
 

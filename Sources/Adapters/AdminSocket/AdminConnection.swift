@@ -4,12 +4,12 @@ internal import Reactor
 
 /// One client of the admin socket.
 ///
-///     reading ──line──▶ waiting for the owner ──answer──▶ writing ──done──▶ reading
+/// reading ──line──▶ waiting for the owner ──response──▶ writing ──done──▶ reading
 final class AdminConnection {
   private static let bytesPerRead = 16 << 10
 
   private let loop: EventLoop
-  /// Gone while the server is being destroyed.
+  /// `nil` while the server is being deinitialized.
   private weak var server: AdminServer?
   private let idleTimeout: UInt64
   private var descriptor: Int32
@@ -18,12 +18,11 @@ final class AdminConnection {
   private var incoming: [UInt8] = []
   private var outgoing: [UInt8] = []
   private var sent = 0
-  /// A line was handed over and is not answered.
-  private var isWaiting = false
-  /// The client sends nothing more.
-  private var hasEnded = false
+  /// Whether a request was dispatched and has no response yet.
+  private var isAwaitingResponse = false
+  private var hasReachedEOF = false
 
-  /// Takes the descriptor over; `nil` when the loop cannot watch it.
+  /// Takes ownership of the descriptor; fails if it cannot be registered with the loop.
   init?(descriptor: Int32, server: AdminServer) {
     self.descriptor = descriptor
     self.server = server
@@ -32,10 +31,10 @@ final class AdminConnection {
     do {
       registration = try loop.register(descriptor: descriptor, interest: .readable) {
         [weak self] readiness in
-        self?.isReady(readiness)
+        self?.handleReadiness(readiness)
       }
     } catch {
-      // The kernel has no room for another watch: the client sees the connection end.
+      // The kernel is out of epoll watches; the client sees the connection close.
       _ = cplatform_close(descriptor)
       self.descriptor = -1
       return nil
@@ -49,37 +48,38 @@ final class AdminConnection {
 
   private var isOpen: Bool { descriptor >= 0 }
 
-  /// Ends the connection; calling it again does nothing.
+  /// Closes the connection. Idempotent.
   func close() {
     guard isOpen else { return }
     if let registration { loop.deregister(registration) }
     if let timer { loop.cancel(timer) }
     _ = cplatform_close(descriptor)
     descriptor = -1
-    server?.forget(self)
+    server?.remove(self)
   }
 
   private func restartTimer() {
     guard let timer, isOpen else { return }
-    if isWaiting {
+    if isAwaitingResponse {
       loop.disarm(timer)
     } else {
       loop.arm(timer, at: loop.now() &+ idleTimeout)
     }
   }
 
-  private func isReady(_ readiness: Readiness) {
+  private func handleReadiness(_ readiness: Readiness) {
     if readiness.contains(.writable) { write() }
     guard isOpen else { return }
-    if isWaiting || !outgoing.isEmpty {
-      // Only an end that leaves nobody to answer is reported without being asked for.
+    if isAwaitingResponse || !outgoing.isEmpty {
+      // Without read interest epoll reports only a full close or an error, so no response is
+      // possible.
       if readiness.contains(.hangup) || readiness.contains(.failed) { close() }
       return
     }
     read()
   }
 
-  private func watch(_ interest: Interest) {
+  private func setInterest(_ interest: Interest) {
     guard let registration, isOpen else { return }
     do {
       try loop.modify(registration, interest: interest)
@@ -88,30 +88,30 @@ final class AdminConnection {
     }
   }
 
-  // MARK: In
+  // MARK: Input
 
   private func read() {
     var count: Int64 = 0
-    let part = [UInt8](unsafeUninitializedCapacity: AdminConnection.bytesPerRead) { room, filled in
-      count = cplatform_local_receive(descriptor, room.baseAddress, room.count)
+    let chunk = [UInt8](unsafeUninitializedCapacity: AdminConnection.bytesPerRead) { buffer, filled in
+      count = cplatform_local_receive(descriptor, buffer.baseAddress, buffer.count)
       filled = max(0, Int(count))
     }
     if count == Int64(-EAGAIN) || count == Int64(-EINTR) { return }
     guard count >= 0 else { return close() }
-    if count == 0 { hasEnded = true }
-    incoming.append(contentsOf: part)
+    if count == 0 { hasReachedEOF = true }
+    incoming.append(contentsOf: chunk)
     restartTimer()
-    proceed()
+    dispatchNext()
   }
 
-  /// Hands over the next line, if there is one and nothing is under way.
-  private func proceed() {
-    while isOpen, !isWaiting, outgoing.isEmpty {
-      guard let end = incoming.firstIndex(of: AdminLine.end) else {
+  /// Dispatches the next complete line, unless a request is in flight.
+  private func dispatchNext() {
+    while isOpen, !isAwaitingResponse, outgoing.isEmpty {
+      guard let end = incoming.firstIndex(of: AdminLine.terminator) else {
         if incoming.count > AdminLine.bytesMax {
-          server?.refuseLine("the admin request is too long")
+          server?.rejectLine("the admin request is too long")
           close()
-        } else if hasEnded {
+        } else if hasReachedEOF {
           close()
         }
         return
@@ -119,49 +119,49 @@ final class AdminConnection {
       let line = Array(incoming[..<end])
       incoming.removeSubrange(...end)
       guard !line.isEmpty else { continue }
-      handOver(line)
+      dispatch(line)
     }
   }
 
-  private func handOver(_ bytes: [UInt8]) {
+  private func dispatch(_ bytes: [UInt8]) {
     guard bytes.count <= AdminLine.bytesMax, let line = String(validating: bytes, as: UTF8.self)
     else {
-      server?.refuseLine("the admin request is too long or not valid UTF-8")
+      server?.rejectLine("the admin request is too long or not valid UTF-8")
       return close()
     }
-    isWaiting = true
+    isAwaitingResponse = true
     restartTimer()
-    watch([])
+    setInterest([])
     server?.counters.lines += 1
     server?.handler(line, AdminReply(self))
   }
 
-  // MARK: Out
+  // MARK: Output
 
-  /// Takes the owner's answer; false when the client is gone.
-  func answer(_ line: String) -> Bool {
+  /// Queues the owner's response; returns false if the connection is closed.
+  func respond(_ line: String) -> Bool {
     guard isOpen else { return false }
-    precondition(isWaiting, "an answer nobody asked for")
+    precondition(isAwaitingResponse, "an answer nobody asked for")
     do throws(AdminSocketError) {
       outgoing = try AdminLine.encode(line)
     } catch {
-      server?.refuseLine("the admin response is too long or has more than one line")
+      server?.rejectLine("the admin response is too long or has more than one line")
       close()
       return false
     }
-    isWaiting = false
+    isAwaitingResponse = false
     sent = 0
     restartTimer()
-    // Asked for in any case: an answer given at once must not go on inside the handler's caller.
-    watch(.writable)
+    // Always defer the write, so that a synchronous response does not re-enter the dispatcher.
+    setInterest(.writable)
     return true
   }
 
   private func write() {
     while sent < outgoing.count {
       let count = outgoing.withUnsafeBufferPointer { bytes in
-        let rest = UnsafeBufferPointer(rebasing: bytes[sent...])
-        return cplatform_local_send(descriptor, rest.baseAddress, rest.count)
+        let unsent = UnsafeBufferPointer(rebasing: bytes[sent...])
+        return cplatform_local_send(descriptor, unsent.baseAddress, unsent.count)
       }
       if count == Int64(-EAGAIN) { return }
       guard count > 0 || count == Int64(-EINTR) else { return close() }
@@ -170,7 +170,7 @@ final class AdminConnection {
     guard !outgoing.isEmpty else { return }
     outgoing = []
     restartTimer()
-    watch(.readable)
-    proceed()
+    setInterest(.readable)
+    dispatchNext()
   }
 }

@@ -1,6 +1,6 @@
-/// The means to answer one line, once; used on the loop's thread.
+/// A one-shot handle for responding to a request, confined to the loop's thread.
 ///
-/// Letting it go without an answer ends the connection, so nobody waits for what never comes.
+/// Dropping it without a response closes the connection, so that the client does not hang.
 package final class AdminReply {
   private weak var connection: AdminConnection?
   private var isUsed = false
@@ -11,13 +11,13 @@ package final class AdminReply {
     if !isUsed { connection?.close() }
   }
 
-  /// Answers with one line; false when nobody waits any more.
+  /// Sends the response line; returns false if the connection is closed.
   ///
-  /// A line of more than 64 KiB, or with a line break inside, is not sent: it ends the connection.
+  /// A line that exceeds 64 KiB or contains a line break is not sent, and closes the connection.
   @discardableResult
   package func send(_ line: String) -> Bool {
     precondition(!isUsed, "a line is answered once")
     isUsed = true
-    return connection?.answer(line) ?? false
+    return connection?.respond(line) ?? false
   }
 }

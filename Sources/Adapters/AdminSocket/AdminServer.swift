@@ -5,46 +5,44 @@ package import Telemetry
 
 /// The node's admin server: a line-based request-response protocol on a Unix stream socket.
 ///
-/// What a line says is its owner's business. The file belongs to the node's user alone (mode 0600),
-/// which is the whole access control. A file that a killed process has left is replaced, unless
-/// somebody answers there. Confined to its loop's thread. Invariants:
+/// The owner interprets the lines. The socket file's mode, 0600, is the only access control. A
+/// stale socket file left by a killed process is replaced, unless a process is listening on it.
+/// Confined to its loop's thread. Invariants:
 ///
-/// - A1: per connection, a line is handed over only after the one before it was answered.
-/// - A2: every line handed over is answered, or its connection ends.
-/// - A3: lines, connections and silence are bounded by ``Limits``.
+/// - A1: per connection, a request is dispatched only after the response to the previous one.
+/// - A2: every dispatched request gets a response, or its connection closes.
+/// - A3: line length, connections and idle time are bounded by ``Limits``.
 package final class AdminServer {
-  /// Receives a line and the means to answer it, now or later.
+  /// Receives a request line and a handle for responding, immediately or later.
   package typealias Handler = (String, AdminReply) -> Void
 
-  private static let restNanoseconds: UInt64 = 100_000_000
+  private static let acceptDelayNanoseconds: UInt64 = 100_000_000
 
-  /// What is bounded, and how.
+  /// The server's resource limits.
   package struct Limits: Sendable {
-    /// Connections at once; further ones are closed.
+    /// The maximum number of concurrent connections; further ones are closed.
     package var connectionsMax = 8
-    /// Quiet time after which a connection with nothing to wait for is closed, in nanoseconds.
+    /// The idle time after which a connection without a pending request is closed, in nanoseconds.
     package var idleTimeout: UInt64 = 60_000_000_000
 
     package init() {}
   }
 
-  /// What has been counted since the server was made.
+  /// Statistics since the server started.
   package struct Counters: Sendable, Equatable {
-    /// Lines handed over.
+    /// Requests dispatched.
     package internal(set) var lines: UInt64 = 0
-    /// Connections closed because there were too many.
+    /// Connections closed at the connection limit.
     package internal(set) var connectionsRefused: UInt64 = 0
-    /// Connections closed for a line that was too long or no UTF-8, and answers that were.
+    /// Connections closed because of an oversized or invalid request or response line.
     package internal(set) var linesRefused: UInt64 = 0
-    /// Connections closed because nothing happened on them.
+    /// Connections closed by the idle timeout.
     package internal(set) var idleClosed: UInt64 = 0
-    /// Connections now.
+    /// Open connections.
     package internal(set) var connections = 0
   }
 
-  /// Where the socket is.
   package let path: String
-  /// The counters.
   package internal(set) var counters = Counters()
 
   let loop: EventLoop
@@ -56,9 +54,9 @@ package final class AdminServer {
   private var identity: FileIdentity?
   private var connections: [AdminConnection] = []
 
-  /// Binds the path and serves it from the loop's next turn on.
+  /// Binds the path and starts serving in the loop's next iteration.
   ///
-  /// - Throws: ``AdminSocketError`` when the path cannot be had.
+  /// - Throws: ``AdminSocketError`` if the path cannot be bound.
   package init(
     path: String, loop: EventLoop, limits: Limits = Limits(), logger: Logger = .silent,
     handler: @escaping Handler
@@ -83,7 +81,7 @@ package final class AdminServer {
 
   deinit { stop() }
 
-  /// Closes every connection and removes the file; answers still owed go nowhere.
+  /// Closes every connection and removes the socket file; pending responses are dropped.
   package func stop() {
     closeListener()
     for connection in connections { connection.close() }
@@ -95,7 +93,7 @@ package final class AdminServer {
     registration = nil
     _ = cplatform_close(listener)
     listener = -1
-    // Another process may have taken the path since.
+    // Another process may have bound the path since.
     if let identity, FileIdentity(path) == identity { unlink(path) }
   }
 
@@ -105,7 +103,7 @@ package final class AdminServer {
       try removeStale(path)
       result = cplatform_local_listen(path, backlog)
     }
-    if result == -EADDRINUSE { throw .isInUse(path) }
+    if result == -EADDRINUSE { throw .inUse(path) }
     if result == -ENAMETOOLONG { throw .pathTooLong(path) }
     guard result >= 0 else {
       throw .systemCall(path, SystemCallError(number: -result, call: "bind"))
@@ -113,14 +111,14 @@ package final class AdminServer {
     return result
   }
 
-  /// Removes the socket of a process that is gone.
+  /// Removes a socket file left by a dead process.
   private static func removeStale(_ path: String) throws(AdminSocketError) {
     guard let identity = FileIdentity(path) else { return }
-    guard identity.isSocket else { throw .isNoSocket(path) }
+    guard identity.isSocket else { throw .notSocket(path) }
     let connected = cplatform_local_connect(path)
     if connected >= 0 {
       _ = cplatform_close(connected)
-      throw .isInUse(path)
+      throw .inUse(path)
     }
     switch connected {
     case -ECONNREFUSED:
@@ -128,8 +126,8 @@ package final class AdminServer {
         throw .systemCall(path, SystemCallError(number: errno, call: "unlink"))
       }
     case -ENOENT: return
-    // A full backlog is somebody's.
-    case -EAGAIN: throw .isInUse(path)
+    // A full backlog implies a live listener.
+    case -EAGAIN: throw .inUse(path)
     default: throw .systemCall(path, SystemCallError(number: -connected, call: "connect"))
     }
   }
@@ -141,7 +139,7 @@ package final class AdminServer {
       let descriptor = cplatform_local_accept(listener)
       if descriptor == -EAGAIN { return }
       if descriptor == -EINTR || descriptor == -ECONNABORTED { continue }
-      guard descriptor >= 0 else { return rest() }
+      guard descriptor >= 0 else { return pauseAccepting() }
       guard connections.count < limits.connectionsMax else {
         counters.connectionsRefused += 1
         logger.log(.warning, "rejected an admin connection", ["path": path])
@@ -154,15 +152,15 @@ package final class AdminServer {
     }
   }
 
-  /// Accepts nothing for a while: the process has no descriptors left, and the loop would spin.
-  private func rest() {
-    watch([])
-    loop.schedule(at: loop.now() &+ AdminServer.restNanoseconds) { [weak self] in
-      self?.watch(.readable)
+  /// Stops accepting briefly: the process is out of descriptors, and the loop would spin.
+  private func pauseAccepting() {
+    setInterest([])
+    loop.schedule(at: loop.now() &+ AdminServer.acceptDelayNanoseconds) { [weak self] in
+      self?.setInterest(.readable)
     }
   }
 
-  private func watch(_ interest: Interest) {
+  private func setInterest(_ interest: Interest) {
     guard let registration else { return }
     do {
       try loop.modify(registration, interest: interest)
@@ -171,18 +169,18 @@ package final class AdminServer {
     }
   }
 
-  func forget(_ connection: AdminConnection) {
+  func remove(_ connection: AdminConnection) {
     connections.removeAll { $0 === connection }
     counters.connections = connections.count
   }
 
-  func refuseLine(_ what: StaticString) {
+  func rejectLine(_ message: StaticString) {
     counters.linesRefused += 1
-    logger.log(.warning, what, ["path": path])
+    logger.log(.warning, message, ["path": path])
   }
 }
 
-/// Which file a path leads to.
+/// The device and inode of a path.
 private struct FileIdentity: Equatable {
   let device: UInt64
   let inode: UInt64

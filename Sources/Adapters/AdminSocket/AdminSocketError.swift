@@ -1,31 +1,30 @@
 package import Reactor
 
-/// Why an admin socket could not be served or asked.
+/// A failure to serve or call an admin socket.
 package enum AdminSocketError: Error, CustomStringConvertible {
-  /// The path, or the name at its end, has more bytes than the kernel takes for a socket.
+  /// The path, or its last component, exceeds the kernel's limit for a socket address.
   case pathTooLong(String)
-  /// Another process answers at this path.
-  case isInUse(String)
-  /// Something stands at the path that is no socket.
-  case isNoSocket(String)
-  /// Nobody answers at this path.
-  case nobodyAnswers(String, SystemCallError)
-  /// The answer did not come in time.
+  /// Another process is listening on this path.
+  case inUse(String)
+  /// The path exists and is not a socket.
+  case notSocket(String)
+  /// No process is listening on this path.
+  case noListener(String, SystemCallError)
+  /// The response did not arrive in time.
   case timedOut(String, milliseconds: Int)
-  /// The connection ended before the answer was whole.
+  /// The connection closed before the response was complete.
   case connectionLost(String)
-  /// A line has more bytes than either side takes, or a line break inside.
+  /// A line exceeds the size limit or contains a line break.
   case badLine(byteCount: Int, bytesMax: Int)
-  /// The system refused a call.
+  /// A system call failed.
   case systemCall(String, SystemCallError)
 
-  /// What failed, and at which path.
   package var description: String {
     switch self {
     case .pathTooLong(let path): "the socket path is too long: \(path)"
-    case .isInUse(let path): "another process is listening on the admin socket \(path)"
-    case .isNoSocket(let path): "\(path) exists and is not a socket"
-    case .nobodyAnswers(let path, let error): "cannot connect to \(path): \(error)"
+    case .inUse(let path): "another process is listening on the admin socket \(path)"
+    case .notSocket(let path): "\(path) exists and is not a socket"
+    case .noListener(let path, let error): "cannot connect to \(path): \(error)"
     case .timedOut(let path, let milliseconds): "\(path) did not respond within \(milliseconds) ms"
     case .connectionLost(let path): "\(path) closed the connection without a response"
     case .badLine(let byteCount, let bytesMax):
@@ -38,19 +37,19 @@ package enum AdminSocketError: Error, CustomStringConvertible {
   }
 }
 
-/// What both sides of an admin socket agree on.
+/// The framing of the admin protocol.
 enum AdminLine {
-  /// The most bytes of a line, its end not counted.
+  /// The maximum line length, excluding the terminator.
   static let bytesMax = 64 << 10
-  static let end = UInt8(ascii: "\n")
+  static let terminator = UInt8(ascii: "\n")
 
-  /// The bytes of a line and its end.
+  /// Encodes a line with its terminator.
   static func encode(_ line: String) throws(AdminSocketError) -> [UInt8] {
     var bytes = Array(line.utf8)
-    guard bytes.count <= bytesMax, !bytes.contains(end) else {
+    guard bytes.count <= bytesMax, !bytes.contains(terminator) else {
       throw .badLine(byteCount: bytes.count, bytesMax: bytesMax)
     }
-    bytes.append(end)
+    bytes.append(terminator)
     return bytes
   }
 }

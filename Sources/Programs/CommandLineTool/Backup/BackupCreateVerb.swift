@@ -45,7 +45,7 @@ enum BackupCreateVerb {
     let target = try arguments.value("to").map { try Files.absolute($0) }
     let recipients = arguments.values("recipient")
     let answer: JSONValue
-    if AdminClient.server(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
+    if AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
       != nil
     {
       let line = NodeOrders.backup(

@@ -33,7 +33,7 @@ struct NodeDoctor {
     settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
     let loaded = Result { try NodeConfiguration(loading: directory) }
     configuration = loaded
-    process = AdminClient.server(
+    process = AdminClient.serverPID(
       path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
     // What was loaded is not there when it could not be.
     let own = try? loaded.get()

@@ -30,7 +30,7 @@ extension ClusterFile.Node {
       (pid, startTicks) = (0, 0)
     }
     let socket = Files.resolve(NodeConfiguration.adminSocketName, in: dir)
-    guard let number = AdminClient.server(path: socket),
+    guard let number = AdminClient.serverPID(path: socket),
       let found = ProcessIdentity(current: number)
     else { return }
     (pid, startTicks) = (found.number, found.startTicks)
