@@ -1,7 +1,7 @@
 import Certificates
 import Testing
 
-@Suite struct `A private CA` {
+@Suite struct CertifiedKeyTests {
   private let now: Int64 = 1_800_000_000
 
   @Test func `issues a fresh key with each certificate`() throws {
@@ -31,7 +31,7 @@ import Testing
     #expect(CertificateValidity(pem: Array(server.certificate.utf8.prefix(300))) == nil)
   }
 
-  @Test func `refuses a key that is not its own`() throws {
+  @Test func `rejects a private key that does not match its certificate`() throws {
     let one = try CertifiedKey.authority(named: "one", atSeconds: now)
     let other = try CertifiedKey.authority(named: "other", atSeconds: now)
     for key in [other.privateKey, "", "no key"] {

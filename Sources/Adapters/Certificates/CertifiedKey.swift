@@ -22,7 +22,7 @@ package struct CertifiedKey: Sendable {
   /// The unencrypted private key in PEM form.
   package let privateKey: String
 
-  /// Takes PEM texts; they are checked when they are used.
+  /// Wraps PEM strings, which are validated on use.
   package init(certificate: String, privateKey: String) {
     self.certificate = certificate
     self.privateKey = privateKey
@@ -33,7 +33,7 @@ package struct CertifiedKey: Sendable {
     try generate(name, hosts: [], days: authorityDays, now, issuer: nil)
   }
 
-  /// Has this CA issue a server certificate for DNS names and IP addresses.
+  /// Issues a server certificate from this CA for DNS names and IP addresses.
   package func issue(
     named name: String, hosts: [String], atSeconds now: Int64
   ) throws -> CertifiedKey {
