@@ -3,21 +3,21 @@ import Testing
 
 struct ZstandardTests {
   @Test(arguments: [0, 1, 15, 16, 1_000, 300_000])
-  func `what shrinks comes back, and only as a whole`(count: Int) throws {
+  func `data round-trips, and truncation or a wrong size is rejected`(count: Int) throws {
     let bytes = (0..<count).map { UInt8($0 / 7 % 5) }
-    guard let shorter = Zstandard.compressed(bytes) else {
+    guard let compressed = Zstandard.compressed(bytes) else {
       #expect(count < 1_000)
       return
     }
-    #expect(shorter.count < count - count / 16)
-    #expect(Zstandard.expanded(shorter, count: count) == bytes)
-    #expect(Zstandard.expanded(shorter, count: count - 1) == nil)
-    #expect(Zstandard.expanded(shorter, count: count + 1) == nil)
-    #expect(Zstandard.expanded(shorter.dropLast(), count: count) == nil)
-    #expect(Zstandard.expanded(bytes, count: count) == nil)
+    #expect(compressed.count < count - count / 16)
+    #expect(Zstandard.decompressed(compressed, count: count) == bytes)
+    #expect(Zstandard.decompressed(compressed, count: count - 1) == nil)
+    #expect(Zstandard.decompressed(compressed, count: count + 1) == nil)
+    #expect(Zstandard.decompressed(compressed.dropLast(), count: count) == nil)
+    #expect(Zstandard.decompressed(bytes, count: count) == nil)
   }
 
-  @Test func `what does not shrink is left alone`() {
+  @Test func `incompressible data is not compressed`() {
     var state: UInt64 = 1
     let noise = (0..<10_000).map { _ in
       state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

@@ -67,7 +67,7 @@ struct StoredBundle {
       let count = try? BundleHeader(decoding: header).bodyByteCount,
       column.count < count, count <= BundleLimits.bodyBytesMax
     else { return column }
-    return Zstandard.expanded(column, count: count) ?? column
+    return Zstandard.decompressed(column, count: count) ?? column
   }
 
   /// The header's digest: the leaf of the lane's tree.

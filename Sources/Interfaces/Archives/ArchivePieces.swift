@@ -56,7 +56,7 @@ enum ArchiveForm {
       let count = Int(try cursor.readUInt32(span))
       guard count <= recordBytes else { throw .overLimit }
       let rest = try cursor.readRaw(span, count: content.count - cursor.offset)
-      guard let records = Zstandard.expanded(rest, count: count) else {
+      guard let records = Zstandard.decompressed(rest, count: count) else {
         throw .invalid("compressed records that are none")
       }
       return records
