@@ -6,51 +6,53 @@ import Records
 import StorageTestKit
 import Testing
 
-/// Crashes at any operation: what was reported is there, and nothing is there that nobody wrote.
+/// Crash tests: recovery returns everything that was reported durable and nothing that was never
+/// written.
 @Suite struct CrashTests {
   @Test(arguments: 1...16)
   func `a crash at any operation keeps what was reported durable`(_ seed: UInt64) throws {
     let directory = try TemporaryDirectory()
     var random = Xoshiro256(seed: seed, purpose: "crashes")
-    var source = StepSource(seed: seed)
+    var generator = StepGenerator(seed: seed)
     var model = Model()
     for round in 0..<12 {
-      let reports = Reports()
-      let crash = Crash(after: random.next(below: 60), seed: seed &* 100 &+ UInt64(round))
+      let reports = CallbackLog()
+      let crash = CrashInjector(after: random.next(below: 60), seed: seed &* 100 &+ UInt64(round))
       guard
-        let opened = try open(directory, reports, crash, model, source, "seed \(seed) \(round)")
+        let opened = try open(directory, reports, crash, model, generator, "seed \(seed) \(round)")
       else { continue }
       model = Model(opened.recovery)
-      let base = source.sequence
+      let base = generator.sequence
       var states: [[Model]] = [[model]]
-      while !crash.hasHappened && states.count < 120 {
-        let step = source.next(&model)
+      while !crash.hasCrashed && states.count < 120 {
+        let step = generator.next(&model)
         let before = states[states.count - 1]
         states.append(before[before.count - 1].states(of: step))
         _ = opened.storage.submit(step)
         if random.chance(Ratio(1, in: 3)) { try? opened.storage.flush() }
       }
-      if !crash.hasHappened { try? opened.storage.flush() }
-      // A failure is what a crash is made of here: closing only lets the directory go.
+      if !crash.hasCrashed { try? opened.storage.flush() }
+      // The injected crash is an I/O error; closing only releases the directory.
       try? opened.storage.close()
       let reported = Int(max(reports.lastDurable, base) - base)
       let image = try ControlStorage.open(directory.control)
       try expect(
-        image.recovery, in: states, reported: reported, source, "seed \(seed) round \(round)")
+        image.recovery, in: states, reported: reported, generator, "seed \(seed) round \(round)")
       model = Model(image.recovery)
       try image.storage.close()
     }
   }
 
-  /// Opens with a crash ahead, which may come while opening: then nothing has changed.
+  /// Opens the storage with a crash armed. Returns nil if it crashes while opening, which leaves
+  /// the state unchanged.
   private func open(
-    _ directory: TemporaryDirectory, _ reports: Reports, _ crash: Crash, _ model: Model,
-    _ source: StepSource, _ place: String
+    _ directory: TemporaryDirectory, _ reports: CallbackLog, _ crash: CrashInjector, _ model: Model,
+    _ generator: StepGenerator, _ context: String
   ) throws -> ControlStorage.Opened? {
     do {
       let opened = try ControlStorage.open(
         directory.control, reports, interception: crash.interception)
-      try expect(opened.recovery, in: [[model]], reported: 0, source, place)
+      try expect(opened.recovery, in: [[model]], reported: 0, generator, context)
       return opened
     } catch let error as OpenJournalError {
       guard case .system = error.reason else { throw error }
@@ -58,46 +60,46 @@ import Testing
     }
   }
 
-  /// Whether a recovery is what some step not before the reported one has led to, in whole or in
-  /// part.
+  /// Requires that the recovered state results from the last step reported durable, or from all or
+  /// part of a later one.
   private func expect(
-    _ recovery: ControlRecovery, in states: [[Model]], reported: Int, _ source: StepSource,
-    _ place: String
+    _ recovery: ControlRecovery, in states: [[Model]], reported: Int, _ generator: StepGenerator,
+    _ context: String
   ) throws {
-    let whole = states.map { $0[$0.count - 1] }
-    let possible = [whole[reported]] + states.dropFirst(reported + 1).flatMap(\.self)
+    let completed = states.map { $0[$0.count - 1] }
+    let possible = [completed[reported]] + states.dropFirst(reported + 1).flatMap(\.self)
     try #require(
-      possible.contains { $0.hasLog(of: recovery) },
-      "\(place): a log that is none of those after step \(reported)")
+      possible.contains { $0.matchesLog(of: recovery) },
+      "\(context): a log that is none of those after step \(reported)")
     try #require(
-      whole.dropFirst(reported).contains { $0.hasPromises(of: recovery) },
-      "\(place): promises that are none of those after step \(reported)")
+      completed.dropFirst(reported).contains { $0.matchesHardState(of: recovery) },
+      "\(context): promises that are none of those after step \(reported)")
     let entries = recovery.entries
-    let reflected = recovery.snapshot?.metadata.index ?? 0
+    let snapshotIndex = recovery.snapshot?.metadata.index ?? 0
     try #require(zip(entries, entries.dropFirst()).allSatisfy { $0.index + 1 == $1.index })
-    try #require(entries.first.map { $0.index <= reflected + 1 } ?? true, "\(place): a gap")
-    for entry in entries where entry.index <= reflected {
-      try #require(source.final[entry.index] == entry, "\(place): entry \(entry.index)")
+    try #require(entries.first.map { $0.index <= snapshotIndex + 1 } ?? true, "\(context): a gap")
+    for entry in entries where entry.index <= snapshotIndex {
+      try #require(generator.final[entry.index] == entry, "\(context): entry \(entry.index)")
     }
-    let committed = whole.map(\.hardState.commit).max() ?? 0
-    try #require(recovery.hardState.commit <= committed, "\(place): never ahead")
-    try #require(recovery.hardState.commit <= entries.last?.index ?? reflected)
-    try #require(recovery.hardState.commit >= reflected)
+    let committed = completed.map(\.hardState.commit).max() ?? 0
+    try #require(recovery.hardState.commit <= committed, "\(context): never ahead")
+    try #require(recovery.hardState.commit <= entries.last?.index ?? snapshotIndex)
+    try #require(recovery.hardState.commit >= snapshotIndex)
   }
 
   @Test(arguments: 0...6)
-  func `a step of several frames leaves its first ones and no commit beyond them`(
+  func `a torn multi-frame write recovers a prefix and no commit index beyond it`(
     _ count: Int
   ) throws {
     let directory = try TemporaryDirectory()
-    let crash = Crash(after: nil, tears: false)
+    let crash = CrashInjector(after: nil, tears: false)
     let storage = try ControlStorage.open(
       directory.control, interception: crash.interception
     ).storage
     let entries = RaftEntry.run(1...3, term: 1, byteCount: 100_000)
     crash.arm(after: count)
     _ = storage.submit(.step(1, term: 1, commit: 3, entries: entries))
-    // It may have failed, which is what is tried here.
+    // The injected crash may make this fail.
     try? storage.close()
     let recovery = try ControlStorage.open(directory.control).recovery
     #expect(recovery.entries == Array(entries.prefix(recovery.entries.count)))
@@ -105,21 +107,21 @@ import Testing
   }
 
   @Test(arguments: 100...105)
-  func `a log that is closed comes back exactly, round after round`(_ seed: UInt64) throws {
+  func `a cleanly closed log is recovered exactly across restarts`(_ seed: UInt64) throws {
     let directory = try TemporaryDirectory()
-    var source = StepSource(seed: seed)
+    var generator = StepGenerator(seed: seed)
     var model = Model()
     for round in 0..<6 {
       let opened = try ControlStorage.open(directory.control)
-      try #require(model.hasLog(of: opened.recovery), "seed \(seed) round \(round)")
-      try #require(model.hasPromises(of: opened.recovery), "seed \(seed) round \(round)")
+      try #require(model.matchesLog(of: opened.recovery), "seed \(seed) round \(round)")
+      try #require(model.matchesHardState(of: opened.recovery), "seed \(seed) round \(round)")
       try #require(opened.recovery.hardState.commit == model.hardState.commit)
       for _ in 0..<40 {
-        try #require(opened.storage.submit(source.next(&model)) == .accepted)
-        if source.random.chance(Ratio(1, in: 4)) { try opened.storage.flush() }
+        try #require(opened.storage.submit(generator.next(&model)) == .accepted)
+        if generator.random.chance(Ratio(1, in: 4)) { try opened.storage.flush() }
       }
       try opened.storage.close()
-      try #require(try ControlStorage.inspect(directory.control).damages.isEmpty)
+      try #require(try ControlStorage.inspect(directory.control).corruptions.isEmpty)
     }
   }
 
@@ -139,17 +141,17 @@ import Testing
     for count in 0..<24 {
       let directory = try TemporaryDirectory()
       try TestFiles.copyTree(from: original.control, to: directory.control)
-      let crash = Crash(after: nil, seed: UInt64(count), tears: tears)
-      let reports = Reports()
+      let crash = CrashInjector(after: nil, seed: UInt64(count), tears: tears)
+      let reports = CallbackLog()
       let storage = try ControlStorage.open(
         directory.control, reports, interception: crash.interception
       ).storage
       crash.arm(after: count)
       let install = ControlWrite.step(
         1, term: 2, vote: 1, commit: 60, entries: RaftEntry.run(61...62, term: 2)
-      ) { $0.installedSnapshot = .made(60, term: 2, byteCount: 1_100_000) }
+      ) { $0.installedSnapshot = .make(60, term: 2, byteCount: 1_100_000) }
       _ = storage.submit(install)
-      // It may have failed, which is what is tried here.
+      // The injected crash may make this fail.
       try? storage.close()
       let recovery = try ControlStorage.open(directory.control).recovery
       if let snapshot = recovery.snapshot {

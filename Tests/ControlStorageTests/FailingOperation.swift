@@ -2,12 +2,13 @@ import Glibc
 import Platform
 import Synchronization
 
-/// Fails every operation of one kind once it is armed, and counts what is tried after the first.
+/// A fault injector that, once armed, fails the next operation of one kind and counts all later
+/// operations.
 final class FailingOperation: Sendable {
   private struct State {
     var isArmed = false
     var hasFailed = false
-    var afterwards = 0
+    var laterOperations = 0
   }
 
   private let kind: String
@@ -19,13 +20,13 @@ final class FailingOperation: Sendable {
 
   func arm() { state.withLock { $0.isArmed = true } }
 
-  var operationsAfterwards: Int { state.withLock { $0.afterwards } }
+  var operationsAfterFailure: Int { state.withLock { $0.laterOperations } }
 
   var interception: FileInterception {
     FileInterception { [self] operation in
       state.withLock { state in
         if state.hasFailed {
-          state.afterwards += 1
+          state.laterOperations += 1
           return .proceed
         }
         guard state.isArmed, FailingOperation.kind(of: operation) == kind else { return .proceed }

@@ -9,7 +9,7 @@ import Synchronization
 import Testing
 
 extension TemporaryDirectory {
-  /// Where the control log is: it is made by opening it.
+  /// The directory of the Raft log, created on first open.
   var control: String { "\(path)/control" }
 }
 
@@ -24,8 +24,8 @@ extension TestFiles {
   }
 }
 
-/// What storage has reported.
-final class Reports: Sendable {
+/// A recorder of the storage's durability and failure callbacks.
+final class CallbackLog: Sendable {
   private let state = Mutex((durable: [UInt64](), failures: [IOError]()))
 
   var durable: [UInt64] { state.withLock { $0.durable } }
@@ -39,7 +39,7 @@ final class Reports: Sendable {
 extension ControlStorage {
   /// Opens with segments of the smallest size.
   static func open(
-    _ directory: String, life: UInt64 = 7, _ reports: Reports = Reports(),
+    _ directory: String, raftIncarnation: UInt64 = 7, _ reports: CallbackLog = CallbackLog(),
     interception: FileInterception? = nil, change: (inout ControlStorageOptions) -> Void = { _ in }
   ) throws(OpenJournalError) -> Opened {
     var options = ControlStorageOptions()
@@ -47,18 +47,18 @@ extension ControlStorage {
     options.interception = interception
     change(&options)
     return try open(
-      directory: directory, newLife: life, options: options,
+      directory: directory, newRaftIncarnation: raftIncarnation, options: options,
       onDurable: { reports.add(durable: $0) }, onFailure: { reports.add($0) })
   }
 
-  /// Hands over steps and waits until they are durable.
+  /// Submits steps and waits until they are durable.
   func write(_ steps: ControlWrite...) throws {
     for step in steps { try #require(submit(step) == .accepted) }
     try flush()
   }
 }
 
-/// Bytes that follow from a seed; long ones repeat.
+/// Deterministic bytes from a seed, repeating every 512 bytes.
 enum TestBytes {
   static func make(_ count: Int, seed: UInt64) -> [UInt8] {
     var random = Xoshiro256(seed: seed)
@@ -68,7 +68,6 @@ enum TestBytes {
   }
 }
 
-/// Steps as tests write them down.
 extension ControlWrite {
   static func step(
     _ sequence: UInt64, term: UInt64? = nil, vote: UInt64 = 0, commit: UInt64 = 0,
@@ -85,7 +84,7 @@ extension ControlWrite {
 }
 
 extension RaftEntry {
-  /// Contiguous entries of one term, with a payload of their own each.
+  /// Returns contiguous entries of one term with distinct payloads.
   static func run(
     _ indexes: ClosedRange<UInt64>, term: UInt64, byteCount: Int = 40
   ) -> [RaftEntry] {
@@ -97,8 +96,8 @@ extension RaftEntry {
 }
 
 extension RaftSnapshot {
-  /// A snapshot whose bytes follow from its place.
-  static func made(_ index: UInt64, term: UInt64, byteCount: Int = 300) -> RaftSnapshot {
+  /// Returns a snapshot whose bytes are derived from its index and term.
+  static func make(_ index: UInt64, term: UInt64, byteCount: Int = 300) -> RaftSnapshot {
     let member = RaftMember(node: NodeID(key: .zero), incarnation: 0)
     return RaftSnapshot(
       index: index, term: term,
@@ -107,13 +106,13 @@ extension RaftSnapshot {
   }
 }
 
-/// Stops the thread that writes at an operation until it is let go.
-final class Gate: Sendable {
+/// A barrier that blocks the writer thread at a file operation until it is opened.
+final class WriterBarrier: Sendable {
   private let arrived = Pipe()
   private let opened = Pipe()
   private let isArmed = Atomic<Bool>(false)
 
-  /// Stops at the next operation.
+  /// Blocks the next operation.
   func arm() { isArmed.store(true, ordering: .sequentiallyConsistent) }
 
   var interception: FileInterception {
@@ -155,8 +154,8 @@ private final class Pipe: Sendable {
   }
 }
 
-/// Fails one operation, counted from now, and all after it: what is left is what a crash leaves.
-final class Crash: Sendable {
+/// A crash simulator that fails a chosen file operation and all later ones.
+final class CrashInjector: Sendable {
   private struct State {
     var countdown: Int?
     var random: Xoshiro256
@@ -167,16 +166,16 @@ final class Crash: Sendable {
 
   private let state: Mutex<State>
 
-  /// Lets `after` operations pass; a write that it hits is torn at random if `tears`.
+  /// Crashes after `after` operations. If `tears`, a failing write is torn at a random offset.
   init(after: Int?, seed: UInt64 = 1, tears: Bool = true) {
     state = Mutex(
       State(countdown: after, random: Xoshiro256(seed: seed), tears: tears))
   }
 
-  /// Lets `after` operations pass from now on.
+  /// Crashes after `after` more operations.
   func arm(after: Int) { state.withLock { $0.countdown = after } }
 
-  var hasHappened: Bool { state.withLock { $0.isDown } }
+  var hasCrashed: Bool { state.withLock { $0.isDown } }
   var operations: [FileOperation] { state.withLock { $0.operations } }
 
   var interception: FileInterception {

@@ -1,7 +1,7 @@
 import Primitives
 import Records
 
-/// What a control log holds after some steps, in its own arithmetic.
+/// An independent reference model of the Raft log's contents.
 struct Model: Equatable {
   var incarnation: UInt64 = 0
   var hardState = RaftHardState()
@@ -9,10 +9,10 @@ struct Model: Equatable {
   /// The entries after the snapshot, by index.
   var entries: [UInt64: RaftEntry] = [:]
 
-  var reflected: UInt64 { snapshot?.metadata.index ?? 0 }
-  var lastIndex: UInt64 { entries.keys.max() ?? reflected }
+  var snapshotIndex: UInt64 { snapshot?.metadata.index ?? 0 }
+  var lastIndex: UInt64 { entries.keys.max() ?? snapshotIndex }
 
-  /// All states that a step goes through, the final one last.
+  /// Returns every intermediate state of a step, ending with the final one.
   func states(of step: ControlWrite) -> [Model] {
     var model = self
     var states: [Model] = []
@@ -36,7 +36,7 @@ struct Model: Equatable {
       model.entries[entry.index] = entry
       states.append(model)
     }
-    if let snapshot = step.localSnapshot, snapshot.metadata.index > model.reflected {
+    if let snapshot = step.localSnapshot, snapshot.metadata.index > model.snapshotIndex {
       model.snapshot = snapshot
       model.entries = model.entries.filter { $0.key > snapshot.metadata.index }
       states.append(model)
@@ -44,33 +44,33 @@ struct Model: Equatable {
     return states
   }
 
-  /// Whether a recovery has this log and snapshot; the kept entries before it are not compared.
-  func hasLog(of recovery: ControlRecovery) -> Bool {
+  /// Returns whether `recovery` has this log and snapshot. Retained entries that the snapshot
+  /// covers are not compared.
+  func matchesLog(of recovery: ControlRecovery) -> Bool {
     guard recovery.snapshot == snapshot else { return false }
-    let after = recovery.entries.filter { $0.index > reflected }
+    let after = recovery.entries.filter { $0.index > snapshotIndex }
     return after.count == entries.count && after.allSatisfy { entries[$0.index] == $0 }
   }
 
-  /// Whether a recovery has these promises.
-  func hasPromises(of recovery: ControlRecovery) -> Bool {
+  /// Returns whether `recovery` has this incarnation, term and vote.
+  func matchesHardState(of recovery: ControlRecovery) -> Bool {
     recovery.incarnation == incarnation && recovery.hardState.term == hardState.term
       && recovery.hardState.vote == hardState.vote
   }
 
   init() {}
 
-  /// Takes over what was recovered.
   init(_ recovery: ControlRecovery) {
     incarnation = recovery.incarnation
     hardState = recovery.hardState
     snapshot = recovery.snapshot
-    let reflected = recovery.snapshot?.metadata.index ?? 0
-    for entry in recovery.entries where entry.index > reflected { entries[entry.index] = entry }
+    let snapshotIndex = recovery.snapshot?.metadata.index ?? 0
+    for entry in recovery.entries where entry.index > snapshotIndex { entries[entry.index] = entry }
   }
 }
 
-/// Draws steps that a correct control plane could ask for.
-struct StepSource {
+/// A generator of random steps that a correct control plane could submit.
+struct StepGenerator {
   var random: Xoshiro256
   var sequence: UInt64 = 0
   /// Entries that a snapshot has covered: they are final.
@@ -80,7 +80,7 @@ struct StepSource {
     random = Xoshiro256(seed: seed, purpose: "control steps")
   }
 
-  /// The next step on top of `model`, which it advances.
+  /// Returns the next step and applies it to `model`.
   mutating func next(_ model: inout Model) -> ControlWrite {
     sequence += 1
     var step = ControlWrite(sequence: sequence)
@@ -96,7 +96,7 @@ struct StepSource {
     let before = model
     model = model.states(of: step).last ?? model
     if step.localSnapshot != nil {
-      for (index, entry) in before.entries where index <= model.reflected { final[index] = entry }
+      for (index, entry) in before.entries where index <= model.snapshotIndex { final[index] = entry }
     }
     return step
   }
@@ -116,12 +116,12 @@ struct StepSource {
     }
   }
 
-  /// A new term, or the vote of this one; often with entries that replace uncommitted ones.
+  /// Starts a new term, possibly with a vote, and often with entries that replace uncommitted ones.
   private mutating func changeTerm(_ step: inout ControlWrite, _ model: Model) {
     let term = model.hardState.term + 1
     let vote = random.chance(Ratio(1, in: 2)) ? RaftID(random.next(in: 1...5)) : nil
     step.hardState = RaftHardState(term: term, vote: vote, commit: model.hardState.commit)
-    let lowest = max(model.hardState.commit, model.reflected) + 1
+    let lowest = max(model.hardState.commit, model.snapshotIndex) + 1
     guard random.chance(Ratio(2, in: 3)) else { return }
     append(
       &step, model, from: random.next(in: lowest...max(lowest, model.lastIndex + 1)), term: term)
@@ -135,10 +135,10 @@ struct StepSource {
   }
 
   private mutating func takeSnapshot(_ step: inout ControlWrite, _ model: Model) {
-    guard model.hardState.commit > model.reflected else { return }
-    let index = random.next(in: model.reflected + 1...model.hardState.commit)
+    guard model.hardState.commit > model.snapshotIndex else { return }
+    let index = random.next(in: model.snapshotIndex + 1...model.hardState.commit)
     guard let entry = model.entries[index] else { return }
-    step.localSnapshot = .made(index, term: entry.term, byteCount: random.next(below: 3_000))
+    step.localSnapshot = .make(index, term: entry.term, byteCount: random.next(below: 3_000))
     if random.chance(Ratio(2, in: 3)) { step.compactedThrough = index }
   }
 
@@ -146,7 +146,7 @@ struct StepSource {
     let index = max(model.lastIndex, model.hardState.commit) + random.next(in: 1...20)
     let term = model.hardState.term + 1
     step.hardState = RaftHardState(term: term, vote: nil, commit: index)
-    step.installedSnapshot = .made(index, term: term)
+    step.installedSnapshot = .make(index, term: term)
     if random.chance(Ratio(1, in: 2)) { append(&step, model, from: index + 1, term: term) }
   }
 }

@@ -13,7 +13,7 @@ struct ModelDiskTests {
       for entry in entries {
         let step = ControlWrite.step(
           entry.index, term: entry.term, vote: 5, commit: entry.index, entries: [entry]
-        ) { $0.localSnapshot = entry.index == 4 ? .made(4, term: 3) : nil }
+        ) { $0.localSnapshot = entry.index == 4 ? .make(4, term: 3) : nil }
         _ = storage.submit(step)
         try storage.flush()
         acknowledge()
@@ -37,7 +37,7 @@ struct ModelDiskTests {
   @Test(arguments: [false, true]) func `a flipped bit in any frame or slot loses nothing`(
     isEncrypted: Bool
   ) throws {
-    let frames = try trial(isEncrypted).flips(in: "control/\(DamageTests.log)", from: 1)
+    let frames = try trial(isEncrypted).flips(in: "control/\(CorruptionTests.log)", from: 1)
     #expect(frames == Array(repeating: nil, count: 12))
     #expect(
       try trial(isEncrypted).flips(in: "control/hard-state", from: 0, keepingPercent: 100) == [

@@ -8,25 +8,25 @@ import Synchronization
 import Testing
 
 @Suite struct QueueTests {
-  @Test func `what waits is written as one group and reported in order`() throws {
+  @Test func `queued writes are group-committed and reported in order`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
-    let gate = Gate()
+    let reports = CallbackLog()
+    let barrier = WriterBarrier()
     let storage = try ControlStorage.open(
-      directory.control, reports, interception: gate.interception
+      directory.control, reports, interception: barrier.interception
     ).storage
     try storage.write(.step(1, term: 1, entries: RaftEntry.run(1...1, term: 1)))
-    gate.arm()
+    barrier.arm()
     #expect(
       storage.submit(.step(2, term: 1, entries: RaftEntry.run(2...2, term: 1))) == .accepted)
-    gate.waitForArrival()
+    barrier.waitForArrival()
     for index in UInt64(3)...50 {
       let entries = RaftEntry.run(index...index, term: 1)
       #expect(storage.submit(.step(index, term: 1, entries: entries)) == .accepted)
     }
     #expect(storage.statistics.queue.queuedSteps >= 48)
     let before = storage.statistics
-    gate.open()
+    barrier.open()
     try storage.flush()
     try storage.close()
     let after = storage.statistics
@@ -39,28 +39,28 @@ import Testing
     #expect(recovery.entries == RaftEntry.run(1...50, term: 1))
   }
 
-  @Test func `a full queue refuses and the largest step fits when it is empty`() throws {
+  @Test func `a full queue rejects writes, and an empty one accepts an oversized write`() throws {
     let directory = try TemporaryDirectory()
-    let gate = Gate()
+    let barrier = WriterBarrier()
     let storage = try ControlStorage.open(
-      directory.control, interception: gate.interception
+      directory.control, interception: barrier.interception
     ) { options in
       options.queuedStepsMax = 4
       options.queuedBytesMax = 1_000
     }.storage
     try storage.write(
       .step(1, term: 1, entries: RaftEntry.run(1...4, term: 1, byteCount: 9_000)))
-    gate.arm()
+    barrier.arm()
     #expect(
       storage.submit(.step(2, term: 1, entries: RaftEntry.run(5...5, term: 1))) == .accepted)
-    gate.waitForArrival()
+    barrier.waitForArrival()
     var sequence: UInt64 = 3
     while storage.submit(.step(sequence)) == .accepted { sequence += 1 }
     #expect(sequence <= 8)
     #expect(storage.isFull)
     #expect(storage.submit(.step(sequence)) == .busy)
     #expect(storage.statistics.queue.refusals == 2)
-    gate.open()
+    barrier.open()
     try storage.flush()
     #expect(!storage.isFull)
     #expect(storage.submit(.step(sequence)) == .accepted)
@@ -68,9 +68,9 @@ import Testing
     #expect(storage.submit(.step(sequence + 1)) == .stopped)
   }
 
-  @Test func `a term is durable before its entries, in a group as well`() throws {
+  @Test func `a term is durable before its entries, even in a group commit`() throws {
     let directory = try TemporaryDirectory()
-    let crash = Crash(after: nil)
+    let crash = CrashInjector(after: nil)
     let storage = try ControlStorage.open(
       directory.control, interception: crash.interception
     ).storage
@@ -84,17 +84,17 @@ import Testing
       return file
     }
     #expect(writes.first == "hard-state")
-    while let place = writes.firstIndex(where: { $0.hasPrefix("log-") }) {
-      #expect(writes[..<place].contains("hard-state"))
-      writes.removeSubrange(...place)
+    while let position = writes.firstIndex(where: { $0.hasPrefix("log-") }) {
+      #expect(writes[..<position].contains("hard-state"))
+      writes.removeSubrange(...position)
     }
   }
 
-  @Test func `a file gets its name when it is durable, and nothing else has to wait for a sync`()
+  @Test func `a temporary file is synced before its rename, and other writes are synchronous`()
     throws
   {
     let directory = try TemporaryDirectory()
-    let crash = Crash(after: nil)
+    let crash = CrashInjector(after: nil)
     let storage = try ControlStorage.open(
       directory.control, interception: crash.interception
     ).storage
@@ -104,14 +104,14 @@ import Testing
     }
     try storage.write(
       .step(81) {
-        $0.localSnapshot = .made(70, term: 1)
+        $0.localSnapshot = .make(70, term: 1)
         $0.compactedThrough = 70
       },
-      .step(82, term: 1, commit: 200) { $0.installedSnapshot = .made(200, term: 1) })
+      .step(82, term: 1, commit: 200) { $0.installedSnapshot = .make(200, term: 1) })
     try storage.close()
     var unsynced: Set<String> = []
     var renamed = 0
-    for (place, operation) in crash.operations.enumerated() {
+    for (position, operation) in crash.operations.enumerated() {
       switch operation {
       case .write(let file, _, _, let isDurable):
         #expect(isDurable != file.hasSuffix(".tmp"), "\(file)")
@@ -120,7 +120,7 @@ import Testing
         unsynced.remove(file)
       case .rename(let from, _):
         #expect(!unsynced.contains(from))
-        #expect(crash.operations[place + 1] == .syncDirectory)
+        #expect(crash.operations[position + 1] == .syncDirectory)
         renamed += 1
       case .open, .reserve, .remove, .syncDirectory:
         break
@@ -129,12 +129,13 @@ import Testing
     #expect(renamed >= 6, "the hard state, three segments and two snapshots")
   }
 
-  /// What became of the snapshot's file after `prepare`, which the step with the snapshot follows.
+  /// Prepares `snapshot`, then writes `steps`. Returns the number of snapshot file writes after
+  /// `prepare`, and the recovered snapshot.
   private func writesOfSnapshot(
     _ snapshot: RaftSnapshot, _ steps: ControlWrite...
   ) throws -> (count: Int, stored: RaftSnapshot?) {
     let directory = try TemporaryDirectory()
-    let crash = Crash(after: nil)
+    let crash = CrashInjector(after: nil)
     let storage = try ControlStorage.open(
       directory.control, interception: crash.interception
     ).storage
@@ -149,18 +150,18 @@ import Testing
     return (count, try ControlStorage.open(directory.control).recovery.snapshot)
   }
 
-  @Test func `a prepared snapshot only gets its name from the step that brings it`() throws {
-    let snapshot = RaftSnapshot.made(20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 6)
+  @Test func `a prepared snapshot is only renamed by the step that stores it`() throws {
+    let snapshot = RaftSnapshot.make(20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 6)
     let (count, stored) = try writesOfSnapshot(snapshot, .step(2) { $0.localSnapshot = snapshot })
     #expect(count == 0)
     #expect(stored == snapshot)
   }
 
   @Test func `a prepared snapshot is written again after an installed one`() throws {
-    let snapshot = RaftSnapshot.made(40, term: 1)
+    let snapshot = RaftSnapshot.make(40, term: 1)
     let (count, stored) = try writesOfSnapshot(
       snapshot,
-      .step(2, term: 1, commit: 30) { $0.installedSnapshot = .made(30, term: 1) },
+      .step(2, term: 1, commit: 30) { $0.installedSnapshot = .make(30, term: 1) },
       .step(3, term: 1, commit: 40, entries: RaftEntry.run(31...40, term: 1)),
       .step(4) { $0.localSnapshot = snapshot })
     #expect(count > 1)
@@ -174,7 +175,7 @@ import Testing
     _ kind: String
   ) throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
+    let reports = CallbackLog()
     let failing = FailingOperation(kind)
     let storage = try ControlStorage.open(
       directory.control, reports, interception: failing.interception
@@ -182,7 +183,7 @@ import Testing
     try storage.write(.step(1, term: 1, commit: 1, entries: RaftEntry.run(1...1, term: 1)))
     failing.arm()
     let install = ControlWrite.step(2, term: 2, vote: 1) {
-      $0.installedSnapshot = .made(9, term: 1)
+      $0.installedSnapshot = .make(9, term: 1)
     }
     _ = storage.submit(install)
     var sequence: UInt64 = 3
@@ -198,15 +199,15 @@ import Testing
     #expect(reports.failures.count == 1)
     #expect(reports.failures.first == storage.failure)
     #expect(storage.failure?.code == EIO)
-    #expect(failing.operationsAfterwards == 0)
+    #expect(failing.operationsAfterFailure == 0)
     #expect(storage.submit(.step(sequence + 1)) == .stopped)
     let recovery = try ControlStorage.open(directory.control).recovery
     #expect(recovery.entries.last?.index ?? recovery.snapshot?.metadata.index ?? 0 >= 1)
   }
 
-  @Test func `a full disk fails a write only when there is no room left in the segment`() throws {
+  @Test func `a full disk fails a write only when the segment has no space left`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
+    let reports = CallbackLog()
     let full = FileInterception { operation in
       if case .reserve(let file, _) = operation, file != "log-00000000000000000001.tmp" {
         return .fail(code: ENOSPC)
@@ -230,18 +231,18 @@ import Testing
     #expect(recovery.entries == RaftEntry.run(1...blocks, term: 1))
   }
 
-  @Test func `with a reserve a full disk is waited for`() throws {
+  @Test func `with a disk reserve, writes wait for space on a full disk`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
-    let refusals = Mutex(0)
+    let reports = CallbackLog()
+    let attempts = Mutex(0)
     let full = FileInterception { operation in
       guard case .reserve(let file, _) = operation, file != "log-00000000000000000001.tmp" else {
         return .proceed
       }
-      // Nothing of an earlier attempt takes up room.
+      // An earlier attempt leaves no temporary file.
       let names = TestFiles.names(in: directory.control)
       #expect(!names.contains { $0 != file && $0.hasSuffix("tmp") })
-      return refusals.withLock { count in
+      return attempts.withLock { count in
         count += 1
         return count <= 3 ? .fail(code: ENOSPC) : .proceed
       }
@@ -267,7 +268,7 @@ import Testing
     #expect(recovery.entries == RaftEntry.run(1...blocks, term: 1))
   }
 
-  @Test func `a segment that finds no room leaves nothing behind`() throws {
+  @Test func `a segment whose allocation fails leaves no temporary file`() throws {
     let directory = try TemporaryDirectory()
     let full = FileInterception { operation in
       if case .reserve(let file, _) = operation, file != "log-00000000000000000001.tmp" {
@@ -276,7 +277,7 @@ import Testing
       return .proceed
     }
     let storage = try ControlStorage.open(directory.control, interception: full).storage
-    // With more than half of its blocks in use a segment's successor is prepared at once.
+    // The next segment is prepared as soon as the current one is more than half full.
     for index in 1...UInt64(ControlStorageOptions.segmentBytesMin / 8_192 * 2 / 3) {
       try storage.write(.step(index, term: 1, entries: RaftEntry.run(index...index, term: 1)))
     }

@@ -58,14 +58,14 @@ final class Vault: Sendable {
       ControlStorageOptions.segmentBytesMin, interception
     )
     return try ControlStorage.open(
-      directory: path, newLife: 1, options: options, onDurable: { _ in }, onFailure: { _ in }
+      directory: path, newRaftIncarnation: 1, options: options, onDurable: { _ in }, onFailure: { _ in }
     ).storage
   }
 
   /// The number of Raft entries after recovery, all of which must be right.
   func entryCount() throws -> Int {
     defer { extendLifetime(self) }
-    #expect(try ControlStorage.inspect(path).damages.isEmpty)
+    #expect(try ControlStorage.inspect(path).corruptions.isEmpty)
     let entries = try ControlStorage.recovery(in: path)?.entries ?? []
     #expect(entries.indices.allSatisfy { entries[$0].payload == content($0) })
     return entries.count

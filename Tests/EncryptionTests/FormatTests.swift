@@ -105,7 +105,7 @@ struct FormatTests {
     try log.close()
     #expect(plain.showsCanary)
     try Keyring.create(in: plain.path, under: master)
-    #expect(try !ControlStorage.inspect(plain.path).damages.isEmpty, "plaintext is not accepted")
+    #expect(try !ControlStorage.inspect(plain.path).corruptions.isEmpty, "plaintext is not accepted")
     for _ in 0..<2 {
       try plain.database.encrypt(through: plain.database.path + ".copy")
       for name in plain.files.keys {

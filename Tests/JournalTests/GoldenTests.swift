@@ -57,7 +57,7 @@ struct GoldenTests {
     var options = ControlStorageOptions()
     options.segmentBytes = ControlStorageOptions.segmentBytesMin
     let opened = try ControlStorage.open(
-      directory: directory.path, newLife: 7, options: options, onDurable: { _ in },
+      directory: directory.path, newRaftIncarnation: 7, options: options, onDurable: { _ in },
       onFailure: { _ in })
     #expect(opened.recovery.raftIncarnation == 7 && opened.recovery.incarnation == 5)
     #expect(opened.recovery.hardState == RaftHardState(term: 3, vote: RaftID(9), commit: 1))

@@ -2,20 +2,20 @@ internal import Journal
 internal import Platform
 internal import Records
 
-/// The files of a control log, as the one thread that writes holds them.
+/// The files of a Raft log, owned by its writer thread.
 ///
 /// Invariants:
-/// - D1: a term is durable before any entry of it.
-/// - D2: what the files say is committed is in them too, in entries or a snapshot.
-/// - D3: a slot of the hard state names the last frame before it, a frame the last slot before it:
-///   what either file has lost at its end shows in the other.
-/// - D4: a file gets its final name when it is whole and durable.
+/// - D1: a term is durable before any of its entries.
+/// - D2: everything up to the stored commit index is stored too, as entries or in a snapshot.
+/// - D3: a hard state slot records the last frame before it, and a frame the last slot before it,
+///   so a lost tail in either file is detected from the other.
+/// - D4: a file gets its final name only when it is complete and durable.
 struct ControlDisk: GroupLog {
   /// The state that the owner and the writer thread share.
   struct Shared: Sendable {
-    /// The number that a snapshot's file must state now.
+    /// The `voidFrames` value that a new snapshot file must record.
     var voidFrames: UInt64 = 0
-    /// The snapshot whose file waits for its step.
+    /// The snapshot file written ahead of its step, if any.
     var prepared: PreparedSnapshot?
     var statistics = ControlStorageStatistics()
 
@@ -29,93 +29,93 @@ struct ControlDisk: GroupLog {
   }
 
   private let directory: Directory
-  let life: UInt64
+  let raftIncarnation: UInt64
   let blocks: BlockWriter
-  /// Where writes wait when the disk is full.
+  /// Lets writes wait for free space when the disk is full.
   private let reserve: DiskReserve?
-  private var hard: HardStateFile
+  private var hardStateFile: HardStateFile
   private let mark: JournalMark?
   private(set) var log: LogWriter
-  /// Frames up to this one do not count.
+  /// Frames up to this number are superseded by an installed snapshot.
   private(set) var voidFrames: UInt64
-  /// What the stored snapshot reflects; zero when there is none.
+  /// The last index included in the stored snapshot; zero without one.
   private var snapshotIndex: UInt64
   private(set) var snapshotBytes: Int
-  /// The newest commit that the owner named.
+  /// The highest commit index that the owner has submitted.
   private var commit: UInt64
 
-  /// Opens what a scan has found sound; `recovery` is what it led to.
+  /// Opens a directory that a scan has validated; `recovery` is the scan's result.
   init(
-    _ directory: Directory, _ scan: DirectoryScan, _ slots: FoundSlots, log found: LogScan,
+    _ directory: Directory, _ scan: DirectoryScan, _ slots: RecoveredSlots, log logScan: LogScan,
     _ recovery: ControlRecovery, segmentBytes: Int, reserve: DiskReserve?
   ) throws(IOError) {
     self.directory = directory
     self.reserve = reserve
-    life = slots.newest.life
+    raftIncarnation = slots.newest.raftIncarnation
     blocks = BlockWriter(zeroStepBytes: SegmentPreparation.stepBytes)
     voidFrames = scan.snapshot?.voidFrames ?? 0
     snapshotIndex = scan.snapshot?.index ?? 0
     snapshotBytes = scan.snapshotBytes
     commit = recovery.hardState.commit
-    hard = try HardStateFile(directory, blocks, slots)
+    hardStateFile = try HardStateFile(directory, blocks, slots)
     log = try LogWriter(
-      directory, found, life: life, segmentBytes: segmentBytes,
+      directory, logScan, raftIncarnation: raftIncarnation, segmentBytes: segmentBytes,
       lastIndex: recovery.entries.last?.index ?? snapshotIndex, blocks, reserve)
     for name in scan.obsolete { try directory.remove(name) }
-    // Names that a killed process has given may not be durable yet.
+    // Directory entries created by a killed process may not be durable yet.
     try directory.sync()
     mark = try JournalMark(of: directory.path)
     try writeMark()
   }
 
   private func writeMark() throws(IOError) {
-    try mark?.write([life, log.lastFrame, hard.slot.counter])
+    try mark?.write([raftIncarnation, log.lastFrame, hardStateFile.slot.counter])
   }
 
   static var closed: IOError { IOError("use", "closed storage", code: 0) }
 
   mutating func write(_ steps: [ControlWrite], for writer: GroupWriter<Self>) throws(IOError) {
-    for run in WriteRun.split(steps) {
+    for batch in StepBatch.split(steps) {
       try write(
-        run, prepared: run.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
+        batch, prepared: batch.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
       try writeMark()
-      writer.acknowledge(through: run.lastSequence, stepCount: run.stepCount) { $0.observe(self) }
+      writer.acknowledge(through: batch.lastSequence, stepCount: batch.stepCount) { $0.observe(self) }
     }
     if log.needsPreparation { try log.prepare() }
   }
 
-  /// Carries out the steps of a run; all of it is durable when this returns. The file of a snapshot
-  /// that was taken may be `prepared`.
+  /// Writes a batch of steps, which is durable on return. `prepared` is the file of its local
+  /// snapshot, if already written.
   private mutating func write(
-    _ run: WriteRun, prepared: PreparedSnapshot?
+    _ batch: StepBatch, prepared: PreparedSnapshot?
   ) throws(IOError) {
-    try writeHardState(run)
-    if let snapshot = run.installedSnapshot { try install(snapshot) }
-    if let first = run.entries.first, let last = run.entries.last {
+    try writeHardState(batch)
+    if let snapshot = batch.installedSnapshot { try install(snapshot) }
+    if let first = batch.entries.first, let last = batch.entries.last {
       precondition(
         first.index > max(commit, snapshotIndex),
         "entry \(first.index) is committed and cannot be replaced")
       precondition(
-        last.term <= hard.slot.state.term,
-        "D1: an entry of term \(last.term) in term \(hard.slot.state.term)")
-      let newCommit = max(commit, run.hardState?.commit ?? 0)
-      try log.append(run.entries, hardCounter: hard.slot.counter, commit: newCommit)
+        last.term <= hardStateFile.slot.state.term,
+        "D1: an entry of term \(last.term) in term \(hardStateFile.slot.state.term)")
+      let newCommit = max(commit, batch.hardState?.commit ?? 0)
+      try log.append(batch.entries, hardCounter: hardStateFile.slot.counter, commit: newCommit)
     }
-    commit = max(commit, run.hardState?.commit ?? 0)
-    if let snapshot = run.takenSnapshot { try take(snapshot, prepared) }
-    if let through = run.compactedThrough { try log.drop(through: min(through, snapshotIndex)) }
+    commit = max(commit, batch.hardState?.commit ?? 0)
+    if let snapshot = batch.takenSnapshot { try storeLocalSnapshot(snapshot, prepared) }
+    if let through = batch.compactedThrough { try log.drop(through: min(through, snapshotIndex)) }
   }
 
-  /// Writes a slot when term, vote or incarnation changed. A commit alone waits for the next write:
-  /// it may lag behind (`RaftHardState`), and each would cost a sync.
-  private mutating func writeHardState(_ run: WriteRun) throws(IOError) {
-    let old = hard.slot
-    let new = run.hardState ?? old.state
+  /// Writes a slot if the term, vote or incarnation changed. A change of the commit index alone
+  /// waits for the next write: it may lag (`RaftHardState`), and would cost a sync.
+  private mutating func writeHardState(_ batch: StepBatch) throws(IOError) {
+    let old = hardStateFile.slot
+    let new = batch.hardState ?? old.state
     precondition(new.term >= old.state.term, "term \(new.term) after \(old.state.term)")
     precondition(
       new.term > old.state.term || old.state.vote == nil || new.vote == old.state.vote,
       "a second vote in term \(new.term)")
-    let incarnation = max(run.incarnation ?? 0, old.incarnation)
+    let incarnation = max(batch.incarnation ?? 0, old.incarnation)
     let isChanged =
       new.term != old.state.term || new.vote != old.state.vote || incarnation != old.incarnation
     guard isChanged else { return }
@@ -126,33 +126,32 @@ struct ControlDisk: GroupLog {
     }
   }
 
-  /// Writes a slot with the commit of the steps before. That of this run may be about entries that
-  /// are not written yet, in the place of which others may still stand: they would be taken for
-  /// committed.
+  /// Writes a slot with the commit index of earlier batches. This batch's index may cover entries
+  /// that are not written yet, and the stale entries that they replace would then appear committed.
   private mutating func writeSlot(
     _ change: (inout HardStateSlot) -> Void
   ) throws(IOError) {
     let (commit, frame) = (min(commit, log.lastIndex), log.lastFrame)
-    try hard.write { slot in
+    try hardStateFile.write { slot in
       slot.state.commit = max(slot.state.commit, commit)
       slot.durableFrame = frame
       change(&slot)
     }
   }
 
-  /// Puts a leader's snapshot in the place of everything. The moment is the renaming of its file,
-  /// which says how many frames it makes void.
+  /// Replaces the log with a leader's snapshot. The commit point is the rename of the snapshot
+  /// file, which records how many frames it supersedes.
   private mutating func install(_ snapshot: RaftSnapshot) throws(IOError) {
     precondition(
       snapshot.metadata.index >= snapshotIndex,
       "a snapshot of \(snapshot.metadata.index) after \(snapshotIndex)")
     voidFrames = log.lastFrame
     try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
-    try log.voidEntries(before: snapshot.metadata.index)
+    try log.discardEntries(before: snapshot.metadata.index)
   }
 
-  /// Stores a snapshot that this node made; the log stays.
-  private mutating func take(
+  /// Stores a snapshot taken by this node, and keeps the log.
+  private mutating func storeLocalSnapshot(
     _ snapshot: RaftSnapshot, _ prepared: PreparedSnapshot?
   ) throws(IOError) {
     precondition(
@@ -160,19 +159,19 @@ struct ControlDisk: GroupLog {
       "a snapshot of \(snapshot.metadata.index) while the log ends at \(log.lastIndex)")
     guard snapshot.metadata.index > snapshotIndex else { return }
     do throws(IOError) {
-      // One that was prepared before an install states too few void frames.
+      // A file prepared before an install records too few void frames.
       if let prepared, prepared.index == snapshot.metadata.index, prepared.voidFrames == voidFrames {
         try publish(prepared.index, byteCount: prepared.byteCount)
       } else {
         try store(snapshot)
       }
     } catch  where error.isDiskFull {
-      // The log says the same, and stays until there is room for a snapshot.
+      // The log holds the same state, and is kept until there is space for a snapshot.
     }
   }
 
   private mutating func store(_ snapshot: RaftSnapshot) throws(IOError) {
-    let file = SnapshotFile(life: life, voidFrames: voidFrames, snapshot: snapshot)
+    let file = SnapshotFile(raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
     let byteCount = try blocks.measure { () throws(IOError) in
       try file.prepare(in: directory)
     }
@@ -197,9 +196,9 @@ struct ControlDisk: GroupLog {
     if log.wantsPreparation { try log.prepare() } else { try mark?.sync() }
   }
 
-  /// Writes last slots, so that the next opening knows how far the log went.
+  /// Writes final slots, so that recovery knows where the log ended.
   mutating func finish(for writer: GroupWriter<Self>) throws(IOError) {
-    let slot = hard.slot
+    let slot = hardStateFile.slot
     let reached = min(commit, log.lastIndex)
     if slot.durableFrame != log.lastFrame || slot.state.commit < reached {
       try writeSlot { _ in }
@@ -209,7 +208,7 @@ struct ControlDisk: GroupLog {
   }
 }
 
-/// A snapshot whose file is whole and durable, and has no name yet.
+/// A snapshot file that is complete and durable, but still has its temporary name.
 struct PreparedSnapshot: Hashable, Sendable {
   let index: UInt64
   let voidFrames: UInt64

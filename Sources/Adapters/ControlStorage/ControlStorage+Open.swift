@@ -4,30 +4,29 @@ package import Records
 package import Telemetry
 
 extension ControlStorage {
-  /// Storage that was opened, and what it held.
+  /// Opened storage with its recovered state.
   package struct Opened: Sendable {
-    /// The storage, ready for steps.
     package let storage: ControlStorage
-    /// What the node starts from.
+    /// The state that the node starts from.
     package let recovery: ControlRecovery
-    /// Whether the directory was new: the life is the one that was given.
+    /// Whether the directory was new, and so has the given Raft incarnation.
     package let isNew: Bool
   }
 
-  /// Opens a directory, which is made when it is missing, and recovers what it holds.
+  /// Opens a directory, creating it if missing, and recovers its state.
   ///
   /// - Parameters:
-  ///   - path: the path; its parent exists.
-  ///   - newLife: the life that a new control log gets; durable before this returns.
+  ///   - path: the directory, whose parent must exist.
+  ///   - newRaftIncarnation: the incarnation for a new Raft log; durable before this returns.
   ///   - options: the limits.
-  ///   - logger: where failures go.
-  ///   - onDurable: told that all steps up to a sequence are durable, on the thread that writes;
-  ///     sequences ascend. It must return soon and not call `flush` or `close`.
-  ///   - onFailure: told at most once that storage has stopped, on the same thread.
-  /// - Returns: the storage, running, and what its files held.
-  /// - Throws: why the directory cannot be used; nothing that was durable has been changed then.
+  ///   - logger: the log for failures.
+  ///   - onDurable: called on the writer thread with the highest durable sequence, in ascending
+  ///     order. It must return quickly and not call `flush` or `close`.
+  ///   - onFailure: called at most once, on the writer thread, when storage fails.
+  /// - Returns: the running storage and its recovered state.
+  /// - Throws: `OpenJournalError` if the directory is unusable; durable data is left unchanged.
   package static func open(
-    directory path: String, newLife: UInt64, options: ControlStorageOptions = .init(),
+    directory path: String, newRaftIncarnation: UInt64, options: ControlStorageOptions = .init(),
     logger: Logger = .silent, onDurable: @escaping @Sendable (UInt64) -> Void,
     onFailure: @escaping @Sendable (IOError) -> Void
   ) throws(OpenJournalError) -> Opened {
@@ -41,17 +40,17 @@ extension ControlStorage {
       if isNew {
         try JournalMark.remove(of: path)
         try HardStateFile.create(
-          directory, BlockWriter(), after: HardStateSlot(counter: 0, life: newLife))
+          directory, BlockWriter(), after: HardStateSlot(counter: 0, raftIncarnation: newRaftIncarnation))
         scan = try DirectoryScan(directory)
       }
       guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
-        throw OpenJournalError.Reason.damaged(scan.damages)
+        throw OpenJournalError.Reason.damaged(scan.corruptions)
       }
       let disk = try ControlDisk(
         directory, scan, slots, log: log, recovery, segmentBytes: options.segmentBytes,
         reserve: options.reserve)
-      for flaw in log.chain.flaws {
-        logger.log(.warning, "restored a block of the Raft log", ["block": "\(flaw)"])
+      for block in log.chain.flaws {
+        logger.log(.warning, "restored a block of the Raft log", ["block": "\(block)"])
       }
       if let torn = log.torn {
         logger.log(
@@ -67,7 +66,7 @@ extension ControlStorage {
         logger.log(.error, "Raft storage failed; stopping", ["cause": failure.description])
         onFailure(failure)
       }
-      let storage = ControlStorage(files: directory, life: disk.life, lock: lock, writer: writer)
+      let storage = ControlStorage(files: directory, raftIncarnation: disk.raftIncarnation, lock: lock, writer: writer)
       return Opened(storage: storage, recovery: recovery, isNew: isNew)
     } catch {
       throw OpenJournalError(

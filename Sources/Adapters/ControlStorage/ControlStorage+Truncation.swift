@@ -3,19 +3,19 @@ package import Platform
 internal import Records
 
 extension ControlStorage {
-  /// Cuts a closed log off where its damage begins. That loses acknowledged entries, so it is only
+  /// Truncates a closed log at its first corruption. That loses acknowledged entries, so it is only
   /// for a node without peers. Returns false if no usable prefix is left; otherwise `prepare` runs
-  /// before the first change, with the last index that stays if later ones may be lost.
+  /// before the first change, with the last surviving index if later ones may be lost.
   package static func truncate(_ directory: Directory, prepare: (UInt64?) throws -> Void) throws
     -> Bool
   {
     let scan = try DirectoryScan(directory)
     guard let slots = scan.slots, let log = scan.log, let active = log.activeIndex,
-      scan.damages.allSatisfy({ SnapshotFile.index(of: $0.file) == nil })
+      scan.corruptions.allSatisfy({ SnapshotFile.index(of: $0.file) == nil })
     else { return false }
-    let reflected = scan.snapshot?.index ?? 0
-    let (last, segment) = (log.entries.last?.index ?? reflected, log.segments[active])
-    guard last >= reflected, log.entries.first?.index ?? 0 <= reflected + 1,
+    let snapshotIndex = scan.snapshot?.index ?? 0
+    let (last, segment) = (log.entries.last?.index ?? snapshotIndex, log.segments[active])
+    guard last >= snapshotIndex, log.entries.first?.index ?? 0 <= snapshotIndex + 1,
       scan.snapshot?.voidFrames ?? 0 <= log.chain.lastFrame
     else { return false }
     try prepare(scan.marked != nil && log.chain.lastFrame >= scan.durableFrames ? nil : last)

@@ -2,17 +2,16 @@ package import Platform
 
 /// The limits and sizes of a node's control storage.
 package struct ControlStorageOptions: Sendable {
-  /// Steps that may wait for the thread that writes.
+  /// The maximum number of steps queued for the writer thread.
   package var queuedStepsMax = 4_096
-  /// Bytes of entries and snapshots that may wait. A step is taken whenever fewer wait, so that the
-  /// largest always fits into an empty queue.
+  /// The limit on queued bytes of entries and snapshots. A step of any size is accepted while the
+  /// queue is below it, so an empty queue accepts even the largest.
   package var queuedBytesMax = 32 * 1_048_576
   /// The size of a segment of the log, in bytes: a multiple of 4,096.
   package var segmentBytes = 8 * 1_048_576
-  /// Where writes wait when the disk is full; without it they fail, and storage with them.
+  /// Lets writes wait for free space when the disk is full; without it storage fails.
   package var reserve: DiskReserve?
-  /// Decides on each operation that changes files before it is carried out; for tests of crashes
-  /// and full disks.
+  /// A hook called before each mutating file operation, to inject crashes and full disks in tests.
   package var interception: FileInterception?
 
   /// The smallest segment: one that holds the largest entry.
@@ -21,7 +20,7 @@ package struct ControlStorageOptions: Sendable {
 
   package init() {}
 
-  /// Refuses sizes that cannot work.
+  /// Traps on invalid sizes.
   func check() {
     precondition(
       segmentBytes >= ControlStorageOptions.segmentBytesMin

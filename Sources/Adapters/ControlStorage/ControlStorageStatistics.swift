@@ -1,7 +1,7 @@
 package import Journal
 package import Primitives
 
-/// The work of control storage since it was opened, and the size of its files.
+/// The statistics of control storage since it was opened, and the size of its files.
 package struct ControlStorageStatistics: Hashable, Sendable {
   package internal(set) var queue = GroupStatistics()
   package internal(set) var syncs = SyncStatistics()

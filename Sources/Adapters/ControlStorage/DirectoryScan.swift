@@ -2,19 +2,19 @@ internal import Journal
 internal import Platform
 internal import Records
 
-/// The content of the files of a control log, read without changing any.
+/// A read-only scan of the files of a Raft log.
 struct DirectoryScan: Sendable {
-  /// Whether no control log was ever begun here.
+  /// Whether the directory has never held a Raft log.
   private(set) var isNew = false
   /// The slots of the hard state; `nil` when both are torn.
-  private(set) var slots: FoundSlots?
+  private(set) var slots: RecoveredSlots?
   private(set) var snapshot: SnapshotFile?
   private(set) var snapshotBytes = 0
   private(set) var log: LogScan?
   /// Files that are not needed: unfinished ones and older snapshots.
   private(set) var obsolete: [String] = []
-  private(set) var damages: [JournalDamage] = []
-  /// The last frame and write of a slot that were acknowledged, if a mark says so.
+  private(set) var corruptions: [JournalDamage] = []
+  /// The last acknowledged frame and slot counter, according to the `JournalMark`.
   private(set) var marked: (life: UInt64, frame: UInt64, slot: UInt64)?
 
   /// Reads a directory.
@@ -23,12 +23,12 @@ struct DirectoryScan: Sendable {
     let names = try directory.names()
     let segments = names.compactMap(SegmentHeader.number(of:))
     let snapshots = names.compactMap(SnapshotFile.index(of:))
-    obsolete = names.filter { $0.hasSuffix(FileName.unfinished) }
+    obsolete = names.filter { $0.hasSuffix(FileName.temporarySuffix) }
     obsolete += snapshots.dropLast().map(SnapshotFile.file)
     guard names.contains(HardStateSlot.file) else {
       isNew = segments.isEmpty && snapshots.isEmpty
       if !isNew {
-        damages.append(JournalDamage(HardStateSlot.file, "is missing, but a log exists"))
+        corruptions.append(JournalDamage(HardStateSlot.file, "is missing, but a log exists"))
       }
       return
     }
@@ -36,26 +36,26 @@ struct DirectoryScan: Sendable {
     guard let slot = slots?.newest else { return }
     if let index = snapshots.last {
       let file = try StoredFile(reading: "\(directory.path)/\(SnapshotFile.file(index))")
-      readSnapshot(index, try file.read(at: 0, count: file.byteCount()) ?? [], slot.life)
+      readSnapshot(index, try file.read(at: 0, count: file.byteCount()) ?? [], slot.raftIncarnation)
     }
-    var log = LogScan(life: slot.life, voidFrames: snapshot?.voidFrames ?? 0)
+    var log = LogScan(raftIncarnation: slot.raftIncarnation, voidFrames: snapshot?.voidFrames ?? 0)
     for number in segments {
       log.add(number, try JournalFile.read(SegmentHeader.file(number), in: directory))
     }
     self.log = log
-    if let damage = log.damage {
-      damages.append(damage)
-    } else if damages.isEmpty {
-      compare(slot, log)
+    if let corruption = log.corruption {
+      corruptions.append(corruption)
+    } else if corruptions.isEmpty {
+      crossCheck(slot, log)
     }
   }
 
   var durableFrames: UInt64 { max(slots?.newest.durableFrame ?? 0, marked?.frame ?? 0) }
 
-  /// What a node starts from; `nil` when the directory is new or damaged.
+  /// The state that a node starts from; `nil` if the directory is new or corrupt.
   var recovery: ControlRecovery? {
-    guard damages.isEmpty, let slot = slots?.newest, let log else { return nil }
-    var recovery = ControlRecovery(raftIncarnation: slot.life)
+    guard corruptions.isEmpty, let slot = slots?.newest, let log else { return nil }
+    var recovery = ControlRecovery(raftIncarnation: slot.raftIncarnation)
     recovery.incarnation = slot.incarnation
     recovery.hardState = slot.state
     recovery.hardState.commit = max(slot.state.commit, log.commit, snapshot?.index ?? 0)
@@ -65,47 +65,46 @@ struct DirectoryScan: Sendable {
   }
 
   private mutating func readSlots(_ bytes: [UInt8]) {
-    slots = FoundSlots(bytes)
+    slots = RecoveredSlots(bytes)
     guard let slots else {
-      damages.append(
+      corruptions.append(
         JournalDamage(HardStateSlot.file, "both slots fail their checksums: the vote is lost"))
       return
     }
-    if slots.areForeign {
-      damages.append(JournalDamage(HardStateSlot.file, "the two slots belong to different files"))
+    if slots.areMismatched {
+      corruptions.append(JournalDamage(HardStateSlot.file, "the two slots belong to different files"))
     }
   }
 
-  private mutating func readSnapshot(_ index: UInt64, _ bytes: [UInt8], _ life: UInt64) {
+  private mutating func readSnapshot(_ index: UInt64, _ bytes: [UInt8], _ raftIncarnation: UInt64) {
     let name = SnapshotFile.file(index)
-    guard let file = SnapshotFile.found(in: bytes), file.index == index else {
-      damages.append(JournalDamage(name, "differs from what was written"))
+    guard let file = SnapshotFile.decode(in: bytes), file.index == index else {
+      corruptions.append(JournalDamage(name, "differs from what was written"))
       return
     }
-    if file.life != life {
-      damages.append(JournalDamage(name, "belongs to another incarnation of the log"))
+    if file.raftIncarnation != raftIncarnation {
+      corruptions.append(JournalDamage(name, "belongs to another incarnation of the log"))
     }
     snapshot = file
     snapshotBytes = bytes.count
   }
 
-  /// Compares the files with each other: each shows what the others have lost at their ends, which
-  /// by itself looks like a write that a crash has torn.
-  private mutating func compare(_ slot: HardStateSlot, _ log: LogScan) {
-    let reflected = snapshot?.index ?? 0
-    let last = log.entries.last?.index ?? reflected
+  /// Cross-checks the files to detect a lost tail, which within one file looks like a torn write.
+  private mutating func crossCheck(_ slot: HardStateSlot, _ log: LogScan) {
+    let snapshotIndex = snapshot?.index ?? 0
+    let last = log.entries.last?.index ?? snapshotIndex
     let end = log.activeIndex.map { log.segments[$0] }
     let file = end?.file ?? SegmentHeader.file(1)
-    let place = end?.end ?? 0
-    func require(_ holds: Bool, _ file: String, _ place: Int, _ finding: @autoclosure () -> String)
+    let offset = end?.end ?? 0
+    func require(_ holds: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String)
     {
-      if !holds { damages.append(JournalDamage(file, at: place, finding())) }
+      if !holds { corruptions.append(JournalDamage(file, at: offset, finding())) }
     }
     require(
-      marked.map { $0.life == slot.life } ?? true, HardStateSlot.file, 0,
+      marked.map { $0.life == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
       "belongs to another incarnation of the log")
     let (counter, frames) = (max(log.hardCounter, marked?.slot ?? 0), durableFrames)
-    // Programs that keep a mark write both slots, so the second write adds nothing.
+    // Releases that keep a mark write both slots, so the second write adds nothing.
     require(
       counter <= slot.counter + (marked != nil && slots?.other == nil ? 1 : 0), HardStateSlot.file,
       0, "write \(slot.counter) is the newest, but write \(counter) was durable")
@@ -113,22 +112,22 @@ struct DirectoryScan: Sendable {
       log.entries.last.map { $0.term <= slot.state.term } ?? true, HardStateSlot.file, 0,
       "term \(slot.state.term) is older than the log's last entry")
     require(
-      frames <= log.chain.lastFrame, file, place,
+      frames <= log.chain.lastFrame, file, offset,
       "the log ends after frame \(log.chain.lastFrame), "
         + "but \(frames) frames were durable")
     require(
-      (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, place,
+      (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, offset,
       "the log ends after frame \(log.chain.lastFrame), before what the snapshot replaced")
     require(
-      !log.segments.isEmpty || snapshot == nil, file, place, "the log is missing")
+      !log.segments.isEmpty || snapshot == nil, file, offset, "the log is missing")
     require(
-      (log.entries.first?.index ?? 0) <= reflected + 1, file, place,
-      "the log begins at entry \(log.entries.first?.index ?? 0), the snapshot ends at \(reflected)")
+      (log.entries.first?.index ?? 0) <= snapshotIndex + 1, file, offset,
+      "the log begins at entry \(log.entries.first?.index ?? 0), the snapshot ends at \(snapshotIndex)")
     require(
-      max(slot.state.commit, log.commit) <= max(last, reflected), file, place,
+      max(slot.state.commit, log.commit) <= max(last, snapshotIndex), file, offset,
       "the log ends at entry \(last), but more was committed")
     require(
-      last >= reflected, file, place,
-      "the log ends at entry \(last), before its own snapshot's \(reflected)")
+      last >= snapshotIndex, file, offset,
+      "the log ends at entry \(last), before its own snapshot's \(snapshotIndex)")
   }
 }

@@ -1,45 +1,44 @@
 internal import Journal
 internal import Platform
 
-/// The file with term, vote and incarnation: two slots, written in turn, so that a torn write
-/// leaves the one before. Before a change is acknowledged the other slot is made to say the same: a
-/// slot that goes bad later looks like a torn one, and the one before it would have forgotten a
-/// vote.
+/// The file with the term, vote and incarnation. Its two slots are written alternately, so a torn
+/// write leaves the previous one intact. A change is mirrored to both before it is acknowledged:
+/// later corruption looks like a torn write, and falling back to an older slot would forget a vote.
 struct HardStateFile: Sendable {
   private let file: JournalFile
   private let blocks: BlockWriter
-  private var place: Int
+  private var slotIndex: Int
   private(set) var slot: HardStateSlot
 
-  /// Opens the file whose slots were found, and makes durable what was found.
+  /// Opens the file and makes its recovered slots durable.
   init(
-    _ directory: Directory, _ blocks: BlockWriter, _ found: FoundSlots
+    _ directory: Directory, _ blocks: BlockWriter, _ slots: RecoveredSlots
   ) throws(IOError) {
     self.blocks = blocks
-    slot = found.newest
-    place = found.place
+    slot = slots.newest
+    slotIndex = slots.newestIndex
 
     file = try JournalFile(HardStateSlot.file, in: directory, .durable)
     try file.rewrite(0..<HardStateSlot.count * HardStateSlot.byteCount)
-    if !found.isMirrored { try store(slot) }
+    if !slots.isMirrored { try store(slot) }
   }
 
-  /// Makes the file with the content of a slot; it appears whole or not at all.
+  /// Atomically creates the file with the content of a slot.
   static func create(
     _ directory: Directory, _ blocks: BlockWriter, after previous: HardStateSlot
   ) throws(IOError) {
-    let passing = HardStateSlot.file + FileName.unfinished
-    let file = try JournalFile(passing, in: directory, .direct)
-    for place in 0..<HardStateSlot.count {
+    let temporary = HardStateSlot.file + FileName.temporarySuffix
+    let file = try JournalFile(temporary, in: directory, .direct)
+    for slotIndex in 0..<HardStateSlot.count {
       var slot = previous
-      slot.counter += UInt64(place) + 1
-      try blocks.write(slot.encoded, to: file, at: place * HardStateSlot.byteCount)
+      slot.counter += UInt64(slotIndex) + 1
+      try blocks.write(slot.encoded, to: file, at: slotIndex * HardStateSlot.byteCount)
     }
     try file.sync()
-    try directory.rename(passing, to: HardStateSlot.file)
+    try directory.rename(temporary, to: HardStateSlot.file)
   }
 
-  /// Changes both slots in turn; durable when it returns.
+  /// Updates both slots, one after the other; durable on return.
   mutating func write(
     _ change: (inout HardStateSlot) -> Void
   ) throws(IOError) {
@@ -51,11 +50,11 @@ struct HardStateFile: Sendable {
   private mutating func store(_ content: HardStateSlot) throws(IOError) {
     var next = content
     next.counter = slot.counter + 1
-    let nextPlace = (place + 1) % HardStateSlot.count
-    try blocks.commit(next.encoded, to: file, at: nextPlace * HardStateSlot.byteCount)
+    let nextIndex = (slotIndex + 1) % HardStateSlot.count
+    try blocks.commit(next.encoded, to: file, at: nextIndex * HardStateSlot.byteCount)
 
     slot = next
-    place = nextPlace
+    slotIndex = nextIndex
   }
 
 }

@@ -11,10 +11,10 @@ struct HardStateSlot: Hashable, Sendable {
   static let count = 2
   private static let format = BlockFormat(magic: "SOCTLHS1", .controlRecord)
 
-  /// Numbers the writes: the higher one counts.
+  /// The write sequence number; the slot with the higher one is current.
   var counter: UInt64
-  /// The life of the control log.
-  let life: UInt64
+  /// The incarnation of the Raft log, as opposed to the membership `incarnation`.
+  let raftIncarnation: UInt64
   var incarnation: UInt64 = 0
   var state = RaftHardState()
   /// The last frame of the log that was durable when this was written.
@@ -23,7 +23,7 @@ struct HardStateSlot: Hashable, Sendable {
   var encoded: [UInt8] {
     HardStateSlot.format.encode { writer in
       writer.write(counter)
-      writer.write(life)
+      writer.write(raftIncarnation)
       writer.write(incarnation)
       writer.write(state.term)
       writer.write(state.vote?.value ?? 0)
@@ -32,17 +32,17 @@ struct HardStateSlot: Hashable, Sendable {
     }
   }
 
-  /// Whether the two differ in their counters at most.
-  func says(_ other: HardStateSlot) -> Bool {
-    life == other.life && incarnation == other.incarnation && state == other.state
+  /// Whether two slots are equal apart from their counters.
+  func hasSameContent(_ other: HardStateSlot) -> Bool {
+    raftIncarnation == other.raftIncarnation && incarnation == other.incarnation && state == other.state
       && durableFrame == other.durableFrame
   }
 
   /// Reads slot `number` of the file's bytes; `nil` when it is torn.
-  static func found(in file: [UInt8], slot number: Int) -> HardStateSlot? {
+  static func decode(in file: [UInt8], slot number: Int) -> HardStateSlot? {
     format.decode(file, at: number * byteCount) { span, cursor in
       try HardStateSlot(
-        counter: cursor.readUInt64(span), life: cursor.readUInt64(span),
+        counter: cursor.readUInt64(span), raftIncarnation: cursor.readUInt64(span),
         incarnation: cursor.readUInt64(span),
         state: RaftHardState(
           term: cursor.readUInt64(span), vote: RaftID(cursor.readUInt64(span)),
@@ -52,31 +52,30 @@ struct HardStateSlot: Hashable, Sendable {
 }
 
 /// The slots of the file `hard-state`.
-struct FoundSlots: Hashable, Sendable {
+struct RecoveredSlots: Hashable, Sendable {
   let newest: HardStateSlot
-  /// Where the newest is.
-  let place: Int
-  /// The other one; `nil` when it is torn.
+  let newestIndex: Int
+  /// The other slot; `nil` if it is torn.
   let other: HardStateSlot?
 
   /// Reads the file's bytes; `nil` when both slots are torn.
   init?(_ file: [UInt8]) {
-    let first = HardStateSlot.found(in: file, slot: 0)
-    let second = HardStateSlot.found(in: file, slot: 1)
+    let first = HardStateSlot.decode(in: file, slot: 0)
+    let second = HardStateSlot.decode(in: file, slot: 1)
     if let first, first.counter > second?.counter ?? 0 {
-      (newest, place, other) = (first, 0, second)
+      (newest, newestIndex, other) = (first, 0, second)
     } else if let second {
-      (newest, place, other) = (second, 1, first)
+      (newest, newestIndex, other) = (second, 1, first)
     } else {
       return nil
     }
   }
 
-  var isMirrored: Bool { other.map(newest.says) ?? false }
+  var isMirrored: Bool { other.map(newest.hasSameContent) ?? false }
 
-  /// Whether the slots cannot be of the same file.
-  var areForeign: Bool {
+  /// Whether the slots cannot belong to the same file.
+  var areMismatched: Bool {
     guard let other else { return false }
-    return other.counter &+ 1 != newest.counter || other.life != newest.life
+    return other.counter &+ 1 != newest.counter || other.raftIncarnation != newest.raftIncarnation
   }
 }

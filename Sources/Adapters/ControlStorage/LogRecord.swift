@@ -4,7 +4,7 @@ internal import Platform
 internal import Records
 internal import Wire
 
-/// The payload of a frame of the Raft log: entries that were written at once.
+/// The payload of a frame of the Raft log: entries that were written together.
 struct LogRecord: FramePayload {
   static var tag: HashTag { .controlRecord }
   /// Bytes of a frame before its entries.
@@ -15,9 +15,9 @@ struct LogRecord: FramePayload {
 
   /// The counter of the newest slot of the hard state when this was written.
   let hardCounter: UInt64
-  /// An index that is known to be committed, within the log as this leaves it.
+  /// A committed index, no higher than this frame's last entry.
   let commit: UInt64
-  /// Contiguous and never empty; stored entries from the first one's index on are void.
+  /// Contiguous and never empty; they supersede stored entries from the first one's index on.
   let entries: [RaftEntry]
 
   var itemCount: Int { entries.count }

@@ -5,36 +5,36 @@ internal import Records
 /// The recovery of a Raft log: reads the segments in order and finds the end of their one chain of
 /// frames. A torn frame is dropped only if nothing follows it, in its segment or a later one.
 struct LogScan: Sendable {
-  /// The findings in a segment.
+  /// The scan result of one segment.
   struct Segment: Sendable {
     let header: SegmentHeader
     let byteCount: Int
-    /// Where the next frame goes.
+    /// The offset of the next frame.
     var end = SegmentHeader.byteCount
     var frames = 0
-    /// The highest index of an entry in it that counts, or did before it was overwritten.
+    /// The highest entry index in its non-void frames, including entries overwritten later.
     var lastIndex: UInt64 = 0
-    /// Whether something that is no frame stands at `end`.
+    /// Whether invalid data follows `end`.
     var isTorn = false
 
     var file: String { SegmentHeader.file(header.number) }
   }
 
-  private let life: UInt64
+  private let raftIncarnation: UInt64
   private let voidFrames: UInt64
   private(set) var segments: [Segment] = []
-  /// The entries that count, contiguous.
+  /// The live entries, contiguous.
   private(set) var entries: [RaftEntry] = []
   /// The chain, positioned in the last segment.
   private(set) var chain = FrameChain<LogRecord>(at: 0, salt: .none)
   private(set) var hardCounter: UInt64 = 0
   private(set) var commit: UInt64 = 0
-  /// The first thing found that a crash does not explain; nothing after it is read.
-  private(set) var damage: JournalDamage?
+  /// The first finding that a crash cannot explain; the scan stops there.
+  private(set) var corruption: JournalDamage?
 
-  /// Starts with nothing; entries of frames up to `voidFrames` do not count.
-  init(life: UInt64, voidFrames: UInt64) {
-    self.life = life
+  /// Starts an empty scan that ignores the entries of frames up to `voidFrames`.
+  init(raftIncarnation: UInt64, voidFrames: UInt64) {
+    self.raftIncarnation = raftIncarnation
     self.voidFrames = voidFrames
   }
 
@@ -48,22 +48,22 @@ struct LogScan: Sendable {
 
   /// Reads the next segment.
   mutating func add(_ number: UInt64, _ bytes: [UInt8]) {
-    guard damage == nil else { return }
+    guard corruption == nil else { return }
     do throws(JournalDamage) {
       var segment = Segment(header: try header(number, bytes), byteCount: bytes.count)
       defer { segments.append(segment) }
       try readFrames(of: &segment, bytes)
     } catch {
-      damage = error
+      corruption = error
     }
   }
 
   private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalDamage) -> SegmentHeader {
     let file = SegmentHeader.file(number)
-    guard let header = SegmentHeader.found(in: bytes), header.number == number else {
+    guard let header = SegmentHeader.decode(in: bytes), header.number == number else {
       throw JournalDamage(file, "the header fails its checksum")
     }
-    guard header.life == life else {
+    guard header.raftIncarnation == raftIncarnation else {
       throw JournalDamage(file, "belongs to another incarnation of the log")
     }
     guard let last = segments.last else { return header }
@@ -89,7 +89,7 @@ struct LogScan: Sendable {
         // No frame is missing, so that was garbage in unused space.
         segments[segments.count - 1].isTorn = false
       }
-      if let finding = misfit(of: frame, in: segment) {
+      if let finding = discontinuity(of: frame, in: segment) {
         throw JournalDamage(segment.file, at: segment.end, finding)
       }
       accept(frame, in: &segment)
@@ -97,13 +97,13 @@ struct LogScan: Sendable {
     segment.isTorn = try chain.checkTail(of: bytes, named: segment.file)
   }
 
-  /// Why a frame does not follow what was read before.
-  private func misfit(of frame: Frame<LogRecord>, in segment: Segment) -> String? {
+  /// Returns the reason that a frame does not continue the log, or `nil` if it does.
+  private func discontinuity(of frame: Frame<LogRecord>, in segment: Segment) -> String? {
     if !chain.isContinued(by: frame) {
       guard chain.lastFrame == 0 else {
         return "frame \(frame.number) does not follow frame \(chain.lastFrame)"
       }
-      // Segments that were not needed are gone, and with them what the first frame follows.
+      // Compaction may have removed the predecessor of the first frame.
       if segment.header.number == 1 { return "frame \(frame.number) where the log begins" }
     }
     if let last = entries.last?.index, let first = frame.payload.entries.first?.index,
@@ -127,7 +127,7 @@ struct LogScan: Sendable {
 }
 
 extension [RaftEntry] {
-  /// Appends entries and drops those that they make void: all from the first one's index on.
+  /// Truncates at the first new entry's index, then appends.
   mutating func replaceSuffix(with newer: [RaftEntry]) {
     guard let first = newer.first?.index else { return }
     if let base = self.first?.index, first > base {

@@ -4,7 +4,7 @@ internal import Records
 
 /// Appends frames to the newest segment and drops the oldest segments.
 struct LogWriter: Sendable {
-  /// A segment as far as dropping it is concerned.
+  /// The segment metadata needed for compaction.
   private struct Segment: Sendable {
     let number: UInt64
     let byteCount: Int
@@ -14,40 +14,40 @@ struct LogWriter: Sendable {
   /// The segment after the newest.
   private enum Next: Sendable {
     case none
-    case underway(SegmentPreparation)
+    case preparing(SegmentPreparation)
     case ready(SegmentHeader, byteCount: Int)
-    /// The disk was full: tried again when there is no way around it.
-    case refused
+    /// The disk was full; retried once the segment is needed.
+    case deferred
   }
 
   private let directory: Directory
-  private let life: UInt64
+  private let raftIncarnation: UInt64
   private let segmentBytes: Int
   private let reserve: DiskReserve?
   private let blocks: BlockWriter
-  /// The last one is written to.
+  /// The last segment is the active one.
   private var segments: [Segment] = []
   private var file: JournalFile
   private var chain: FrameChain<LogRecord>
   private var next = Next.none
-  /// The last entry; that of the snapshot when there is none after it.
+  /// The index of the last entry, or of the snapshot if no entry follows it.
   private(set) var lastIndex: UInt64
 
-  /// Goes on where a scan found the log to end. What the scan found is made durable first, because
-  /// a killed process may have left it in the kernel's memory only; a torn frame is wiped.
+  /// Resumes at the end of a scanned log. The recovered data is synced first, because a killed
+  /// process may have left it only in the page cache; a torn frame is wiped.
   init(
-    _ directory: Directory, _ scan: LogScan, life: UInt64, segmentBytes: Int, lastIndex: UInt64,
+    _ directory: Directory, _ scan: LogScan, raftIncarnation: UInt64, segmentBytes: Int, lastIndex: UInt64,
     _ blocks: BlockWriter, _ reserve: DiskReserve?
   ) throws(IOError) {
     self.directory = directory
-    self.life = life
+    self.raftIncarnation = raftIncarnation
     self.segmentBytes = segmentBytes
     self.blocks = blocks
     self.reserve = reserve
     self.lastIndex = lastIndex
     chain = scan.chain
     guard let active = scan.activeIndex else {
-      let header = SegmentHeader(number: 1, life: life)
+      let header = SegmentHeader(number: 1, raftIncarnation: raftIncarnation)
       var preparation = try SegmentPreparation(directory, header, byteCount: segmentBytes)
       while try !preparation.advance(blocks) {}
       file = try JournalFile(SegmentHeader.file(1), in: directory, .durable)
@@ -55,7 +55,7 @@ struct LogWriter: Sendable {
       segments = [Segment(number: 1, byteCount: segmentBytes, lastIndex: 0)]
       return
     }
-    for flaw in chain.flaws { try flaw.repair(in: directory) }
+    for block in chain.flaws { try block.repair(in: directory) }
     var sizes: [Int] = []
     for segment in scan.segments[active...] {
       sizes.append(try LogWriter.recover(segment, directory, to: segmentBytes, blocks))
@@ -78,26 +78,26 @@ struct LogWriter: Sendable {
   /// Bytes of all segments.
   var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }
 
-  /// How many segments there are, the prepared one not counted.
+  /// The number of segments, excluding a preallocated one.
   var segmentCount: Int { segments.count }
 
   private var capacity: Int { segments.last?.byteCount ?? 0 }
 
   // MARK: Appending
 
-  /// Appends entries, which void those stored from the first one's index on; durable when it
-  /// returns, in order: of entries that need several frames, a crash leaves the first ones.
+  /// Appends entries, superseding stored ones from the first one's index on; durable on return. If
+  /// they span several frames, a crash leaves a prefix.
   mutating func append(
     _ entries: [RaftEntry], hardCounter: UInt64, commit: UInt64
   ) throws(IOError) {
-    var rest = entries[...]
+    var remaining = entries[...]
     let limit = min(
       FrameLimits.bytesMax, segmentBytes - SegmentHeader.byteCount - DiskBlock.byteCount)
-    while let first = rest.first {
+    while let first = remaining.first {
       precondition(
         first.index <= lastIndex + 1, "entry \(first.index) does not follow \(lastIndex)")
-      let part = Array(rest.prefix(LogRecord.prefixCount(of: rest, limit: limit)))
-      rest = rest.dropFirst(part.count)
+      let part = Array(remaining.prefix(LogRecord.prefixCount(of: remaining, limit: limit)))
+      remaining = remaining.dropFirst(part.count)
       let last = first.index + UInt64(part.count) - 1
       let payload = EncodedPayload(
         LogRecord(hardCounter: hardCounter, commit: min(commit, last), entries: part))
@@ -113,61 +113,61 @@ struct LogWriter: Sendable {
 
   // MARK: The next segment
 
-  /// Whether a step of preparing the next segment is worth doing when there is nothing else to do.
-  /// Only a segment with a frame has a successor: two empty ones are a sign of lost frames.
+  /// Whether idle time should be used to preallocate the next segment. Only a segment with a frame
+  /// gets a successor, because two empty ones indicate lost frames.
   var wantsPreparation: Bool {
     switch next {
     case .none: chain.end > SegmentHeader.byteCount
-    case .underway: true
-    case .ready, .refused: false
+    case .preparing: true
+    case .ready, .deferred: false
     }
   }
 
-  /// Whether such a step must not wait any longer.
+  /// Whether preallocation can no longer wait for idle time.
   var needsPreparation: Bool { wantsPreparation && chain.end > capacity / 2 }
 
-  /// Does a step. A disk that is full is no failure before the newest segment is.
+  /// Runs one preallocation step. A full disk is not a failure until the active segment is full.
   mutating func prepare() throws(IOError) {
     do throws(IOError) {
       try advancePreparation()
     } catch {
       guard error.isDiskFull else { throw error }
-      next = .refused
+      next = .deferred
     }
   }
 
   private mutating func advancePreparation() throws(IOError) {
     do throws(IOError) {
-      try takePreparationStep()
+      try runPreparationStep()
     } catch {
-      // What there was of room went into a part of the segment.
+      // Free the space used by the partial segment.
       if error.isDiskFull {
-        try SegmentPreparation.giveUp((segments.last?.number ?? 0) + 1, directory)
+        try SegmentPreparation.discard((segments.last?.number ?? 0) + 1, directory)
       }
       throw error
     }
   }
 
-  private mutating func takePreparationStep() throws(IOError) {
+  private mutating func runPreparationStep() throws(IOError) {
     switch next {
     case .ready:
       return
-    case .none, .refused:
+    case .none, .deferred:
       let number = (segments.last?.number ?? 0) + 1
-      next = .underway(
+      next = .preparing(
         try SegmentPreparation(
-          directory, SegmentHeader(number: number, life: life), byteCount: segmentBytes))
-    case .underway(var preparation):
+          directory, SegmentHeader(number: number, raftIncarnation: raftIncarnation), byteCount: segmentBytes))
+    case .preparing(var preparation):
       next = .none
       if try preparation.advance(blocks) {
         next = .ready(preparation.header, byteCount: preparation.byteCount)
       } else {
-        next = .underway(preparation)
+        next = .preparing(preparation)
       }
     }
   }
 
-  /// Goes on in the next segment.
+  /// Switches to the next segment.
   private mutating func roll() throws(IOError) {
     while true {
       if case .ready(let header, let byteCount) = next {
@@ -183,10 +183,10 @@ struct LogWriter: Sendable {
     }
   }
 
-  // MARK: Dropping
+  // MARK: Compaction
 
-  /// Removes segments that hold nothing after an index, oldest first; the newest stays, because
-  /// frames are counted on from its last. Each removal is durable before the next.
+  /// Removes segments with no entry after `index`, oldest first. The newest is kept, because frame
+  /// numbers continue from it. Each removal is durable before the next.
   mutating func drop(through index: UInt64) throws(IOError) {
     while segments.count > 1, let oldest = segments.first, oldest.lastIndex <= index {
       try directory.remove(SegmentHeader.file(oldest.number))
@@ -195,18 +195,16 @@ struct LogWriter: Sendable {
     }
   }
 
-  /// Forgets all entries, whose place a snapshot up to an index has taken, and removes the segments
-  /// that hold nothing else.
-  mutating func voidEntries(before snapshot: UInt64) throws(IOError) {
-    for place in segments.indices { segments[place].lastIndex = 0 }
+  /// Discards all entries after a snapshot is installed, and removes the obsolete segments.
+  mutating func discardEntries(before snapshot: UInt64) throws(IOError) {
+    for index in segments.indices { segments[index].lastIndex = 0 }
     lastIndex = snapshot
     try drop(through: 0)
   }
 
   // MARK: Opening
 
-  /// Makes a segment durable as it was found, wipes what is torn and gives it its full size;
-  /// returns that.
+  /// Wipes a segment's torn tail, extends it to full size and syncs it; returns its size.
   private static func recover(
     _ segment: LogScan.Segment, _ directory: Directory, to segmentBytes: Int,
     _ blocks: BlockWriter

@@ -10,26 +10,25 @@ struct SegmentHeader: Hashable, Sendable {
   private static let format = BlockFormat(magic: "SOCTLSG1", .controlRecord)
   private static let prefix = "log-"
 
-  /// Counts the segments of a log from 1.
+  /// The segment's sequence number, from 1.
   let number: UInt64
-  /// The life of the control log.
-  let life: UInt64
+  let raftIncarnation: UInt64
   /// The secret that the checksums of its frames are salted with.
   var salt: Identifier<HashSalt> = Entropy.identifier()
 
   var encoded: [UInt8] {
     SegmentHeader.format.encode { writer in
       writer.write(number)
-      writer.write(life)
+      writer.write(raftIncarnation)
       writer.write(salt)
     }
   }
 
   /// Reads the first block of a segment; `nil` when it fails its checksum.
-  static func found(in segment: [UInt8]) -> SegmentHeader? {
+  static func decode(in segment: [UInt8]) -> SegmentHeader? {
     format.decode(segment) { span, cursor in
       try SegmentHeader(
-        number: cursor.readUInt64(span), life: cursor.readUInt64(span),
+        number: cursor.readUInt64(span), raftIncarnation: cursor.readUInt64(span),
         salt: cursor.readIdentifier(span))
     }
   }
@@ -44,8 +43,7 @@ struct SegmentHeader: Hashable, Sendable {
 /// Names of files that carry a number, padded so that they sort.
 enum FileName {
   private static let digits = 20
-  /// What the name of an unfinished file ends with.
-  static let unfinished = ".tmp"
+  static let temporarySuffix = ".tmp"
 
   static func numbered(_ prefix: String, _ number: UInt64) -> String {
     prefix + String(number).zeroPadded(to: digits)

@@ -1,13 +1,13 @@
 internal import Journal
 internal import Platform
 
-/// Makes a segment in small steps, before it is needed.
+/// Preallocates a segment in small steps, before it is needed.
 ///
-/// It is filled with zeros instead of being reserved only: the first write into reserved room
-/// changes the file's map, which a file system with a journal makes durable with a commit of its
-/// own, for every block of the log. The name appears when the file is whole.
+/// The file is zero-filled, not just reserved: the first write to a reserved block changes the
+/// extent map, which would cost a file system journal commit for every block of the log. The file
+/// gets its final name once it is complete.
 struct SegmentPreparation: Sendable {
-  /// What one step writes, in bytes: as long may a step of the owner have to wait.
+  /// The bytes written per step, which bounds how long a log write is delayed.
   static let stepBytes = 128 * 1_024
 
   let header: SegmentHeader
@@ -16,29 +16,29 @@ struct SegmentPreparation: Sendable {
   private let directory: Directory
   private var offset = 0
 
-  /// Makes the file and reserves its room.
+  /// Creates the file and reserves its space.
   init(
     _ directory: Directory, _ header: SegmentHeader, byteCount: Int
   ) throws(IOError) {
     self.header = header
     self.byteCount = byteCount
     self.directory = directory
-    let passing = SegmentPreparation.file(header.number)
-    try directory.remove(passing)
-    file = try JournalFile(passing, in: directory, .direct)
+    let temporary = SegmentPreparation.file(header.number)
+    try directory.remove(temporary)
+    file = try JournalFile(temporary, in: directory, .direct)
     try file.reserve(byteCount)
   }
 
   private static func file(_ number: UInt64) -> String {
-    SegmentHeader.file(number) + FileName.unfinished
+    SegmentHeader.file(number) + FileName.temporarySuffix
   }
 
-  /// Removes what there is of a segment that cannot be finished.
-  static func giveUp(_ number: UInt64, _ directory: Directory) throws(IOError) {
+  /// Removes a partial segment that cannot be finished.
+  static func discard(_ number: UInt64, _ directory: Directory) throws(IOError) {
     try directory.remove(file(number))
   }
 
-  /// Does a step and says whether it was the last.
+  /// Runs one step and returns whether the segment is complete.
   mutating func advance(_ blocks: BlockWriter) throws(IOError) -> Bool {
     if offset == 0 {
       try blocks.write(header.encoded, to: file, at: 0)

@@ -8,54 +8,52 @@ internal import Wire
 struct SnapshotFile: Sendable {
   private static let prefix = "snapshot-"
   private static let format = BlockFormat(magic: "SOCTLSN1", .controlRecord)
-  /// Checksum, magic, life, frame and the length of the head.
+  /// Checksum, magic, incarnation, frame and the length of the head.
   private static let fixedBytes = BlockFormat.headerBytes + 20
   private static let headBytesMax = 1_048_576
 
-  /// The life of the control log.
-  let life: UInt64
+  let raftIncarnation: UInt64
   /// Frames of the log up to this number are void: a leader's snapshot replaced them.
   let voidFrames: UInt64
   let snapshot: RaftSnapshot
 
-  /// The last entry that it reflects.
+  /// The last included log index.
   var index: UInt64 { snapshot.metadata.index }
 
-  /// What stands before the snapshot's bytes.
-  private var opening: [UInt8] {
+  private var encodedHeader: [UInt8] {
     let head = snapshot.metadata.encoded
     return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + head.count) { writer in
-      writer.write(life)
+      writer.write(raftIncarnation)
       writer.write(voidFrames)
       writer.write(UInt32(head.count))
       writer.writeRaw(head)
     }
   }
 
-  /// Bytes after which the disk gets what was written: so much others wait behind at most.
+  /// The bytes written between syncs, which bounds how long other disk writes are delayed.
   private static let syncBytes = 4 << 20
 
-  /// Writes the file under a passing name and makes it durable; it does not count yet. Returns its
-  /// size. When the disk is full nothing is left of it.
+  /// Durably writes the file under a temporary name, and returns its size. If the disk is full, the
+  /// partial file is removed.
   func prepare(
     in directory: Directory
   ) throws(IOError) -> Int {
-    let passing = SnapshotFile.passingFile(index)
+    let temporary = SnapshotFile.temporaryFile(index)
     do throws(IOError) {
-      return try write(passing, in: directory)
+      return try write(temporary, in: directory)
     } catch {
-      if error.isDiskFull { try directory.remove(passing) }
+      if error.isDiskFull { try directory.remove(temporary) }
       throw error
     }
   }
 
   private func write(
-    _ passing: String, in directory: Directory
+    _ temporary: String, in directory: Directory
   ) throws(IOError) -> Int {
-    try directory.remove(passing)
-    let file = try StoredFile(directory.open(passing, .cached))
+    try directory.remove(temporary)
+    let file = try StoredFile(directory.open(temporary, .cached))
     var (offset, synced) = (0, 0)
-    for part in [opening] + snapshot.chunks {
+    for part in [encodedHeader] + snapshot.chunks {
       try file.append(part, at: offset)
       offset += part.count
       if offset - synced >= SnapshotFile.syncBytes {
@@ -67,18 +65,18 @@ struct SnapshotFile: Sendable {
     return offset
   }
 
-  /// Gives a prepared file its name: that is the moment from which it counts.
+  /// Renames a prepared file to its final name, which is the commit point.
   static func publish(_ index: UInt64, in directory: Directory) throws(IOError) {
-    try directory.rename(passingFile(index), to: file(index))
+    try directory.rename(temporaryFile(index), to: file(index))
   }
 
-  /// Reads and verifies a file; `nil` when anything in it is not as it was written.
-  static func found(in bytes: [UInt8]) -> SnapshotFile? {
+  /// Decodes and verifies a file; `nil` if it is corrupt.
+  static func decode(in bytes: [UInt8]) -> SnapshotFile? {
     guard bytes.count >= fixedBytes else { return nil }
     let headCount = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) { $0 << 8 | Int($1) }
     guard headCount <= headBytesMax else { return nil }
     return format.decode(bytes, byteCount: fixedBytes + headCount) { span, cursor in
-      let (life, voidFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
+      let (raftIncarnation, voidFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
       _ = try cursor.readUInt32(span)
       let head = try RaftSnapshotMetadata(from: span, at: &cursor)
       guard cursor.offset == fixedBytes + headCount else { return nil }
@@ -88,15 +86,15 @@ struct SnapshotFile: Sendable {
       }
       try cursor.expectEnd(span)
       guard let snapshot = RaftSnapshot(metadata: head, chunks: chunks) else { return nil }
-      return SnapshotFile(life: life, voidFrames: voidFrames, snapshot: snapshot)
+      return SnapshotFile(raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
     }
   }
 
   /// The name of the file with the snapshot up to an index.
   static func file(_ index: UInt64) -> String { FileName.numbered(prefix, index) }
 
-  /// What that file is called until it is whole.
-  static func passingFile(_ index: UInt64) -> String { file(index) + FileName.unfinished }
+  /// The name of that file until it is published.
+  static func temporaryFile(_ index: UInt64) -> String { file(index) + FileName.temporarySuffix }
 
   /// The index in the name of a snapshot's file; `nil` for other files.
   static func index(of file: String) -> UInt64? { FileName.number(in: file, after: prefix) }

@@ -41,7 +41,7 @@ enum NodeStart {
   static func repairControl(_ configuration: NodeConfiguration, _ logger: Logger) throws {
     let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
     try repair.recordIfMissing()
-    guard let damage = repair.report.damages.first, let aside = try repair.run(isForced: false)
+    guard let damage = repair.report.corruptions.first, let aside = try repair.run(isForced: false)
     else { return }
     logger.log(
       .error, "the Raft log was corrupt",
@@ -64,7 +64,7 @@ enum NodeStart {
     options.reserve = reserve
     let opened = try ControlStorage.open(
       directory: "\(configuration.dataDirectory)/control",
-      newLife: isFirst ? 0 : max(1, Entropy.digest().words.0), options: options,
+      newRaftIncarnation: isFirst ? 0 : max(1, Entropy.digest().words.0), options: options,
       logger: logger,
       onDurable: onDurable,
       onFailure: { onFailure("Raft storage failed: \($0)") })

@@ -18,35 +18,35 @@ struct ControlLogCheck {
   }
 
   /// Whether a node can start from it.
-  var isSound: Bool { report.damages.isEmpty }
+  var isSound: Bool { report.corruptions.isEmpty }
 
   func show(_ console: Console) {
     console.line(console.colored(place, .bold))
     let entries = report.entries.map { "entries \($0.lowerBound) to \($0.upperBound)" }
     let snapshot = report.snapshot.map { "snapshot at \($0.index)" }
-    let life = report.life.map { "incarnation \($0)" }
+    let life = report.raftIncarnation.map { "incarnation \($0)" }
     let parts = [life, "term \(report.hardState.term)", entries, snapshot].compactMap(\.self)
     console.line("  Raft log: " + parts.joined(separator: ", "))
     if let torn = report.tornWrite {
       console.line("  write in progress, or torn by a crash: \(torn)")
     }
-    for damage in report.damages { console.line("  \(console.colored("\(damage)", .red))") }
+    for damage in report.corruptions { console.line("  \(console.colored("\(damage)", .red))") }
     console.line(
       isSound
         ? console.colored("  valid", .green)
-        : console.colored("  \(report.damages.count) findings", .red))
+        : console.colored("  \(report.corruptions.count) findings", .red))
   }
 
   var json: JSONValue {
     [
       "directory": .string(place),
       "sound": .bool(isSound),
-      "life": report.life.map { .string("\($0)") } ?? .null,
+      "life": report.raftIncarnation.map { .string("\($0)") } ?? .null,
       "term": .number(report.hardState.term),
       "firstIndex": report.entries.map { .number($0.lowerBound) } ?? .null,
       "lastIndex": report.entries.map { .number($0.upperBound) } ?? .null,
       "snapshotIndex": report.snapshot.map { .number($0.index) } ?? .null,
-      "findings": .array(report.damages.map { .string("\($0)") }),
+      "findings": .array(report.corruptions.map { .string("\($0)") }),
     ]
   }
 }

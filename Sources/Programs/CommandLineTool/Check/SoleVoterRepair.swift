@@ -23,7 +23,7 @@ struct SoleVoterRepair {
       throw ConfigurationError(source: directory, reason: "the node has no Raft log yet")
     }
     report = try ControlStorage.inspect(place)
-    if let damage = report.damages.first, report.entries == nil, report.snapshot == nil {
+    if let damage = report.corruptions.first, report.entries == nil, report.snapshot == nil {
       throw ConfigurationError(
         source: place, reason: "\(damage): choose a node with a valid Raft log")
     }
@@ -43,7 +43,7 @@ struct SoleVoterRepair {
     console.line(console.colored(place, .bold))
     let last = max(report.entries?.upperBound ?? 0, report.snapshot?.index ?? 0)
     console.line("  entries up to \(last) of term \(report.hardState.term)")
-    if let damage = report.damages.first {
+    if let damage = report.corruptions.first {
       console.line(
         console.colored("  later entries are lost, so prefer another node: \(damage)", .red))
     }
@@ -63,7 +63,7 @@ struct SoleVoterRepair {
 
   /// Does it; the node must not run.
   func apply() throws {
-    if let damage = report.damages.first,
+    if let damage = report.corruptions.first,
       try ControlRepair(node: configuration.directory, data: configuration.dataDirectory).truncate()
         == nil
     {
@@ -71,7 +71,7 @@ struct SoleVoterRepair {
         source: place, reason: "\(damage): choose a node with a valid Raft log")
     }
     let opened = try ControlStorage.open(
-      directory: place, newLife: 0, onDurable: { _ in }, onFailure: { _ in })
+      directory: place, newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     let step = try SoleVoter.step(
       for: configuration.node, founders: configuration.genesis.voters.map(\.node),
       replacing: opened.recovery)

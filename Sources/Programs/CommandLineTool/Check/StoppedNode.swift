@@ -209,7 +209,7 @@ struct StoppedNode {
   private func controlPart() throws -> Part {
     let repair = try ControlRepair(node: directory, data: data)
     return Part(
-      path: control, findings: repair.report.damages.map(\.description), repair: repair.plan
+      path: control, findings: repair.report.corruptions.map(\.description), repair: repair.plan
     ) {
       try repair.run(isForced: true).map { ["set aside as \($0)"] } ?? []
     }

@@ -14,7 +14,7 @@ enum StoredControl {
     let directory = "\(configuration.dataDirectory)/control"
     guard Files.isDirectory(directory) else { return nil }
     guard let recovery = try ControlStorage.recovery(in: directory) else {
-      guard try ControlStorage.inspect(directory).damages.isEmpty else {
+      guard try ControlStorage.inspect(directory).corruptions.isEmpty else {
         throw ArchiveLack("the Raft log in \(directory) is corrupt: see 'swarmoracle verify'")
       }
       return nil

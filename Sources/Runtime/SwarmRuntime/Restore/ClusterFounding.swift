@@ -69,7 +69,7 @@ struct ClusterFounding {
       // Before everything: webhooks are told that events were lost.
       webhookCursor: SwarmPosition().description)
     let opened = try ControlStorage.open(
-      directory: "\(data)/control", newLife: 0, onDurable: { _ in }, onFailure: { _ in })
+      directory: "\(data)/control", newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     guard opened.isNew else { throw StartError("\(data) already contains a Raft log") }
     guard opened.storage.submit(step) == .accepted else {
       throw StartError("cannot write to the Raft log in \(data)")

@@ -1,12 +1,12 @@
 internal import Records
 
-/// Steps that are carried out as one.
+/// Consecutive steps coalesced into one write.
 ///
-/// The newest hard state comes first, so that a term is durable before any entry of it; entries
-/// that a later step makes void are not written at all. None of the steps is reported before all of
-/// it is durable, so what a crash leaves is what it could have left of the steps one by one, except
-/// that term and vote may be newer: a promise that nobody was told of.
-struct WriteRun: Sendable {
+/// The newest hard state is written first, so that a term is durable before any of its entries;
+/// entries superseded by a later step are skipped. No step is acknowledged until all are durable,
+/// so a crash leaves a state that writing them one by one could have left, except that the term and
+/// vote may be newer: a promise that was never sent.
+struct StepBatch: Sendable {
   private(set) var lastSequence: UInt64 = 0
   private(set) var stepCount = 0
   private(set) var incarnation: UInt64?
@@ -16,18 +16,17 @@ struct WriteRun: Sendable {
   private(set) var takenSnapshot: RaftSnapshot?
   private(set) var compactedThrough: UInt64?
 
-  /// Splits steps where order between kinds counts: an installed snapshot begins a run, and a step
-  /// with one that was taken is a run by itself, so that nothing waits for a snapshot but what
-  /// comes after it.
-  static func split(_ steps: [ControlWrite]) -> [WriteRun] {
-    var runs: [WriteRun] = []
+  /// Splits steps where order matters: an installed snapshot starts a batch, and a step with a
+  /// local snapshot forms its own, so that only later steps wait for a snapshot.
+  static func split(_ steps: [ControlWrite]) -> [StepBatch] {
+    var batches: [StepBatch] = []
     for step in steps {
-      let continues = runs.last.map { $0.takenSnapshot == nil } ?? false
+      let continues = batches.last.map { $0.takenSnapshot == nil } ?? false
       let isPlain = step.installedSnapshot == nil && step.localSnapshot == nil
-      if !continues || !isPlain { runs.append(WriteRun()) }
-      runs[runs.count - 1].add(step)
+      if !continues || !isPlain { batches.append(StepBatch()) }
+      batches[batches.count - 1].add(step)
     }
-    return runs
+    return batches
   }
 
   private mutating func add(_ step: ControlWrite) {

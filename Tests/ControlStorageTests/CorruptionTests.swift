@@ -7,13 +7,13 @@ import Records
 import StorageTestKit
 import Testing
 
-/// What becomes of files that a crash has torn or that have changed since they were written.
-@Suite struct DamageTests {
+/// Tests of recovery from torn writes and corrupt files.
+@Suite struct CorruptionTests {
   static let log = "log-00000000000000000001"
   static let block = 4_096
 
-  /// A log of three frames and their parities at blocks 1 to 6, as a power loss leaves it without a
-  /// mark.
+  /// Creates a power-loss image without a journal mark: three frames and their parity in blocks 1
+  /// to 6.
   private func makeImage(
     _ directory: TemporaryDirectory, close: Bool = false
   ) throws -> (path: String, log: [UInt8]) {
@@ -25,34 +25,34 @@ import Testing
     if close { try storage.close() }
     let image = "\(directory.path)/image"
     try TestFiles.copyTree(from: directory.control, to: image)
-    return (image, TestFiles.read("\(image)/\(DamageTests.log)"))
+    return (image, TestFiles.read("\(image)/\(CorruptionTests.log)"))
   }
 
-  /// How many bytes of the frame at a block are not padding.
+  /// Returns the length of the frame in `block`, excluding padding.
   private func usedBytes(_ log: [UInt8], _ block: Int) -> Int {
-    let start = block * DamageTests.block
-    return (log[start..<start + DamageTests.block].lastIndex { $0 != 0 } ?? start) + 1 - start
+    let start = block * CorruptionTests.block
+    return (log[start..<start + CorruptionTests.block].lastIndex { $0 != 0 } ?? start) + 1 - start
   }
 
-  @Test func `the last frame torn or cut at every byte is dropped and nothing else`() throws {
+  @Test func `a last frame torn or truncated at any byte is dropped, and nothing else`() throws {
     let directory = try TemporaryDirectory()
     let (image, log) = try makeImage(directory)
-    let path = "\(image)/\(DamageTests.log)"
-    let start = 5 * DamageTests.block
+    let path = "\(image)/\(CorruptionTests.log)"
+    let start = 5 * CorruptionTests.block
     let used = usedBytes(log, 5)
     #expect(used > 110)
     for kept in 0...used {
-      let whole = kept == used
+      let isComplete = kept == used
       var torn = log
-      for offset in start + kept..<start + 2 * DamageTests.block { torn[offset] = 0 }
+      for offset in start + kept..<start + 2 * CorruptionTests.block { torn[offset] = 0 }
       try TestFiles.write(torn, to: path)
-      try expectEntries(image, through: whole ? 3 : 2)
+      try expectEntries(image, through: isComplete ? 3 : 2)
       try TestFiles.write(Array(log[..<(start + kept)]), to: path)
       try expectEntries(image, through: 2)
     }
   }
 
-  /// Opens the image twice, with a step in between: what was dropped does not come back.
+  /// Opens the image twice with a write in between, to check that dropped entries do not reappear.
   private func expectEntries(_ image: String, through last: UInt64) throws {
     try JournalMark.remove(of: image)
     let first = try ControlStorage.open(image)
@@ -60,14 +60,14 @@ import Testing
     try #require(first.recovery.hardState == RaftHardState(term: 1, vote: RaftID(5)))
     let next = RaftEntry.run(last + 1...last + 1, term: 1, byteCount: 1)
     try first.storage.write(.step(1, term: 1, vote: 5, entries: next))
-    // Opened as after a crash: closing would be one more thing that could help.
+    // Open a copy, as after a crash, because a clean close could hide a bug.
     let copy = "\(image).again"
     try TestFiles.copyTree(from: image, to: copy)
     let second = try ControlStorage.open(copy)
     try #require(second.recovery.entries == RaftEntry.run(1...last, term: 1) + next)
   }
 
-  @Test func `a frame of which two blocks are missing is dropped`() throws {
+  @Test func `a frame with two missing blocks is dropped`() throws {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(.step(1, term: 1, entries: RaftEntry.run(1...2, term: 1)))
@@ -75,10 +75,10 @@ import Testing
     let image = "\(directory.path)/image"
     try TestFiles.copyTree(from: directory.control, to: image)
     for block in 3...10 {
-      let path = "\(image)/\(DamageTests.log)"
+      let path = "\(image)/\(CorruptionTests.log)"
       let log = TestFiles.read(path)
-      let start = block * DamageTests.block
-      try TestFiles.patch(path, at: start, Array(repeating: 0, count: 2 * DamageTests.block))
+      let start = block * CorruptionTests.block
+      try TestFiles.patch(path, at: start, Array(repeating: 0, count: 2 * CorruptionTests.block))
       let opened = try ControlStorage.open(image)
       #expect(opened.recovery.entries == RaftEntry.run(1...2, term: 1))
       try opened.storage.close()
@@ -87,18 +87,18 @@ import Testing
     }
   }
 
-  @Test func `every flipped byte of a log is found`() throws {
+  @Test func `every flipped byte of a log is detected`() throws {
     let directory = try TemporaryDirectory()
     let (image, log) = try makeImage(directory, close: true)
-    let path = "\(image)/\(DamageTests.log)"
+    let path = "\(image)/\(CorruptionTests.log)"
     for offset in offsetsToFlip(log) {
       try TestFiles.patch(path, at: offset, [log[offset] ^ 0x10])
       let report = try ControlStorage.inspect(image)
       try #require(
-        report.damages.map(\.file) == (offset < 4_096 ? [DamageTests.log] : []), "byte \(offset)")
+        report.corruptions.map(\.file) == (offset < 4_096 ? [CorruptionTests.log] : []), "byte \(offset)")
       if offset >= 4_096 {
-        let isUsed = offset < 7 * DamageTests.block
-        try #require(report.entries == 1...3 && report.flaws.count == (isUsed ? 1 : 0))
+        let isUsed = offset < 7 * CorruptionTests.block
+        try #require(report.entries == 1...3 && report.restorableBlocks.count == (isUsed ? 1 : 0))
         try #require(isUsed == (report.tornWrite == nil))
       }
       try TestFiles.patch(path, at: offset, [log[offset]])
@@ -106,53 +106,54 @@ import Testing
     #expect(throws: Never.self) { try ControlStorage.open(image) }
   }
 
-  /// All bytes that carry something and some of the others, up to a block after the last frame.
+  /// Returns the offsets of all data bytes and a sample of the padding, up to one block past the
+  /// last frame.
   private func offsetsToFlip(_ log: [UInt8]) -> [Int] {
     (0..<8).flatMap { block -> [Int] in
-      let start = block * DamageTests.block
+      let start = block * CorruptionTests.block
       let used = block == 7 ? 0 : usedBytes(log, block)
-      let rest = stride(from: start + used, to: start + DamageTests.block, by: 97)
-      return Array(start..<start + used) + Array(rest) + [start + DamageTests.block - 1]
+      let padding = stride(from: start + used, to: start + CorruptionTests.block, by: 97)
+      return Array(start..<start + used) + Array(padding) + [start + CorruptionTests.block - 1]
     }
   }
 
   @Test(arguments: [false, true])
-  func `the loss of an acknowledged last frame is damage, and can be cut off`(isClosed: Bool) throws
+  func `a lost acknowledged last frame is corruption, which truncation repairs`(isClosed: Bool) throws
   {
     let directory = try TemporaryDirectory()
     let image = try makeImage(directory, close: isClosed).path
-    // After a crash only the mark knows of the frame.
+    // After a crash, only the journal mark records that the frame existed.
     let path = isClosed ? image : directory.control
     try TestFiles.patch(
-      "\(path)/\(DamageTests.log)", at: 5 * 4_096, Array(repeating: 0, count: 8_192))
+      "\(path)/\(CorruptionTests.log)", at: 5 * 4_096, Array(repeating: 0, count: 8_192))
     let error = #expect(throws: OpenJournalError.self) { try ControlStorage.open(path) }
-    #expect(error?.description.contains("\(DamageTests.log) at byte 20480") == true)
+    #expect(error?.description.contains("\(CorruptionTests.log) at byte 20480") == true)
     var kept: UInt64?
     let isTruncated = try ControlStorage.truncate(Directory(path)) { kept = $0 }
     #expect(isTruncated && kept == 2)
     #expect(try ControlStorage.open(path).recovery.entries == RaftEntry.run(1...2, term: 1))
   }
 
-  @Test func `one bad slot of the hard state loses nothing, two refuse the directory`() throws {
+  @Test func `one corrupt hard state slot loses nothing, and two prevent opening`() throws {
     let directory = try TemporaryDirectory()
     let (image, _) = try makeImage(directory, close: true)
     let path = "\(image)/hard-state"
     let bytes = TestFiles.read(path)
-    try #require(bytes.count == 2 * DamageTests.block)
+    try #require(bytes.count == 2 * CorruptionTests.block)
     let fields = (bytes[32..<4_096], bytes[32 + 4_096..<8_192])
     #expect(fields.0.elementsEqual(fields.1), "a slot that is not written twice")
     for offset in Array(0..<90) + Array(stride(from: 90, to: 4_096, by: 131)) {
       for slot in 0..<2 {
-        var spoiled = bytes
-        spoiled[slot * DamageTests.block + offset] ^= 0x80
-        try TestFiles.write(spoiled, to: path)
+        var corrupt = bytes
+        corrupt[slot * CorruptionTests.block + offset] ^= 0x80
+        try TestFiles.write(corrupt, to: path)
         let report = try ControlStorage.inspect(image)
-        try #require(report.damages.isEmpty)
+        try #require(report.corruptions.isEmpty)
         try #require(report.hardState == RaftHardState(term: 1, vote: RaftID(5)))
         try #require(report.tornWrite?.file == "hard-state")
-        spoiled[(1 - slot) * DamageTests.block + 40] ^= 1
-        try TestFiles.write(spoiled, to: path)
-        try #require(!(try ControlStorage.inspect(image).damages.isEmpty))
+        corrupt[(1 - slot) * CorruptionTests.block + 40] ^= 1
+        try TestFiles.write(corrupt, to: path)
+        try #require(!(try ControlStorage.inspect(image).corruptions.isEmpty))
       }
     }
     #expect(throws: OpenJournalError.self) { try ControlStorage.open(image) }
@@ -164,7 +165,7 @@ import Testing
     }
   }
 
-  @Test func `a vote older than what the log has seen is refused`() throws {
+  @Test func `a hard state older than the log is reported as corrupt`() throws {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(.step(1, term: 2, entries: RaftEntry.run(1...1, term: 1)))
@@ -176,15 +177,15 @@ import Testing
     try storage.close()
     try TestFiles.write(older, to: "\(directory.control)/hard-state")
     let report = try ControlStorage.inspect(directory.control)
-    #expect(report.damages.map(\.file) == ["hard-state"])
+    #expect(report.corruptions.map(\.file) == ["hard-state"])
   }
 
-  @Test func `a torn frame is wiped, so that it is not between the log and its next segment`()
+  @Test func `a torn frame is erased before the log moves to the next segment`()
     throws
   {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
-    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / DamageTests.block / 2)
+    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / CorruptionTests.block / 2)
     for index in 1..<blocks {
       try storage.write(.step(index, term: 1, entries: RaftEntry.run(index...index, term: 1)))
     }
@@ -192,7 +193,7 @@ import Testing
     try TestFiles.copyTree(from: directory.control, to: image)
     let torn = TestBytes.make(900, seed: 1)
     try TestFiles.patch(
-      "\(image)/\(DamageTests.log)", at: Int(2 * blocks - 1) * DamageTests.block, torn)
+      "\(image)/\(CorruptionTests.log)", at: Int(2 * blocks - 1) * CorruptionTests.block, torn)
     let next = RaftEntry.run(blocks...blocks, term: 1, byteCount: 5_000)
     let second = try ControlStorage.open(image)
     #expect(second.recovery.entries == RaftEntry.run(1...blocks - 1, term: 1))
@@ -203,12 +204,12 @@ import Testing
         == RaftEntry.run(1...blocks - 1, term: 1) + next)
   }
 
-  @Test func `every flipped byte of a snapshot refuses the directory`() throws {
+  @Test func `every flipped byte of a snapshot is reported as corruption`() throws {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(
       .step(1, term: 1, commit: 3, entries: RaftEntry.run(1...3, term: 1)) {
-        $0.localSnapshot = .made(3, term: 1)
+        $0.localSnapshot = .make(3, term: 1)
       })
     try storage.close()
     let path = "\(directory.control)/snapshot-00000000000000000003"
@@ -217,16 +218,16 @@ import Testing
     for offset in bytes.indices {
       try TestFiles.patch(path, at: offset, [bytes[offset] ^ 0x04])
       let report = try ControlStorage.inspect(directory.control)
-      try #require(report.damages.map(\.file) == ["snapshot-00000000000000000003"])
+      try #require(report.corruptions.map(\.file) == ["snapshot-00000000000000000003"])
       try TestFiles.patch(path, at: offset, [bytes[offset]])
     }
     for length in [0, 5, bytes.count - 1] {
       try TestFiles.write(Array(bytes[..<length]), to: path)
-      #expect(!(try ControlStorage.inspect(directory.control).damages.isEmpty))
+      #expect(!(try ControlStorage.inspect(directory.control).corruptions.isEmpty))
     }
   }
 
-  @Test func `a missing or foreign segment is damage`() throws {
+  @Test func `a missing or foreign segment is corruption`() throws {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     for index in UInt64(1)...80 {
@@ -239,31 +240,31 @@ import Testing
       let image = "\(directory.path)/image"
       try TestFiles.copyTree(from: directory.control, to: image)
       unlink("\(image)/\(name)")
-      #expect(!(try ControlStorage.inspect(image).damages.isEmpty), "without \(name)")
+      #expect(!(try ControlStorage.inspect(image).corruptions.isEmpty), "without \(name)")
       let other = try TemporaryDirectory()
-      let foreign = try ControlStorage.open(other.control, life: 8)
+      let foreign = try ControlStorage.open(other.control, raftIncarnation: 8)
       try foreign.storage.close()
-      let bytes = TestFiles.read("\(other.control)/\(DamageTests.log)")
+      let bytes = TestFiles.read("\(other.control)/\(CorruptionTests.log)")
       try TestFiles.write(bytes, to: "\(image)/\(name)")
-      #expect(!(try ControlStorage.inspect(image).damages.isEmpty), "foreign \(name)")
+      #expect(!(try ControlStorage.inspect(image).corruptions.isEmpty), "foreign \(name)")
     }
   }
 
-  @Test func `records of another segment or in a payload are not taken for records`() throws {
+  @Test func `a foreign or misplaced frame is not read as part of the log`() throws {
     let directory = try TemporaryDirectory()
     let (image, log) = try makeImage(directory)
     let other = try TemporaryDirectory()
     let foreign = try makeImage(other).log
-    // A whole frame of another log, number 4 next: its checksum is salted with another secret.
+    // An intact frame of another log in place of frame 4: its checksum has a different salt.
     let frame = Array(foreign[4_096..<8_192])
-    let path = "\(image)/\(DamageTests.log)"
-    try TestFiles.patch(path, at: 7 * DamageTests.block, frame)
+    let path = "\(image)/\(CorruptionTests.log)"
+    try TestFiles.patch(path, at: 7 * CorruptionTests.block, frame)
     let report = try ControlStorage.inspect(image)
-    #expect(report.damages.isEmpty)
+    #expect(report.corruptions.isEmpty)
     #expect(report.entries == 1...3)
-    #expect(report.tornWrite?.offset == UInt64(7 * DamageTests.block))
-    // A frame of the same segment at another place was valid once: that is damage.
-    try TestFiles.patch(path, at: 7 * DamageTests.block, Array(log[4_096..<8_192]))
-    #expect(!(try ControlStorage.inspect(image).damages.isEmpty))
+    #expect(report.tornWrite?.offset == UInt64(7 * CorruptionTests.block))
+    // A frame of the same segment at the wrong offset was valid once, so it is corruption.
+    try TestFiles.patch(path, at: 7 * CorruptionTests.block, Array(log[4_096..<8_192]))
+    #expect(!(try ControlStorage.inspect(image).corruptions.isEmpty))
   }
 }
