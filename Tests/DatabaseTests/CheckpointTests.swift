@@ -2,7 +2,7 @@ import Database
 import StorageTestKit
 import Testing
 
-/// What is left to the writer of a log that it went on with meanwhile.
+/// Tests of WAL checkpoints that run concurrently with the writer.
 @Suite struct CheckpointTests {
   private static func fill(_ writer: SQLiteConnection, pages: Int) throws {
     try writer.execute("BEGIN")
@@ -10,19 +10,19 @@ import Testing
     try writer.execute("COMMIT")
   }
 
-  @Test func `pages that come during a round are moved by the next`() throws {
+  @Test func `pages written during a checkpoint round are copied by the next`() throws {
     let directory = try TemporaryDirectory()
     let path = "\(directory.path)/pages.db"
     let writer = try SQLiteFile(path: path).open(.writer)
     try writer.execute("CREATE TABLE pages (content BLOB)")
     try CheckpointTests.fill(writer, pages: 400)
-    // A log that is moved completely begins anew, unless somebody reads it: so this is how a round
-    // ends during which the writer went on.
+    // A fully checkpointed WAL restarts unless it has a reader, so this reader simulates writes
+    // that arrive during a round.
     let reader = try SQLiteFile(path: path).open(.reader)
     try reader.execute("BEGIN; SELECT count(*) FROM pages")
-    let mover = LogMover(try SQLiteFile(path: path).open(.writer))
+    let checkpointer = CheckpointWorker(try SQLiteFile(path: path).open(.writer))
     var rounds = 0
-    let outcome = mover.move(leaving: 50, rounds: 4) {
+    let outcome = checkpointer.checkpoint(leaving: 50, rounds: 4) {
       rounds += 1
       do {
         if rounds == 1 {

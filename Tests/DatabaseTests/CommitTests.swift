@@ -3,10 +3,10 @@ import Glibc
 import StorageTestKit
 import Testing
 
-/// Where the kernel counts what the calling thread has done.
-private let countsPath = "/proc/thread-self/io"
+/// The path of the calling thread's I/O counters.
+private let ioCountersPath = "/proc/thread-self/io"
 
-/// The pages of a commit go to the kernel together, and all of them.
+/// Tests that a commit's page writes are coalesced and that none is lost.
 @Suite struct CommitTests {
   private let directory: TemporaryDirectory
   private let writer: SQLiteConnection
@@ -14,7 +14,7 @@ private let countsPath = "/proc/thread-self/io"
 
   init() throws {
     directory = try TemporaryDirectory()
-    // A cache of 100 pages: larger transactions write some of theirs before they end.
+    // With a 100-page cache, larger transactions spill pages before they commit.
     writer = try SQLiteFile(path: "\(directory.path)/pages.db").open(.writer, cacheBytes: 400 << 10)
     try writer.execute("CREATE TABLE pages (number INTEGER PRIMARY KEY, mark INTEGER, rest BLOB)")
     reader = try SQLiteFile(path: writer.path).open(.reader)
@@ -27,7 +27,7 @@ private let countsPath = "/proc/thread-self/io"
   }
 
   private func writeCalls() throws -> Int {
-    let file = open(countsPath, O_RDONLY)
+    let file = open(ioCountersPath, O_RDONLY)
     defer { close(file) }
     var bytes = [UInt8](repeating: 0, count: 512)
     let count = read(file, &bytes, bytes.count)
@@ -45,8 +45,8 @@ private let countsPath = "/proc/thread-self/io"
     }
   }
 
-  @Test(.enabled(if: access(countsPath, R_OK) == 0))
-  func `forty pages take two calls`() throws {
+  @Test(.enabled(if: access(ioCountersPath, R_OK) == 0))
+  func `a commit of forty pages needs two write calls`() throws {
     let before = try writeCalls()
     try writer.transaction { () throws(SQLiteError) in try add(pages: 40) }
     #expect(try writeCalls() - before == 2)
@@ -56,11 +56,11 @@ private let countsPath = "/proc/thread-self/io"
   func `another connection finds every page, and so does recovery`(pages: Int) throws {
     try writer.transaction { () throws(SQLiteError) in
       try add(pages: pages)
-      // What was written already is written over, and the checksums of all behind it.
+      // Overwrites the spilled pages and the checksums of all later frames.
       try writer.execute("UPDATE pages SET mark = 2")
     }
     #expect(try reader.integer("SELECT sum(mark) FROM pages") == Int64(2 * pages))
-    // Without the index of the log a connection reads the log, as after a crash.
+    // Without the WAL index, a connection recovers the WAL as after a crash.
     let path = "\(directory.path)/copy.db"
     for suffix in ["", "-wal"] { try copyFile(writer.path + suffix, to: path + suffix) }
     let copy = try SQLiteFile(path: path).open(.writer)

@@ -13,18 +13,18 @@ struct RowOrderTests {
     keyColumnCount: 2)
   private static let counts: [UInt16: Int] = [1: 2, 2: 1]
 
-  private static func row(_ random: inout Xoshiro256, _ place: Int) -> Row {
+  private static func row(_ random: inout Xoshiro256, _ index: Int) -> Row {
     let letter = UInt8(97 + random.next() % 5)
     let length = Int(random.next() % 12)
     if random.next() % 2 == 0 {
       let name = String(decoding: Array(repeating: letter, count: length), as: UTF8.self)
-      return Row(names, [.text(name), .integer(Int64(place))])
+      return Row(names, [.text(name), .integer(Int64(index))])
     }
     return Row(
       pairs,
       [
         .bytes(Array(repeating: letter, count: length)), .integer(Int64(random.next() % 3)),
-        .integer(Int64(place)),
+        .integer(Int64(index)),
       ])
   }
 
@@ -33,7 +33,7 @@ struct RowOrderTests {
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `storing rows in their order leaves what storing them as they came leaves`(seed: UInt64) {
+  func `storing rows in sorted order has the same result as in arrival order`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     let rows = (0..<Int(random.next() % 200)).map { RowOrderTests.row(&random, $0) }
     let sorted = RowOrder.sorted(rows, keyColumnCounts: RowOrderTests.counts)
@@ -44,9 +44,9 @@ struct RowOrderTests {
     #expect(sorted.map(\.table) == sorted.map(\.table).sorted())
   }
 
-  @Test func `of rows with one key only the last is stored, and shorter texts come first`() {
-    let names = ["b", "ab", "a", "b", "a", ""].enumerated().map { place, name in
-      Row(RowOrderTests.names, [.text(name), .integer(Int64(place))])
+  @Test func `only the last row per key is kept, and a prefix sorts first`() {
+    let names = ["b", "ab", "a", "b", "a", ""].enumerated().map { index, name in
+      Row(RowOrderTests.names, [.text(name), .integer(Int64(index))])
     }
     let sorted = RowOrder.sorted(names, keyColumnCounts: RowOrderTests.counts)
     #expect(sorted == [names[5], names[4], names[1], names[3]])

@@ -28,10 +28,10 @@ struct SQLiteFileTests {
     #expect(throws: SQLiteError.self) { try file().open(.reader).run("DELETE FROM items") }
   }
 
-  @Test func `a file of a newer program is refused, and is not damage`() throws {
+  @Test func `a newer schema version is rejected, but not as corruption`() throws {
     _ = try file().open(.writer)
     let error = try #require(throws: SQLiteError.self) { _ = try file(version: 1).open(.writer) }
-    #expect(error.newerVersion?.found == 2 && error.newerVersion?.known == 1 && !error.isDamage)
+    #expect(error.newerVersion?.found == 2 && error.newerVersion?.known == 1 && !error.isCorruptOrMismatched)
   }
 
   @Test(arguments: [(SQLiteFile.Durability.commit, 2), (.checkpoint, 1), (.never, 0)])
@@ -42,17 +42,17 @@ struct SQLiteFileTests {
       try file(durability: durability).open(.writer).integer("PRAGMA synchronous") == Int64(level))
   }
 
-  @Test func `a file that was set aside is listed and leaves nothing behind`() throws {
+  @Test func `a file that was set aside is listed and can be removed completely`() throws {
     _ = try file().open(.writer)
-    let aside = SetAside(directory: directory.path, files: ["items.db"])
+    let aside = Quarantine(directory: directory.path, files: ["items.db"])
     try aside.move("items.db")
-    #expect(SetAside.paths(of: "items.db", in: directory.path) == [aside.path(of: "items.db")])
-    #expect(SetAside(directory: directory.path, files: ["items.db"]).mark > aside.mark)
+    #expect(Quarantine.paths(of: "items.db", in: directory.path) == [aside.path(of: "items.db")])
+    #expect(Quarantine(directory: directory.path, files: ["items.db"]).timestamp > aside.timestamp)
     try SQLiteFile(path: aside.path(of: "items.db")).remove()
     #expect(TestFiles.names(in: directory.path).isEmpty)
   }
 
-  @Test func `a table scan continues after its last key, whatever changed meanwhile`() throws {
+  @Test func `a table scan resumes after its last key despite intervening changes`() throws {
     let connection = try file().open(.memory)
     var scan = TableScan("items", columns: "name", key: ["name"])
     #expect(try scan.next(from: connection, rowsMax: 2).rows == [[.text("a")], [.text("b")]])
@@ -62,10 +62,10 @@ struct SQLiteFileTests {
     #expect(scan.isFinished)
   }
 
-  @Test func `a request ends the pauses of a round, and a stop answers those that remain`() {
+  @Test func `a scrub request skips throttling, and stopping completes pending requests`() {
     let scrubber = Scrubber<String>(firstNanoseconds: 0, intervalNanoseconds: .max)
-    let answers = Monitor([String]())
-    let record: @Sendable (String) -> Void = { answer in answers.update { $0.append(answer) } }
+    let results = Monitor([String]())
+    let record: @Sendable (String) -> Void = { result in results.update { $0.append(result) } }
     scrubber.run(whenStopped: "stopped") { round in
       #expect(scrubber.request(record))
       #expect(round.pause(nanoseconds: .max))
@@ -74,7 +74,7 @@ struct SQLiteFileTests {
       #expect(!round.wait(nanoseconds: .max))
       return "requested"
     }
-    #expect(answers.read { $0 } == ["requested", "stopped"])
+    #expect(results.read { $0 } == ["requested", "stopped"])
     #expect(!scrubber.request(record))
   }
 }

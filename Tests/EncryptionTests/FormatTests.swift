@@ -71,7 +71,7 @@ struct FormatTests {
       try writer.checkpointAndTruncate()
       try writer.insert(90..<99)
     }
-    let aside = SetAside(directory: vault.path, mark: "1")
+    let aside = Quarantine(directory: vault.path, timestamp: "1")
     try aside.move("test.db")
     try vault.rotate()
     var rows: [[UInt8]] = []
@@ -135,7 +135,7 @@ struct FormatTests {
       try TestFiles.patch("\(vault.path)/keys", at: offset, [1, 2, 3, 4])
     }
     let error = #expect(throws: SQLiteError.self) { try vault.database.open(.writer) }
-    #expect(error?.isDamage == false && error?.message.contains("master key 01020304") == true)
+    #expect(error?.isCorruptOrMismatched == false && error?.message.contains("master key 01020304") == true)
     #expect(throws: IOError.self) { try StoredFile.replace("\(vault.path)/marker", with: canary) }
     #expect(!vault.showsCanary)
   }

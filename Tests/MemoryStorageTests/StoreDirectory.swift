@@ -88,7 +88,7 @@ final class StoreDirectory {
   var names: [String] { Files.namesIfReadable(in: path).sorted() }
 
   func setAside(_ file: MemoryFile) -> [String] {
-    names.filter { $0.hasPrefix(file.rawValue + SetAside.infix) && $0.hasSuffix("Z") }
+    names.filter { $0.hasPrefix(file.rawValue + Quarantine.infix) && $0.hasSuffix("Z") }
   }
 
   var byteCount: UInt64 { names.reduce(0) { $0 + Files.byteCount(of: "\(path)/\($1)") } }

@@ -1,30 +1,30 @@
 internal import Platform
 internal import Synchronization
 
-/// Moves a long write-ahead log into its database on a thread of its own while the writer goes on.
+/// Checkpoints a long write-ahead log on a background thread while the writer continues.
 ///
-/// Another connection never moves all of a log that is appended to without a pause, which would
-/// grow without bound. So the writer moves what is left, which is short, and its next commit starts
-/// the log anew. A reader that holds a moment holds all of this up.
+/// A second connection can never finish checkpointing a log under continuous writes, so the log
+/// would grow without bound. The writer therefore checkpoints the short remainder, and its next
+/// commit restarts the log. An open read transaction blocks all of this.
 ///
 /// ```
-/// idle ──long log──► wanted ──thread──► moved ──writer──► idle
-///                           ──held up──────────────────► idle
+/// idle ──long log──► requested ──thread──► copied ──writer──► idle
+///                              ──blocked────────────────────► idle
 /// ```
 ///
-/// The thread never begins with a log that is moved completely: before version 3.51.3 SQLite could
-/// damage the database when a commit started such a log anew at that moment.
+/// The thread never starts on a fully checkpointed log: before version 3.51.3, SQLite could corrupt
+/// the database if a commit restarted such a log at that moment.
 package final class Checkpointer: Sendable {
   private enum Phase: Sendable {
     case idle
-    /// The log is to be moved; it had so many pages after the writer's last commit.
-    case wanted(pages: Int)
-    case moved
+    /// A checkpoint is due; `pages` is the log's length after the writer's last commit.
+    case requested(pages: Int)
+    case copied
     case failed(SQLiteError)
     case stopping
   }
 
-  /// Rounds after which the writer has to move what is left, however much.
+  /// The number of rounds after which the writer must checkpoint the remainder, however long.
   private static let roundsMax = 4
 
   private let phase: Monitor<Phase>
@@ -35,24 +35,24 @@ package final class Checkpointer: Sendable {
   ///
   /// - Parameters:
   ///   - file: the database.
-  ///   - pagesMax: pages in the log from which on they are moved.
-  /// - Throws: what SQLite says when the database cannot be opened.
+  ///   - pagesMax: the log length that triggers a checkpoint.
+  /// - Throws: `SQLiteError` if the database cannot be opened.
   package init(_ file: SQLiteFile, pagesMax: Int) throws(SQLiteError) {
-    let mover = LogMover(try file.open(.checkpointer))
+    let worker = CheckpointWorker(try file.open(.checkpointer))
     let phase = Monitor(Phase.idle)
     self.phase = phase
     self.pagesMax = pagesMax
     thread = WorkerThread {
       WorkerThread.writeGently()
-      while Checkpointer.isWanted(phase) {
-        let outcome = mover.move(leaving: pagesMax / 8, rounds: Checkpointer.roundsMax) {
-          phase.read { if case .wanted(let pages) = $0 { pages } else { 0 } }
+      while Checkpointer.waitForRequest(phase) {
+        let outcome = worker.checkpoint(leaving: pagesMax / 8, rounds: Checkpointer.roundsMax) {
+          phase.read { if case .requested(let pages) = $0 { pages } else { 0 } }
         }
         phase.update { phase in
           switch outcome {
           case .failure(let error): phase = .failed(error)
-          case .success(let isMoved):
-            if case .wanted = phase { phase = isMoved ? .moved : .idle }
+          case .success(let isCopied):
+            if case .requested = phase { phase = isCopied ? .copied : .idle }
           }
         }
       }
@@ -61,20 +61,21 @@ package final class Checkpointer: Sendable {
 
   deinit { stop() }
 
-  /// Has the log moved when it is long, or finishes that. To be called between the writer's
+  /// Starts a checkpoint if the log is long, or finishes one. Call between the writer's
   /// transactions.
   ///
   /// - Returns: whether a checkpoint was finished.
-  /// - Throws: what SQLite says, also to the thread before; nobody knows then what the disk holds.
+  /// - Throws: `SQLiteError`, including an earlier one from the thread; the state on disk is then
+  ///   unknown.
   package func advance(_ writer: SQLiteConnection) throws(SQLiteError) -> Bool {
     switch phase.read({ $0 }) {
     case .idle:
-      if writer.walPages >= pagesMax { phase.update { $0 = .wanted(pages: writer.walPages) } }
+      if writer.walPages >= pagesMax { phase.update { $0 = .requested(pages: writer.walPages) } }
       return false
-    case .wanted:
-      phase.update { if case .wanted = $0 { $0 = .wanted(pages: writer.walPages) } }
+    case .requested:
+      phase.update { if case .requested = $0 { $0 = .requested(pages: writer.walPages) } }
       return false
-    case .moved:
+    case .copied:
       try writer.checkpointUnlessBlocked()
       phase.update { $0 = .idle }
       return true
@@ -83,7 +84,7 @@ package final class Checkpointer: Sendable {
     }
   }
 
-  /// Ends the thread, after what it is moving; the second call does nothing.
+  /// Stops the thread after its current checkpoint. Idempotent.
   package func stop() {
     phase.update { phase in
       if case .failed = phase { return }
@@ -92,49 +93,48 @@ package final class Checkpointer: Sendable {
     thread.join()
   }
 
-  /// Why the thread has ended by itself, if it has.
+  /// The error that ended the thread, if any.
   package var failure: SQLiteError? {
     phase.read { phase in
       if case .failed(let error) = phase { error } else { nil }
     }
   }
 
-  private static func isWanted(_ phase: Monitor<Phase>) -> Bool {
+  private static func waitForRequest(_ phase: Monitor<Phase>) -> Bool {
     phase.wait { phase in
       switch phase {
-      case .wanted: true
+      case .requested: true
       case .stopping, .failed: false
-      case .idle, .moved: nil
+      case .idle, .copied: nil
       }
     }
   }
 }
 
-/// The connection that moves the log.
-package final class LogMover: Sendable {
+/// The background thread's connection.
+package final class CheckpointWorker: Sendable {
   private let connection: Mutex<SQLiteConnection>
 
-  /// Takes a connection of its own.
   package init(_ connection: sending SQLiteConnection) {
     self.connection = Mutex(connection)
   }
 
-  /// Moves the log until no more than some pages are left, and syncs the database, so that the
-  /// writer has little to sync; false when a reader holds it up.
+  /// Checkpoints until at most `remainingMax` pages are left, then syncs the database so that the
+  /// writer has little to sync; returns false if a reader blocks it.
   ///
-  /// `written` says how many pages the writer's log has by now: what SQLite says of a round is how
-  /// many there were when it began.
-  package func move(
-    leaving few: Int, rounds: Int, written: () -> Int
+  /// `written` returns the current length of the log in pages; SQLite reports only the length at
+  /// the start of a round.
+  package func checkpoint(
+    leaving remainingMax: Int, rounds: Int, written: () -> Int
   ) -> Result<Bool, SQLiteError> {
     connection.withLock { connection in
       do throws(SQLiteError) {
-        var moved = 0
+        var copied = 0
         for _ in 0..<rounds {
           guard let round = try connection.checkpointUnlessBlocked() else { return .success(false) }
-          if written() - round.movedPages <= few { break }
-          if round.movedPages == moved { return .success(false) }
-          moved = round.movedPages
+          if written() - round.checkpointedPages <= remainingMax { break }
+          if round.checkpointedPages == copied { return .success(false) }
+          copied = round.checkpointedPages
         }
         try connection.syncDatabase()
         return .success(true)
@@ -146,10 +146,11 @@ package final class LogMover: Sendable {
 }
 
 extension SQLiteConnection {
-  /// Moves the log as far as readers allow, or with `truncating` all of it, and empties it.
+  /// Checkpoints as far as readers allow; with `truncating`, checkpoints the entire log and empties
+  /// it.
   ///
-  /// - Returns: `nil` when another connection is in the way or the database has no room to grow.
-  ///   The log then stays: longer, but no less sound.
+  /// - Returns: `nil` if another connection blocks it or the disk is full. The log then keeps
+  ///   growing, but remains valid.
   /// - Throws: `SQLiteError` for any other failure.
   @discardableResult package func checkpointUnlessBlocked(
     truncating: Bool = false
@@ -157,7 +158,7 @@ extension SQLiteConnection {
     do throws(SQLiteError) {
       guard truncating else { return try checkpointPassively() }
       try checkpointAndTruncate()
-      return Checkpoint(logPages: 0, movedPages: 0)
+      return Checkpoint(logPages: 0, checkpointedPages: 0)
     } catch {
       guard error.isBusy || error.isDiskFull else { throw error }
       return nil

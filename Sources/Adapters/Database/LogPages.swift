@@ -6,19 +6,19 @@ final class LogPages {
 
   private let file: PageSource
   private let pageBytes: Int
-  /// Where the newest committed version of each page begins.
+  /// The offset of each page's newest committed version.
   private var offsets: [Int: Int] = [:]
   /// The size of the database after the last commit; `nil` when the log has none.
   private(set) var pageCount: Int?
 
-  /// The offsets of all versions of all pages, also damaged and uncommitted ones.
+  /// The offsets of all versions of all pages, including corrupt and uncommitted ones.
   private(set) var versions: [Int] = []
   /// Whether a frame is torn or corrupt. SQLite ignores it and all that follow.
   private(set) var hasInvalidFrame = false
-  /// The offset of the first invalid frame, if a later transaction has committed behind it.
+  /// The offset of the first invalid frame, if a later transaction has committed after it.
   private(set) var lostCommitsOffset: Int?
 
-  /// Reads a log, also beyond invalid frames; `nil` when it cannot be opened.
+  /// Reads a log, continuing past invalid frames; `nil` when it cannot be opened.
   init?(_ path: String, pageBytes: Int = 4_096) {
     // Most databases have no log.
     guard let file = try? PageSource(path) else { return nil }
@@ -32,7 +32,7 @@ final class LogPages {
     hasInvalidFrame = header == nil && count > 0
     var (salt, sum) = (header?[16..<24], header.map { LogPages.pair($0, 24) })
     var (uncommitted, isCurrent) = ([Int: Int](), true)
-    var (validEnd, commitsBehind) = (LogPages.headerBytes, 0)
+    var (validEnd, laterCommits) = (LogPages.headerBytes, 0)
     let starts = [0] + stride(from: LogPages.frameHeaderBytes, to: frameBytes, by: 8)
     for offset in (0..<count).map({ LogPages.headerBytes + $0 * frameBytes }) {
       let frame = file.read(at: offset, count: frameBytes)
@@ -51,10 +51,10 @@ final class LogPages {
       if !hasInvalidFrame {
         validEnd = offset + frameBytes
       } else if isValid, LogPages.word(frame, 4) > 0 {
-        commitsBehind += 1
+        laterCommits += 1
       }
-      // A torn header precedes a whole earlier log.
-      if commitsBehind > 1, header != nil { lostCommitsOffset = validEnd }
+      // After a torn header, the frames are an intact earlier log.
+      if laterCommits > 1, header != nil { lostCommitsOffset = validEnd }
       versions.append(offset + LogPages.frameHeaderBytes)
       uncommitted[Int(LogPages.word(frame, 0))] = versions.last
       guard LogPages.word(frame, 4) > 0, isValid || sum == nil else { continue }

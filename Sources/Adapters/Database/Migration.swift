@@ -1,6 +1,6 @@
 internal import CSQLite
 
-/// One step that brings a database file from one version of its tables to the next.
+/// One schema migration step.
 package struct Migration: Sendable {
   /// The version after the step, counting from 1 without gaps.
   package let version: Int64

@@ -1,20 +1,19 @@
 package import Platform
 package import Records
 
-/// A reader of the records of a database that looks at every page, whatever the trees say.
+/// Salvages records by scanning every page of a database, ignoring its B-tree structure.
 ///
-/// For a file of which a page is destroyed that leads to others: the root of the tree, or the first
-/// page. Only the form of a record is checked here (sqlite.org/fileformat2.html); whether it is
-/// authentic is the business of the caller.
+/// It is for files that have lost a root page or the first page. It checks only the record format
+/// (sqlite.org/fileformat2.html); the caller must verify authenticity.
 package final class PageScan {
   private static let pageBytes = 4_096
   private static let (tableLeaf, indexLeaf, indexInterior): (UInt8, UInt8, UInt8) = (13, 10, 2)
-  /// The most bytes of an index entry that has no overflow pages.
+  /// The maximum size of an index entry without overflow pages.
   private var indexLocalMax: Int { (file.usableBytes - 12) * 64 / 255 - 23 }
-  /// The most bytes of a row that stand on its page, and what stands there of a longer one.
+  /// The maximum and minimum payload stored on a row's own page before it overflows.
   private var localMax: Int { file.usableBytes - 35 }
   private var localMin: Int { (file.usableBytes - 12) * 32 / 255 - 23 }
-  /// Rows of more bytes are none of ours.
+  /// No row of our schemas is larger.
   private static let rowBytesMax = 1 << 20
   private static let columnCount = 10
 
@@ -36,8 +35,7 @@ package final class PageScan {
     let byteCount: Int
   }
 
-  /// Opens a file. With `readsLog` the committed pages of its write-ahead
-  /// log take the place of the file's.
+  /// Opens a file. With `readsLog` the committed pages of its write-ahead log override the file's.
   package init(_ path: String, readsLog: Bool = false) throws(IOError) {
     log = readsLog ? LogPages(path + "-wal", pageBytes: PageScan.pageBytes) : nil
     file = try PageSource(path)
@@ -45,9 +43,8 @@ package final class PageScan {
     pageCount = log?.pageCount ?? Int(clamping: bytes / UInt64(PageScan.pageBytes))
   }
 
-  /// Calls `body` with every record of tables, in order of row identifier; or with every short
-  /// record of indexes, which is also where tables without row identifiers keep theirs.
-  ///
+  /// Calls `body` with every table record in rowid order; or, with `inIndexes`, with every index
+  /// record without overflow, which includes the rows of `WITHOUT ROWID` tables.
   package func forEachRecord(
     inIndexes: Bool = false, of pages: [Pages] = [.current],
     _ body: ([ColumnValue]) throws(SQLiteError) -> Void
@@ -94,7 +91,7 @@ package final class PageScan {
     }
   }
 
-  /// A row's bytes, those on other pages included.
+  /// Returns a row's payload, including overflow pages.
   private func payload(of cell: Cell) -> [UInt8]? {
     guard let page = read(cell.page) else { return nil }
     let local = localBytes(of: cell.byteCount)
@@ -104,19 +101,19 @@ package final class PageScan {
     guard local < cell.byteCount else { return bytes }
     guard end + 4 <= PageScan.pageBytes else { return nil }
     var next = PageScan.number(page, end)
-    // Each page brings bytes, so a chain that bites its tail ends with the row's length.
+    // Each page adds bytes, so even a cyclic chain ends at the row's length.
     while bytes.count < cell.byteCount {
-      guard let more = read(next) else { return nil }
-      bytes += more[4..<file.usableBytes].prefix(cell.byteCount - bytes.count)
-      next = PageScan.number(more, 0)
+      guard let overflow = read(next) else { return nil }
+      bytes += overflow[4..<file.usableBytes].prefix(cell.byteCount - bytes.count)
+      next = PageScan.number(overflow, 0)
     }
     return bytes
   }
 
   private func localBytes(of count: Int) -> Int {
     guard count > localMax else { return count }
-    let wanted = localMin + (count - localMin) % (file.usableBytes - 4)
-    return wanted <= localMax ? wanted : localMin
+    let candidate = localMin + (count - localMin) % (file.usableBytes - 4)
+    return candidate <= localMax ? candidate : localMin
   }
 
   /// The values of a record; `nil` when it is malformed or has more columns than any of ours.
@@ -150,7 +147,7 @@ package final class PageScan {
     }
   }
 
-  /// The bytes of a value of a serial type; `nil` for types that rows do not have.
+  /// The size of a value of a serial type; `nil` for types that our rows do not use.
   private static func byteCount(of type: UInt64) -> Int? {
     switch type {
     case 0, 8, 9: 0
@@ -166,7 +163,7 @@ package final class PageScan {
     page[offset..<(offset + 4)].reduce(0) { $0 << 8 | Int($1) }
   }
 
-  /// A number of one to nine bytes; `nil` at the end of the bytes.
+  /// Decodes a varint of one to nine bytes; `nil` if it is truncated.
   private static func varint(_ bytes: [UInt8], _ offset: inout Int) -> UInt64? {
     var value: UInt64 = 0
     for index in 0..<9 {

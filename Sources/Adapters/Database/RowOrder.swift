@@ -2,48 +2,47 @@ package import Records
 
 /// The order in which rows are stored.
 ///
-/// Keys are mostly random, so rows as they come would each look for their place in another page of
-/// an index. In the order of the keys neighbours find it where the one before left it.
+/// Keys are mostly random, so inserting in arrival order touches a different index page for each
+/// row. In key order, consecutive inserts hit the same page.
 package enum RowOrder {
   /// The number of key columns of each table, by its number.
   package static func keyColumnCounts(of tables: [TableSchema]) -> [UInt16: Int] {
     Dictionary(uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
   }
 
-  /// The rows by table and the first bytes of their keys. Rows of one key keep their order, so that
-  /// the last one stays; of those that become neighbours only the last is left, in the tables of
-  /// `keyColumnCounts`.
+  /// Sorts rows by table and key prefix. The sort is stable, so the last write of a key wins. In
+  /// the tables of `keyColumnCounts`, adjacent rows with the same key are reduced to the last.
   package static func sorted(_ rows: [Row], keyColumnCounts: [UInt16: Int]) -> [Row] {
-    var places = rows.indices.map { place in
-      (table: rows[place].table, start: start(of: rows[place]), place: place)
+    var entries = rows.indices.map { position in
+      (table: rows[position].table, start: keyPrefix(of: rows[position]), place: position)
     }
-    places.sort { left, right in
+    entries.sort { left, right in
       if left.table != right.table { return left.table < right.table }
       return left.start != right.start ? left.start < right.start : left.place < right.place
     }
     var result: [Row] = []
     result.reserveCapacity(rows.count)
-    for (index, item) in places.enumerated() {
-      if index + 1 < places.count, places[index + 1].start == item.start,
+    for (index, item) in entries.enumerated() {
+      if index + 1 < entries.count, entries[index + 1].start == item.start,
         let count = keyColumnCounts[item.table]
       {
         let key = rows[item.place].encoded[..<rows[item.place].field(count - 1).end]
-        if rows[places[index + 1].place].encoded.starts(with: key) { continue }
+        if rows[entries[index + 1].place].encoded.starts(with: key) { continue }
       }
       result.append(rows[item.place])
     }
     return result
   }
 
-  /// A number that orders like the first column of a key, as far as eight bytes tell.
-  private static func start(of row: Row) -> UInt64 {
+  /// Returns an order-preserving 8-byte prefix of a key's first column.
+  private static func keyPrefix(of row: Row) -> UInt64 {
     let field = row.field(0)
     return field.type == .integer
       ? UInt64(bitPattern: row.integer(in: field)) ^ (1 << 63)
-      : start(of: row.encoded[field.content])
+      : keyPrefix(of: row.encoded[field.content])
   }
 
-  private static func start(of bytes: some Collection<UInt8>) -> UInt64 {
+  private static func keyPrefix(of bytes: some Collection<UInt8>) -> UInt64 {
     var number: UInt64 = 0
     for byte in bytes.prefix(8) { number = number << 8 | UInt64(byte) }
     return number << UInt64(8 * max(0, 8 - bytes.count))

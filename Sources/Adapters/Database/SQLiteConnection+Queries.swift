@@ -1,7 +1,6 @@
 package import Records
 
-/// Single statements. The text is the key under which one stays compiled, so values belong in the
-/// parameters.
+/// Single statements. The SQL text is the key of the statement cache, so pass values as parameters.
 extension SQLiteConnection {
   /// Runs a statement, ignoring rows.
   package func run(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) {
@@ -66,13 +65,13 @@ extension SQLiteConnection {
   /// Begins a read transaction: all queries until `endRead` see the same commit as the first.
   package func beginRead() throws(SQLiteError) { try run("BEGIN") }
 
-  /// Ends a read transaction, which holds up checkpoints while it lasts.
+  /// Ends a read transaction, which blocks checkpoints while it is open.
   package func endRead() {
     // Nothing was written, so ending the transaction cannot lose anything.
     try? run("COMMIT")
   }
 
-  /// The findings of `PRAGMA quick_check`, at most 20; empty when the file is sound.
+  /// The findings of `PRAGMA quick_check`, at most 20; empty when the file is intact.
   package func quickCheck() throws(SQLiteError) -> [String] { try findings(of: "quick_check") }
 
   /// The findings of `PRAGMA integrity_check`, which also compares every index with its table.

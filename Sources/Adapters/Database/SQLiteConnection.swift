@@ -6,13 +6,13 @@ internal import Records
 /// One connection to one database file; used by one thread at a time.
 ///
 /// Opened without SQLite's own mutexes: a connection lives inside a `Mutex`, or belongs to the
-/// thread that made it. `SQLiteFile.open` makes it.
+/// thread that opened it with `SQLiteFile.open`.
 package final class SQLiteConnection {
-  /// The most statements kept compiled.
+  /// The capacity of the prepared statement cache.
   package static let statementsMax = 64
 
-  /// Sets SQLite up once for this process. It refuses when somebody else has begun to use it, which
-  /// costs time and nothing else.
+  /// One-time process-wide configuration. It fails if SQLite is already initialized, which costs
+  /// only performance.
   private static let setup: Void = {
     _ = csqlite_disable_memory_statistics()
 
@@ -26,12 +26,11 @@ package final class SQLiteConnection {
   /// The tables that `has(table:)` has found.
   private var knownTables: Set<String> = []
 
-  /// The path of the file.
   package let path: String
   /// Whether the file had no schema before this connection migrated it.
   package internal(set) var isNew = false
 
-  /// Opens a file and sets what every connection has in common.
+  /// Opens a file and applies the settings common to all connections.
   init(opening path: String, isReadOnly: Bool, isEncrypted: Bool, cacheBytes: Int)
     throws(SQLiteError)
   {
@@ -70,7 +69,7 @@ package final class SQLiteConnection {
 
   }
 
-  /// Leaves room for a trailer in the pages of a new file.
+  /// Reserves space for a trailer in each page of a new file.
   func prepareForEncryption() throws(SQLiteError) {
     var count = Int32(UnitLayout.trailerBytes)
     try check(
@@ -106,23 +105,24 @@ package final class SQLiteConnection {
     try execute("PRAGMA synchronous=\(durability.rawValue)")
   }
 
-  /// Pages in the write-ahead log after this connection's last commit; none once it has moved all.
+  /// Pages in the write-ahead log after this connection's last commit; 0 after it has checkpointed
+  /// all.
   package var walPages: Int { Int(walPageCount.pointee) }
 
   /// Rows that the last statement inserted, updated or deleted.
   package var changeCount: Int { Int(unsafe sqlite3_changes(handle)) }
 
-  /// Runs statements that return nothing of interest.
+  /// Runs statements, discarding their results.
   package func execute(_ sql: String) throws(SQLiteError) {
     try check(unsafe sqlite3_exec(handle, sql, nil, nil, nil), in: sql)
   }
 
-  /// A compiled statement that is not kept.
+  /// Prepares an uncached statement.
   package func prepare(_ sql: String) throws(SQLiteError) -> SQLiteStatement {
     try SQLiteStatement(sql, in: handle)
   }
 
-  /// A compiled statement, kept under its text; beyond the limit the least recently used one goes.
+  /// Returns a prepared statement from an LRU cache keyed by its SQL text.
   package func cached(_ sql: String) throws(SQLiteError) -> SQLiteStatement {
     uses += 1
     let length = sql.utf8.count
@@ -140,7 +140,7 @@ package final class SQLiteConnection {
     return statement
   }
 
-  /// Whether the file has a table that nothing drops.
+  /// Returns whether a table exists. A hit is cached, so the table must never be dropped.
   package func has(table name: String) throws(SQLiteError) -> Bool {
     if knownTables.contains(name) { return true }
     let isPresent = try integer("SELECT 1 FROM sqlite_master WHERE name = ?", [.text(name)]) != nil
@@ -169,46 +169,46 @@ package final class SQLiteConnection {
   /// Undoes the open transaction, if a failure has not done so already.
   package func rollBack() { _ = unsafe sqlite3_exec(handle, "ROLLBACK", nil, nil, nil) }
 
-  /// Ends a transaction that has written.
+  /// Commits a write transaction.
   package func commit() throws(SQLiteError) {
     try cached("COMMIT").run()
   }
 
-  /// What a checkpoint did.
+  /// The result of a checkpoint.
   package struct Checkpoint {
     /// Pages in the log, or 0 after a truncation.
     package let logPages: Int
-    /// Pages of the log that are in the database now.
-    package let movedPages: Int
+    /// Pages of the log that have been copied to the database.
+    package let checkpointedPages: Int
   }
 
-  /// Moves the write-ahead log into the database as far as readers allow.
+  /// Checkpoints the write-ahead log as far as readers allow.
   package func checkpointPassively() throws(SQLiteError) -> Checkpoint {
     try checkpoint(SQLITE_CHECKPOINT_PASSIVE)
   }
 
-  /// Moves the whole write-ahead log into the database, syncs it and empties the log.
+  /// Checkpoints the entire write-ahead log, syncs the database and truncates the log.
   package func checkpointAndTruncate() throws(SQLiteError) {
     _ = try checkpoint(SQLITE_CHECKPOINT_TRUNCATE)
   }
 
   private func checkpoint(_ kind: Int32) throws(SQLiteError) -> Checkpoint {
     var logPages: Int32 = 0
-    var movedPages: Int32 = 0
+    var checkpointedPages: Int32 = 0
     try check(
-      unsafe sqlite3_wal_checkpoint_v2(handle, nil, kind, &logPages, &movedPages),
+      unsafe sqlite3_wal_checkpoint_v2(handle, nil, kind, &logPages, &checkpointedPages),
       in: "checkpoint of \(path)")
-    if logPages == movedPages { walPageCount.pointee = 0 }
-    return Checkpoint(logPages: Int(logPages), movedPages: Int(movedPages))
+    if logPages == checkpointedPages { walPageCount.pointee = 0 }
+    return Checkpoint(logPages: Int(logPages), checkpointedPages: Int(checkpointedPages))
   }
 
-  /// Makes what was moved into the database durable. SQLite does so itself at the end of a
-  /// checkpoint, but not when a commit came in between.
+  /// Makes checkpointed pages durable. SQLite does so at the end of a checkpoint, unless a commit
+  /// happened during it.
   func syncDatabase() throws(SQLiteError) {
     try check(unsafe csqlite_sync_database(handle), in: "sync of \(path)")
   }
 
-  /// Makes every commit durable that was made without a sync.
+  /// Makes all unsynced commits durable.
   package func syncLog() throws(SQLiteError) {
     try check(unsafe csqlite_sync_log(handle), in: "sync of the log of \(path)")
   }

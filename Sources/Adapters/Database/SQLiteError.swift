@@ -3,23 +3,21 @@ package import Platform
 
 /// A failure that SQLite reported, or corruption that a store found in what it read.
 package struct SQLiteError: Error, Hashable, Sendable {
-  /// The schema version of a file, and the last one that this program supports.
+  /// A file's schema version, and the latest one that this binary supports.
   package struct Versions: Hashable, Sendable {
-    /// The file's.
     package let found: Int64
-    /// The program's.
     package let known: Int64
   }
 
   /// SQLite's extended result code (sqlite.org/rescode.html).
   package let code: Int32
-  /// SQLite's own words.
+  /// SQLite's error message.
   package let message: String
-  /// What was being done: a file's path or a statement.
+  /// The file path or statement that failed.
   package let context: String
   /// The database; empty when it was not opened.
   package let path: String
-  /// The schema versions, when the failure is that a newer program wrote the file.
+  /// The schema versions, when the failure is that a newer release wrote the file.
   package internal(set) var newerVersion: Versions?
 
   package init(code: Int32, message: String, context: String, path: String = "") {
@@ -29,7 +27,7 @@ package struct SQLiteError: Error, Hashable, Sendable {
     self.path = path
   }
 
-  /// Describes a failure with a file beside a database.
+  /// Wraps an I/O error on a file related to a database.
   package init(_ failure: IOError) {
     self.init(
       code: failure.isDiskFull ? SQLITE_FULL : SQLITE_IOERR, message: "\(failure)",
@@ -44,18 +42,18 @@ package struct SQLiteError: Error, Hashable, Sendable {
     primaryCode == SQLITE_CORRUPT || primaryCode == SQLITE_NOTADB || isReadFailure
   }
 
-  /// Whether the disk refuses to give back what was written.
+  /// Whether stored data is unreadable or fails authentication.
   private var isReadFailure: Bool {
     code == .readFailed || code == .notAuthentic || code == SQLITE_IOERR | 33 << 8
   }
 
-  /// Whether the file is not what this program wrote: damaged pages, or tables missing or changed.
-  package var isDamage: Bool {
+  /// Whether the file has corrupt pages, or missing or altered tables.
+  package var isCorruptOrMismatched: Bool {
     isCorruption || primaryCode == SQLITE_ERROR || primaryCode == SQLITE_FORMAT
       || primaryCode == SQLITE_MISMATCH
   }
 
-  /// Whether another connection was in the way.
+  /// Whether another connection held a conflicting lock.
   package var isBusy: Bool { primaryCode == SQLITE_BUSY }
 
   /// Whether the disk or a quota is full. SQLite has another code for the index of a write-ahead

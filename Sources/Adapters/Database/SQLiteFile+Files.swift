@@ -8,12 +8,12 @@ extension SQLiteFile {
   /// Whether the database exists.
   package var exists: Bool { Files.exists(path) }
 
-  /// Whether it is empty, or missing although no repair has set it aside.
+  /// Whether it is empty, or missing although no repair has quarantined it.
   package var isLost: Bool {
     exists
       ? Files.byteCount(of: path) == 0
       : Files.exists(path + "-wal")
-        || SetAside.paths(of: Files.name(of: path), in: Files.parent(of: path)).isEmpty
+        || Quarantine.paths(of: Files.name(of: path), in: Files.parent(of: path)).isEmpty
   }
 
   /// The size of the database and its write-ahead log.
@@ -21,11 +21,12 @@ extension SQLiteFile {
     Files.byteCount(of: path) + Files.byteCount(of: path + "-wal")
   }
 
-  /// Whether the write-ahead log has a torn or corrupt frame, behind which SQLite sees no commits.
+  /// Whether the write-ahead log has a torn or corrupt frame, after which SQLite sees no commits.
   package var hasInvalidFrame: Bool { LogPages(path + "-wal")?.hasInvalidFrame ?? false }
 
-  /// Whether transactions have committed behind such a frame. If each commit is synced, no torn
-  /// write explains that. A writer can overtake one read, but not two at the same frame.
+  /// Whether transactions have committed after such a frame. If each commit is synced, a torn write
+  /// cannot explain that. The log is read twice: a concurrent writer can race one read, but not two
+  /// at the same frame.
   package var hasLostCommits: Bool {
     LogPages(path + "-wal")?.lostCommitsOffset.map {
       $0 == LogPages(path + "-wal")?.lostCommitsOffset

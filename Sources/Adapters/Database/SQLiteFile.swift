@@ -1,12 +1,12 @@
 internal import Encryption
 internal import Platform
 
-/// The description of a SQLite database, and the only way to a connection to it.
+/// The description of a SQLite database, and the only way to connect to it.
 ///
 /// This module is the storage base under every database of a node. It alone opens SQLite, so that
 /// whatever applies to all files is set in `open`, and it has the one implementation each of
 /// migration (`Migration`), checkpointing (`Checkpointer`), scrubbing (`Scrubber`, `TableScan`),
-/// quarantine (`SetAside`) and salvage (`PageScan`). The stores add schemas, queries and recovery
+/// quarantine (`Quarantine`) and salvage (`PageScan`). The stores add schemas, queries and recovery
 /// rules. All I/O goes through `PlatformVFS`.
 package struct SQLiteFile: Sendable {
   /// The point at which a commit reaches the disk. The raw value is that of `PRAGMA synchronous`.
@@ -23,20 +23,20 @@ package struct SQLiteFile: Sendable {
   package enum Role: Sendable {
     /// Reads and writes. The file is created when absent, and migrated.
     case writer
-    /// Reads, also beside a writer. The file is never changed, and may have an older schema.
+    /// Reads, even concurrently with a writer. The file is never changed, and may have an older
+    /// schema.
     case reader
-    /// Checkpoints beside the writer, which has migrated the file.
+    /// Checkpoints concurrently with the writer, which has migrated the file.
     case checkpointer
     /// Fills a new file in one transaction, without a write-ahead log or syncs. A crash corrupts
     /// it, so the caller renames it into place only after `endBulk`.
     case bulk
-    /// Has an empty database with the file's schema in memory, and ignores the path.
+    /// Opens an empty database with the file's schema in memory, and ignores the path.
     case memory
   }
 
-  /// The path of the database.
   package let path: String
-  /// The schema, as the steps that lead to it.
+  /// The migrations that define the schema.
   package let migrations: [Migration]
   /// The durability of a writer's commits.
   package var durability: Durability
@@ -55,7 +55,8 @@ package struct SQLiteFile: Sendable {
 
   /// Opens a connection with a page cache of its own.
   ///
-  /// - Throws: `SQLiteError`, with `newerVersion` when a file to migrate is of a later program.
+  /// - Throws: `SQLiteError`, with `newerVersion` when a file to migrate was written by a newer
+  ///   release.
   package func open(
     _ role: Role, cacheBytes: Int = 2_097_152
   ) throws(SQLiteError) -> SQLiteConnection {
@@ -84,7 +85,7 @@ package struct SQLiteFile: Sendable {
     return connection
   }
 
-  /// Makes the log that an earlier process has left durable, also if its last sync failed.
+  /// Makes the log left by an earlier process durable, even if its last sync failed.
   private func rewriteLog(_ connection: SQLiteConnection) throws(SQLiteError) {
     guard Files.byteCount(of: path + "-wal") > 0 else { return }
     try connection.beginWrite()
@@ -104,13 +105,13 @@ package struct SQLiteFile: Sendable {
 
 extension SQLiteConnection {
   /// Commits what a `bulk` connection wrote, syncs it and leaves the file as other connections
-  /// expect it. `mark` makes a last change, which is what causes SQLite to sync the whole file. The
-  /// caller syncs the directory.
-  package func endBulk(_ mark: () throws(SQLiteError) -> Void) throws(SQLiteError) {
+  /// expect it. `finalWrite` makes a last change, which is what causes SQLite to sync the whole
+  /// file. The caller syncs the directory.
+  package func endBulk(_ finalWrite: () throws(SQLiteError) -> Void) throws(SQLiteError) {
     try execute("COMMIT")
     try enableWriteAheadLog()
     try setDurability(.commit)
-    try mark()
+    try finalWrite()
     try checkpointAndTruncate()
   }
 }

@@ -6,15 +6,15 @@ package final class SQLiteStatement {
   private let handle: OpaquePointer
   let sql: String
 
-  /// Compiles the first statement of `sql`; refuses text after it and text without any.
+  /// Compiles `sql`, which must be exactly one statement.
   init(_ sql: String, in database: OpaquePointer) throws(SQLiteError) {
     var compiled: OpaquePointer?
-    var isWhole = false
+    var isFullyParsed = false
     let status = sql.withCString { text in
       var tail: UnsafePointer<CChar>?
       let status = unsafe sqlite3_prepare_v3(
         database, text, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &compiled, &tail)
-      isWhole = tail.map { unsafe $0.pointee == 0 } ?? false
+      isFullyParsed = tail.map { unsafe $0.pointee == 0 } ?? false
       return status
     }
     guard status == SQLITE_OK else { throw SQLiteConnection.error(status, of: database, in: sql) }
@@ -23,7 +23,7 @@ package final class SQLiteStatement {
     }
     self.handle = handle
     self.sql = sql
-    guard isWhole else {
+    guard isFullyParsed else {
       throw SQLiteError(code: SQLITE_MISUSE, message: "more than one statement", context: sql)
     }
   }
@@ -52,19 +52,19 @@ package final class SQLiteStatement {
     let (encoded, count) = (row.encoded, unsafe sqlite3_bind_parameter_count(handle))
     return try encoded.span.bytes.withUnsafeBytes { (bytes) throws(SQLiteError) -> Result in
       var offset = 2
-      for place in 1...count {
+      for parameter in 1...count {
         let field = Row.Field(at: offset, in: encoded)
         let (start, size) = (
           bytes.baseAddress?.advanced(by: field.content.lowerBound), UInt64(field.content.count)
         )
         let status =
           switch field.type {
-          case nil: unsafe sqlite3_bind_null(handle, place)
-          case .integer?: unsafe sqlite3_bind_int64(handle, place, row.integer(in: field))
+          case nil: unsafe sqlite3_bind_null(handle, parameter)
+          case .integer?: unsafe sqlite3_bind_int64(handle, parameter, row.integer(in: field))
           case .text?:
             unsafe csqlite_bind_text_borrowed(
-              handle, place, start?.assumingMemoryBound(to: CChar.self), size)
-          case .bytes?: unsafe csqlite_bind_blob_borrowed(handle, place, start, size)
+              handle, parameter, start?.assumingMemoryBound(to: CChar.self), size)
+          case .bytes?: unsafe csqlite_bind_blob_borrowed(handle, parameter, start, size)
           }
         try check(status)
         offset = field.end
@@ -89,8 +89,8 @@ package final class SQLiteStatement {
     }
   }
 
-  /// Binds `values`, runs `body` and resets. SQLite reads the values' own bytes: each level of the
-  /// recursion keeps one value in place until the body is done.
+  /// Binds `values`, runs `body` and resets. The values are not copied: each level of the recursion
+  /// pins one until the body is done.
   package func withBound<Result>(
     _ values: [ColumnValue], _ body: () throws(SQLiteError) -> Result
   ) throws(SQLiteError) -> Result {
@@ -108,26 +108,26 @@ package final class SQLiteStatement {
     _ values: [ColumnValue], from index: Int, _ body: () throws(SQLiteError) -> Result
   ) throws(SQLiteError) -> Result {
     guard index < values.count else { return try body() }
-    let place = Int32(index + 1)
+    let parameter = Int32(index + 1)
     switch values[index] {
     case .null:
-      try check(unsafe sqlite3_bind_null(handle, place))
+      try check(unsafe sqlite3_bind_null(handle, parameter))
       return try bind(values, from: index + 1, body)
     case .integer(let number):
-      try check(unsafe sqlite3_bind_int64(handle, place, number))
+      try check(unsafe sqlite3_bind_int64(handle, parameter, number))
       return try bind(values, from: index + 1, body)
     case .text(let text):
       return try text.utf8.span.bytes.withUnsafeBytes { (bytes) throws(SQLiteError) -> Result in
         let characters = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
         try check(
-          unsafe csqlite_bind_text_borrowed(handle, place, characters, UInt64(bytes.count)))
+          unsafe csqlite_bind_text_borrowed(handle, parameter, characters, UInt64(bytes.count)))
         return try bind(values, from: index + 1, body)
       }
     case .bytes(let array):
       return try array.span.bytes.withUnsafeBytes { (bytes) throws(SQLiteError) -> Result in
         try check(
           unsafe csqlite_bind_blob_borrowed(
-            handle, place, bytes.baseAddress, UInt64(bytes.count)))
+            handle, parameter, bytes.baseAddress, UInt64(bytes.count)))
         return try bind(values, from: index + 1, body)
       }
     }
@@ -157,12 +157,12 @@ package final class SQLiteStatement {
     withBytes(column) { Array($0) }
   }
 
-  /// Text, bytes that are not UTF-8 replaced.
+  /// A string, with invalid UTF-8 replaced.
   package func text(_ column: Int) -> String {
     withBytes(column) { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// A blob's bytes where SQLite keeps them, valid only inside `body`.
+  /// Borrows a blob's bytes from SQLite; they are valid only inside `body`.
   func withBytes<Result>(_ column: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
     // The order matters: asking for the count first could convert the value afterwards.
     let start = unsafe sqlite3_column_blob(handle, Int32(column))
@@ -181,7 +181,7 @@ package final class SQLiteStatement {
     }
   }
 
-  /// The current row as one of a table; `nil` if it does not fit the columns.
+  /// Returns the current row as a row of `table`; `nil` if it does not match the columns.
   package func row(of table: TableSchema) -> Row? {
     guard columnCount == table.columns.count else { return nil }
     var builder = RowBuilder(table: table.number, capacity: 480)

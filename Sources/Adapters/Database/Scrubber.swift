@@ -1,10 +1,10 @@
 internal import Platform
 
-/// The schedule and pacing of a background scrub, which reads a store again and again so that
+/// The schedule and pacing of a background scrub, which rereads a store periodically so that
 /// corruption is found while replicas still have the data. The store supplies the round.
 ///
-/// A round that somebody requested does not pause, and a request ends the pauses of the round in
-/// progress. Each round should open its own connections: a page cache hides what the disk has lost.
+/// A requested round does not pause, and a request ends the pauses of the round in progress. Each
+/// round should open its own connections: a page cache hides what the disk has lost.
 package final class Scrubber<Outcome: Sendable>: Sendable {
   /// The recipient of a requested round's outcome, called on the scrubber's thread.
   package typealias Completion = @Sendable (Outcome) -> Void
@@ -16,7 +16,7 @@ package final class Scrubber<Outcome: Sendable>: Sendable {
 
   /// One round in progress.
   package struct Round {
-    /// Whether somebody waits for it.
+    /// Whether a caller is waiting for this round.
     package let isRequested: Bool
     /// Its start on the monotonic clock, in nanoseconds.
     package let start = SystemClock.nanoseconds
@@ -41,7 +41,7 @@ package final class Scrubber<Outcome: Sendable>: Sendable {
   private let firstNanoseconds: UInt64
   private let intervalNanoseconds: UInt64
 
-  /// Schedules the first round after one delay, and each later one after another.
+  /// Sets the delay before the first round, and the interval between later ones.
   package init(firstNanoseconds: UInt64, intervalNanoseconds: UInt64) {
     self.firstNanoseconds = firstNanoseconds
     self.intervalNanoseconds = intervalNanoseconds

@@ -22,27 +22,27 @@ package struct TableScan: Sendable {
     from connection: SQLiteConnection, rowsMax: Int, bytesMax: Int = .max
   ) throws(SQLiteError) -> (rows: [[ColumnValue]], byteCount: Int) {
     let names = key.joined(separator: ", ")
-    let marks = position.map { _ in "?" }.joined(separator: ", ")
+    let placeholders = position.map { _ in "?" }.joined(separator: ", ")
     let statement = try connection.cached(
       "SELECT \(columns) FROM \(table)"
-        + (position.isEmpty ? "" : " WHERE (\(names)) > (\(marks))") + " ORDER BY \(names)")
-    var (rows, byteCount, reached) = ([[ColumnValue]](), 0, position)
+        + (position.isEmpty ? "" : " WHERE (\(names)) > (\(placeholders))") + " ORDER BY \(names)")
+    var (rows, byteCount, lastKey) = ([[ColumnValue]](), 0, position)
     isFinished = try statement.withBound(position) { () throws(SQLiteError) in
       while rows.count < rowsMax, byteCount < bytesMax {
         guard try statement.step() else { return true }
         let row = statement.row
         let next = Array(row.prefix(key.count))
-        // Otherwise the cursor could go round in circles.
-        guard reached.lexicographicallyPrecedes(next, by: TableScan.precedes) else {
+        // Otherwise the cursor could loop forever.
+        guard lastKey.lexicographicallyPrecedes(next, by: TableScan.precedes) else {
           throw connection.corruption("rows of \(table) are out of order")
         }
-        reached = next
+        lastKey = next
         rows.append(row)
         byteCount += row.reduce(0) { $0 + $1.blob.count }
       }
       return false
     }
-    position = reached
+    position = lastKey
     return (rows, byteCount)
   }
 

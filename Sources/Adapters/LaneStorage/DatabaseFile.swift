@@ -28,7 +28,7 @@ package enum DatabaseFile: CaseIterable, Hashable, Sendable {
   }
 }
 
-extension SetAside {
+extension Quarantine {
   /// Chooses a name for both databases of a swarm.
   init(directory: String) {
     self.init(directory: directory, files: DatabaseFile.allCases.map(\.name))

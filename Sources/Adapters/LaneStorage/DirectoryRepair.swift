@@ -79,7 +79,7 @@ package struct DirectoryRepair {
     guard let marker = try books.marker() else { return nil }
     let lock = try DirectoryLock(directory: directory)
     defer { lock.release() }
-    let aside = SetAside(directory: directory, mark: marker.mark)
+    let aside = Quarantine(directory: directory, timestamp: marker.mark)
     var report = RepairReport(damage: marker.damage)
     if marker.damage.file == .log { report.salvage = try replaceLog(aside, marker) }
     // With the lanes replaced the rows may reflect what the lanes do not hold.
@@ -99,7 +99,7 @@ package struct DirectoryRepair {
   }
 
   private func replaceLog(
-    _ aside: SetAside, _ marker: RepairLog.Marker
+    _ aside: Quarantine, _ marker: RepairLog.Marker
   ) throws -> SalvageReport? {
     let path = "\(directory)/\(LogSchema.file)"
     var report: SalvageReport?
@@ -120,7 +120,7 @@ package struct DirectoryRepair {
     return report
   }
 
-  private func move(_ file: String, _ aside: SetAside) throws {
+  private func move(_ file: String, _ aside: Quarantine) throws {
     try aside.move(file) { try didReach(.moved($0)) }
   }
 

@@ -71,7 +71,7 @@ struct LogSalvage {
         Files.byteCount(of: damaged) == 0
         ? nil : try DatabaseFile.log.file(at: damaged).open(.reader)
     } catch {
-      guard error.isDamage else { throw error }
+      guard error.isCorruptOrMismatched else { throw error }
       source = nil
     }
     self.rescued = try rescued.open(.writer)
@@ -140,7 +140,7 @@ struct LogSalvage {
         }
         return
       } catch {
-        guard error.isDamage else { throw error }
+        guard error.isCorruptOrMismatched else { throw error }
         report.gaps += 1
         guard last < Int64.max - skip else { return }
         last += skip
@@ -214,7 +214,7 @@ struct LogSalvage {
         proofs.append(proof)
       }
     } catch {
-      guard error.isDamage else { throw error }
+      guard error.isCorruptOrMismatched else { throw error }
     }
     return proofs
   }
@@ -234,7 +234,7 @@ struct LogSalvage {
       guard try MetadataChecksum.metaFinding(source) == nil else { return }
       values = try LogSchema.allMeta(in: source)
     } catch {
-      guard error.isDamage else { throw error }
+      guard error.isCorruptOrMismatched else { throw error }
       return
     }
     try connection.transaction { () throws(SQLiteError) in

@@ -45,7 +45,7 @@ package struct OpenStorageError: Error, Sendable {
       self.init(.locked(processIdentifier: held.processIdentifier), directory: directory)
     case let error as IOError:
       self.init(.system(code: error.code, operation: error.operation), directory: directory)
-    case let error as SQLiteError where error.isDamage:
+    case let error as SQLiteError where error.isCorruptOrMismatched:
       self.init(.logCorrupt(findings: [error.message]), directory: directory)
     default:
       if let versions = (error as? SQLiteError)?.newerVersion {

@@ -68,14 +68,14 @@ struct OpenedState {
   {
     let file = DatabaseFile.state.file(in: directory)
     // A crash may have left the write-ahead log of a database that was set aside.
-    if !file.exists { try SetAside(directory: directory).move(StateSchema.file) }
+    if !file.exists { try Quarantine(directory: directory).move(StateSchema.file) }
     var origin = StateOrigin.schemaChanged
     do {
       if let opened = try existing(file, tables, cacheBytes: cacheBytes) { return opened }
       try file.remove()
-    } catch let error as SQLiteError where error.isDamage {
+    } catch let error as SQLiteError where error.isCorruptOrMismatched {
       origin = .damaged(findings: [error.message])
-      try SetAside(directory: directory).move(StateSchema.file)
+      try Quarantine(directory: directory).move(StateSchema.file)
     }
     guard let opened = try existing(file, tables, cacheBytes: cacheBytes, origin: origin) else {
       let finding = "a new state.db lacks the tables it was created with"

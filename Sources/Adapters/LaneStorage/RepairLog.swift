@@ -67,7 +67,7 @@ package struct RepairLog: Sendable {
     let known = try marker()
     if let known, known.damage.file == damage.file || known.damage.file == .log { return }
     try count(damage.file.name, atMilliseconds: now)
-    let mark = known?.mark ?? SetAside(directory: directory).mark
+    let mark = known?.mark ?? Quarantine(directory: directory).timestamp
     let findings = damage.findings.map { String($0.map { $0.isNewline ? " " : $0 }) }
     try write([damage.file.name, mark] + findings, to: RepairLog.markerName)
   }
@@ -90,7 +90,7 @@ package struct RepairLog: Sendable {
   package func note(withdrawalAfter place: LanePosition) throws(Failure) -> StorageDamage {
     let known = try marker()
     if let known, known.damage.file == .log { return known.damage }
-    let mark = known?.mark ?? SetAside(directory: directory).mark
+    let mark = known?.mark ?? Quarantine(directory: directory).timestamp
     let finding = "a different version of the lane became final after bundle \(place.number)"
     let name = place.lane.digest.hexadecimal
     try write(

@@ -43,7 +43,7 @@ final class RowStore: Sendable {
     self.options = options
     self.log = log
     self.writer = Mutex(writer)
-    buffer = Mutex(Buffer(isShortOfRoom: WriteBehind.isShortOfRoom(directory)))
+    buffer = Mutex(Buffer(isShortOfRoom: WriteBehind.isLowOnSpace(directory)))
     checkpointer = try Checkpointer(
       DatabaseFile.state.file(in: directory), pagesMax: options.checkpointPages)
   }
@@ -163,7 +163,7 @@ final class RowStore: Sendable {
       })
     else { return }
     try writer.commit(steps)
-    let isShortOfRoom = WriteBehind.isShortOfRoom(writer.connection.path)
+    let isShortOfRoom = WriteBehind.isLowOnSpace(writer.connection.path)
     buffer.withLock { buffer in
       buffer.steps.removeFirst(steps.count)
       buffer.storedCount += steps.count

@@ -79,7 +79,7 @@ struct ScrubRound {
       let connection = try file.file(in: directory).open(.reader)
       try Verification.beginSnapshot(connection)
       return connection
-    } catch  where error.isDamage || !file.file(in: directory).exists {
+    } catch  where error.isCorruptOrMismatched || !file.file(in: directory).exists {
       outcome.damage = StorageDamage(file, ["\(error)"])
     } catch {
       outcome.interruption = "\(error)"

@@ -101,12 +101,12 @@ package struct VerificationReport: Hashable, Sendable {
     _ detail: String
   ) {
     add(.init(.file, lane: lane, number: number, table: table, "\(detail): \(error)"))
-    if !error.isDamage { interruptionCount += 1 }
+    if !error.isCorruptOrMismatched { interruptionCount += 1 }
   }
 
   /// Adds an error as a finding of `kind` when it is damage.
   mutating func add(_ error: SQLiteError, _ kind: Kind, _ detail: String) {
-    if error.isDamage {
+    if error.isCorruptOrMismatched {
       add(.init(kind, "\(detail): \(error.message)"))
     } else {
       add(error, detail)

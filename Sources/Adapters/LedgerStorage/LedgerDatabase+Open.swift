@@ -59,7 +59,7 @@ extension LedgerDatabase {
       defer { lock.release() }
       // The tree over its rows is of no use to another one.
       try TreeFile.remove(from: directory)
-      let aside = SetAside(directory: directory, files: [LedgerSchema.file])
+      let aside = Quarantine(directory: directory, files: [LedgerSchema.file])
       try aside.move(LedgerSchema.file)
       return aside.path(of: LedgerSchema.file)
     }

@@ -162,7 +162,7 @@ package struct MemoryMaintenance {
       if batch.table.name == file.content.name { try check(batch, of: reading.database) }
       return nil
     } catch {
-      if error.isDamage { own.note(damage: error) }
+      if error.isCorruptOrMismatched { own.note(damage: error) }
       throw error
     }
   }

@@ -73,7 +73,7 @@ package struct MemoryRepair: Sendable {
     guard Files.byteCount(of: path) > 0 else {
       // A repair that a crash interrupted is no new damage: `salvage` completes it.
       let isInterrupted =
-        !SetAside.paths(of: file.rawValue, in: directory).isEmpty
+        !Quarantine.paths(of: file.rawValue, in: directory).isEmpty
         && Files.byteCount(of: path + "-wal") == 0 && JournalMark.read(of: path) == nil
       return isInterrupted ? nil : findingOfLoss(file)
     }
@@ -88,7 +88,7 @@ package struct MemoryRepair: Sendable {
       try database.connection.syncLog()
       return loss
     } catch {
-      guard error.isDamage else { throw error }
+      guard error.isCorruptOrMismatched else { throw error }
       return "\(error)"
     }
   }
@@ -113,13 +113,13 @@ package struct MemoryRepair: Sendable {
   /// Renames a damaged database, and removes its marker.
   package func setAside(_ file: MemoryFile) throws {
     let path = file.path(in: directory)
-    if !Files.exists(path), SetAside.paths(of: file.rawValue, in: directory).isEmpty {
+    if !Files.exists(path), Quarantine.paths(of: file.rawValue, in: directory).isEmpty {
       // Its write-ahead log may still be there, and is salvaged under this name.
       try Files.replacePrivate(path, with: [])
     }
     try JournalMark.remove(of: path)
     if Files.exists(path) {
-      try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
+      try Quarantine(directory: directory, files: [file.rawValue]).move(file.rawValue)
     }
     try Files.removeIfPresent(markerPath(file))
   }
@@ -133,10 +133,10 @@ package struct MemoryRepair: Sendable {
     }
     for file in MemoryFile.allCases {
       let own = file.path(in: other)
-      for source in [own] + SetAside.paths(of: file.rawValue, in: other) {
+      for source in [own] + Quarantine.paths(of: file.rawValue, in: other) {
         // The same name each time, and the database last, so that an interrupted move is completed.
         let end = "\(mark)-rejoin\(source.dropFirst(own.count))"
-        let target = SetAside(directory: directory, mark: end).path(of: file.rawValue)
+        let target = Quarantine(directory: directory, timestamp: end).path(of: file.rawValue)
         try SQLiteFile(path: source).move(to: target)
       }
     }
@@ -148,7 +148,7 @@ package struct MemoryRepair: Sendable {
   /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,
   /// which is created if necessary. `didAdvance` is called after each batch.
   package func salvage(_ file: MemoryFile, didAdvance: () -> Void = {}) throws -> [Salvage] {
-    let paths = SetAside.paths(of: file.rawValue, in: directory)
+    let paths = Quarantine.paths(of: file.rawValue, in: directory)
     guard let newest = paths.last else { return [] }
     let path = file.path(in: directory)
     if !Files.exists(path) {

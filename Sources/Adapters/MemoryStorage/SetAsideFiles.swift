@@ -27,7 +27,7 @@ struct SetAsideFiles {
   init(directory: String) {
     self.directory = directory
     files = MemoryFile.allCases.flatMap { kind in
-      SetAside.paths(of: kind.rawValue, in: directory).map { File(kind: kind, path: $0) }
+      Quarantine.paths(of: kind.rawValue, in: directory).map { File(kind: kind, path: $0) }
     }
   }
 

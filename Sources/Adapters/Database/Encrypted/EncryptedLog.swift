@@ -5,21 +5,22 @@ internal import Encryption
 /// One connection's write-ahead log (sqlite.org/fileformat2.html, section 4).
 ///
 /// Unit 0 is the log's header and unit n is frame n with its header, whose checksum over the
-/// plaintext must not be visible. Frames wait in memory for their commit, and leave in one write.
+/// plaintext must not be visible. Frames are buffered until their commit, then flushed in one
+/// write.
 final class EncryptedLog: VirtualFile {
   private static let headerBytes = 32
   private static let frameHeaderBytes = 24
   private static let frameBytes = UnitLayout.log.contentBytes
   private static let pendingBytesMax = 62 * frameBytes
   /// A valid header of a version that SQLite does not know. Without it the `sqlite3` shell would
-  /// take the log for an empty one, and delete it.
+  /// treat the log as empty, and delete it.
   private static let guardHeader: [UInt32] = [
     0x377f_0683, 0x534f_0001, 4_096, 0, 0, 0, 0xf68_4092, 0x5c83_641d,
   ]
 
   private let path: String
   private let keyring: Keyring
-  /// A reader creates no file, and looks for it until a writer has.
+  /// `nil` for a reader until a writer has created the file.
   private var file: EncryptedFile?
   private var isNameDurable = false
   /// Consecutive frames from `pendingUnit` on; the last may still lack its page.
@@ -28,7 +29,7 @@ final class EncryptedLog: VirtualFile {
   /// The unit that was read last.
   private var frame = [UInt8](repeating: 0, count: frameBytes)
   /// Its index, if SQLite read all of it and has done nothing since.
-  private var wholeUnit: Int?
+  private var fullyReadUnit: Int?
 
   init(_ path: String, _ keyring: Keyring, isReadOnly: Bool) throws(IOError) {
     (self.path, self.keyring) = (path, keyring)
@@ -38,31 +39,31 @@ final class EncryptedLog: VirtualFile {
 
   override func endTransaction() {
     pending.removeAll(keepingCapacity: true)
-    wholeUnit = nil
+    fullyReadUnit = nil
   }
 
   override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError)
     -> Int32
   {
-    let (unit, within) = EncryptedLog.place(of: offset)
+    let (unit, within) = EncryptedLog.location(of: offset)
     guard within + bytes.count <= EncryptedLog.frameBytes else { return SQLITE_IOERR }
     let found = try load(unit)
     guard found == .content(EncryptedLog.frameBytes) else {
       bytes.initializeMemory(as: UInt8.self, repeating: 0)
-      // Recovery reads whole frames, and ends at one that a crash has torn. A missing key must not
-      // pass for that, or the commits behind it would be dropped silently. A transaction that
-      // renews its checksums reads whole frames too, and then fails in `write`.
+      // Recovery reads whole frames, and stops at a torn one. A missing key must not look like
+      // that, or later commits would be dropped silently. A transaction that rewrites its checksums
+      // also reads whole frames, and then fails in `write`.
       return within == 0 && found != .keyMissing ? SQLITE_OK : .notAuthentic
     }
     frame.withUnsafeBytes {
       bytes.copyMemory(from: .init(rebasing: $0[within..<within + bytes.count]))
     }
-    if bytes.count == EncryptedLog.frameBytes { wholeUnit = unit }
+    if bytes.count == EncryptedLog.frameBytes { fullyReadUnit = unit }
     return SQLITE_OK
   }
 
   override func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(IOError) -> Int32 {
-    let (unit, within) = EncryptedLog.place(of: offset)
+    let (unit, within) = EncryptedLog.location(of: offset)
     if offset == 0 { return try begin(bytes) }
     let isHeader = within == 0 && bytes.count == EncryptedLog.frameHeaderBytes
     let isPage = within == EncryptedLog.frameHeaderBytes && bytes.count == DiskBlock.byteCount
@@ -70,15 +71,15 @@ final class EncryptedLog: VirtualFile {
     guard isPage || isHeader && bytes[..<4].contains(where: { $0 != 0 }) else {
       return .notAuthentic
     }
-    let follows = (unit - pendingUnit) * EncryptedLog.frameBytes + within == pending.count
-    // A transaction that spills overwrites its own pages, and then reads each frame to renew its
+    let isContiguous = (unit - pendingUnit) * EncryptedLog.frameBytes + within == pending.count
+    // A transaction that spills overwrites its own pages, and then reads each frame to rewrite its
     // header. No page follows such a header, so it must not wait for one.
-    if isHeader ? wholeUnit == unit : !follows { return try patch(unit, at: within, with: bytes) }
-    if !follows {
+    if isHeader ? fullyReadUnit == unit : !isContiguous { return try patch(unit, at: within, with: bytes) }
+    if !isContiguous {
       try flush()
       pendingUnit = unit
     }
-    wholeUnit = nil
+    fullyReadUnit = nil
     pending += bytes
     guard isPage else { return SQLITE_OK }
     let isCommit = pending.suffix(EncryptedLog.frameBytes - 4).prefix(4).contains { $0 != 0 }
@@ -89,7 +90,7 @@ final class EncryptedLog: VirtualFile {
   override func truncate(to byteCount: Int) throws(IOError) {
     try flush()
     let size =
-      byteCount == 0 ? 0 : UnitLayout.log.offset(of: EncryptedLog.place(of: byteCount).unit)
+      byteCount == 0 ? 0 : UnitLayout.log.offset(of: EncryptedLog.location(of: byteCount).unit)
     try file?.exclusively { () throws(IOError) in try file?.file.truncate(to: size) }
   }
 
@@ -108,7 +109,7 @@ final class EncryptedLog: VirtualFile {
   }
 
   /// The unit that holds an offset of the plaintext log.
-  static func place(of offset: Int) -> (unit: Int, within: Int) {
+  static func location(of offset: Int) -> (unit: Int, within: Int) {
     guard offset >= headerBytes else { return (0, offset) }
     return (1 + (offset - headerBytes) / frameBytes, (offset - headerBytes) % frameBytes)
   }
@@ -119,7 +120,7 @@ final class EncryptedLog: VirtualFile {
   }
 
   private func load(_ unit: Int) throws(IOError) -> EncryptedFile.Unit {
-    wholeUnit = nil
+    fullyReadUnit = nil
     if unit >= pendingUnit { try flush() }
     return try opened()?.read(unit: unit, into: &frame) ?? .absent
   }
@@ -137,7 +138,7 @@ final class EncryptedLog: VirtualFile {
   private func patch(_ unit: Int, at within: Int, with bytes: UnsafeRawBufferPointer)
     throws(IOError) -> Int32
   {
-    if wholeUnit.take() != unit, try load(unit) != .content(EncryptedLog.frameBytes) {
+    if fullyReadUnit.take() != unit, try load(unit) != .content(EncryptedLog.frameBytes) {
       return .notAuthentic
     }
     frame.replaceSubrange(within..<within + bytes.count, with: bytes)

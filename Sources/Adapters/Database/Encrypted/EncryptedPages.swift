@@ -3,7 +3,8 @@ internal import Glibc
 internal import Platform
 internal import Encryption
 
-/// One connection's database file. A page is a unit, whose trailer takes SQLite's reserved bytes.
+/// One connection's database file. A page is a unit, whose trailer occupies SQLite's reserved
+/// bytes.
 final class EncryptedPages: PagesFile {
   private static let pageBytes = DiskBlock.byteCount
 
@@ -32,11 +33,11 @@ final class EncryptedPages: PagesFile {
       return SQLITE_IOERR
     }
     guard bytes.count == EncryptedPages.pageBytes else {
-      var whole = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
-      let isWhole = try file.read(unit: page, into: &whole) == .content(file.layout.contentBytes)
-      bytes.copyBytes(from: whole[within..<within + bytes.count])
+      var fullPage = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
+      let isValid = try file.read(unit: page, into: &fullPage) == .content(file.layout.contentBytes)
+      bytes.copyBytes(from: fullPage[within..<within + bytes.count])
       // SQLite peeks at the header before it opens the log, which may replace a torn first page.
-      return isWhole ? SQLITE_OK : page == 0 ? .shortRead : .notAuthentic
+      return isValid ? SQLITE_OK : page == 0 ? .shortRead : .notAuthentic
     }
     bytes.initializeMemory(as: UInt8.self, repeating: 0)
     switch try file.read(unit: page, into: start) {
@@ -65,7 +66,7 @@ final class EncryptedPages: PagesFile {
 
   override func byteCount() throws(IOError) -> Int { try file.file.byteCount() }
 
-  /// The first page is written before there is a log, and says only that there will be one.
+  /// The first page is written before there is a log, and only enables WAL mode.
   private func discardTornCreation() throws(IOError) {
     guard (1...EncryptedPages.pageBytes).contains(try byteCount()),
       !Files.exists(file.file.path + "-wal")

@@ -11,8 +11,8 @@ extension SQLiteFile {
     }
   }
 
-  /// Atomically encrypts a closed database whose directory has got keys, unless that is done.
-  /// `copy` is a free path beside it, with the same name up to the first dot.
+  /// Atomically encrypts a closed database whose directory now has keys, unless it is already
+  /// encrypted. `copy` is an unused sibling path with the same name up to the first dot.
   package func encrypt(through copy: String) throws {
     guard try DiskFile(reading: path).read(at: 0, upTo: 15) == Array("SQLite format 3".utf8) else {
       return
@@ -48,7 +48,7 @@ package struct PageSource {
   /// The bytes of a page without the reserved ones.
   var usableBytes: Int { encrypted?.layout.contentBytes ?? DiskBlock.byteCount }
 
-  /// The whole frames of a log.
+  /// The number of complete frames in a log.
   var frameCount: Int {
     let (bytes, layout) = (
       Int(Files.byteCount(of: file.path)) - UnitLayout.log.start, UnitLayout.log
@@ -60,7 +60,7 @@ package struct PageSource {
   package func read(at offset: Int, count: Int) -> [UInt8]? {
     guard let encrypted else { return file.read(at: offset, count: count) }
     let (unit, within) =
-      encrypted.layout == .log ? EncryptedLog.place(of: offset) : (offset / DiskBlock.byteCount, 0)
+      encrypted.layout == .log ? EncryptedLog.location(of: offset) : (offset / DiskBlock.byteCount, 0)
     var bytes = [UInt8](repeating: 0, count: encrypted.layout.unitBytes)
     // Callers treat unreadable bytes as missing ones.
     guard (try? encrypted.read(unit: unit, into: &bytes)) == .content(usableBytes) else {

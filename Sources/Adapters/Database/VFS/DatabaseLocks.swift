@@ -13,7 +13,7 @@ protocol DatabaseLocks: AnyObject {
   func unmap(deletes: Int32) -> Int32
 }
 
-/// Those of a `SharedIndex`, for databases that other SQLite programs cannot read.
+/// Locks backed by a `SharedIndex`, for databases that other SQLite programs cannot read.
 final class ProcessLocks: DatabaseLocks {
   private let index: SharedIndex
   private var held = SharedIndex.Held()
@@ -54,7 +54,7 @@ final class ProcessLocks: DatabaseLocks {
   }
 }
 
-/// Those of SQLite's own VFS, so that any SQLite program can read beside a running node.
+/// The locks of SQLite's own VFS, so that any SQLite program can read while a node runs.
 final class SystemLocks: DatabaseLocks {
   private let file: UnsafeMutablePointer<sqlite3_file>
   private let methods: UnsafePointer<sqlite3_io_methods>

@@ -4,13 +4,13 @@ internal import Platform
 /// One connection's unencrypted write-ahead log (sqlite.org/fileformat2.html, section 4).
 ///
 /// SQLite writes each frame with two unaligned calls, which would be a fifth of a busy node's work.
-/// A frame counts only once a commit follows, so frames wait here for the header that marks one.
+/// A frame takes effect only once a commit follows, so frames are buffered until a commit header.
 final class PlaintextLog: VirtualFile {
   private static let frameHeaderBytes = 24
   private static let pendingBytesMax = 256 << 10
 
   private let path: String
-  /// A reader creates no file, and looks for it until a writer has.
+  /// `nil` for a reader until a writer has created the file.
   private var file: DiskFile?
   private var pending: [UInt8] = []
   private var pendingOffset = 0
@@ -38,10 +38,10 @@ final class PlaintextLog: VirtualFile {
     if before == 0 { pendingOffset = offset }
     pending += bytes
     // The second word of a frame's header is nonzero only in a commit.
-    let mayWait =
+    let mayBuffer =
       bytes.count == Self.frameHeaderBytes
       ? bytes[4..<8].allSatisfy { $0 == 0 } : before > 0 && pending.count < Self.pendingBytesMax
-    do { if !mayWait { try flush() } } catch {
+    do { if !mayBuffer { try flush() } } catch {
       // SQLite may keep the frames whose writes have succeeded.
       pending.removeSubrange(before...)
       throw error

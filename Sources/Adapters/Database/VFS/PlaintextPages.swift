@@ -44,8 +44,8 @@ final class PlaintextPages: PagesFile {
   }
 }
 
-/// A connection's share in the descriptor of a database. Closing any descriptor drops the POSIX
-/// locks that SQLite holds on that file, so none is closed before the last connection.
+/// A reference-counted descriptor of a database. Closing any descriptor drops the POSIX locks that
+/// SQLite holds on that file, so none is closed before the last connection.
 private final class SharedDescriptor {
   private static let open = Mutex<[[UInt]: (users: Int, files: [Bool: DiskFile])]>([:])
 

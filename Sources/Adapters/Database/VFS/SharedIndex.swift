@@ -6,8 +6,8 @@ internal import Synchronization
 /// (sqlite.org/walformat.html). A `-shm` file would show page numbers and checksums.
 ///
 /// One process, the *owner*, may write. Any other builds its own index from the log, and sees the
-/// commits up to its latest opening. It *pins* the files meanwhile: the owner goes on appending,
-/// but neither checkpoints nor restarts the log, as with any long read transaction.
+/// commits up to its latest opening. It *pins* the files meanwhile: the owner keeps appending, but
+/// neither checkpoints nor restarts the log, as with any long read transaction.
 final class SharedIndex: Sendable {
   /// The locks of one connection, a bit per slot.
   struct Held {
@@ -79,7 +79,7 @@ final class SharedIndex: Sendable {
   /// Erases both copies of the header, so that SQLite rebuilds the index from the log.
   func invalidate() { state.withLock { $0.regions.first?.fill([UInt8](repeating: 0, count: 96)) } }
 
-  /// Sets a connection's lock on some slots; false if another is in the way.
+  /// Sets a connection's lock on some slots; returns false on a conflict.
   func set(_ slots: Range<Int>, _ kind: DiskFile.ByteLock, _ held: inout Held) -> Bool {
     state.withLock { state in
       func others(_ slot: Int) -> Int {
@@ -89,7 +89,7 @@ final class SharedIndex: Sendable {
         if kind == .shared ? others(slot) < 0 : others(slot) != 0 { return false }
       }
       if kind == .exclusive, !held.excludesPins, SharedIndex.disturbsPins(slots, state) {
-        // A lock that fails postpones the checkpoint, as one that is taken does.
+        // A locking error postpones the checkpoint, just as contention does.
         guard (try? state.file.lock(byte: SharedIndex.pinByte, .exclusive)) == true else {
           return false
         }
@@ -101,7 +101,7 @@ final class SharedIndex: Sendable {
       let mask = 1 << slots.upperBound - 1 << slots.lowerBound
       held.shared = kind == .shared ? held.shared | mask : held.shared & ~mask
       held.exclusive = kind == .exclusive ? held.exclusive | mask : held.exclusive & ~mask
-      // Not with the slots themselves: a restarted log gets its new header only after them.
+      // Released later than the slots: a restarted log gets its new header only after they are.
       if held.excludesPins, held.exclusive == 0 {
         (held.excludesPins, state.pinExclusions) = (false, state.pinExclusions - 1)
         // The next checkpoint releases it again.
@@ -120,7 +120,7 @@ final class SharedIndex: Sendable {
         && state.regions.first?.start.load(fromByteOffset: 16, as: UInt32.self) != 0
   }
 
-  /// Takes the ownership or the pin; returns whether another process may have committed so far.
+  /// Acquires ownership or the pin; returns whether another process may have committed before.
   private func admit(_ file: DiskFile, asWriter: Bool) throws(IOError) -> Bool {
     try state.withLock { (state) throws(IOError) in
       if state.isOwner { return false }

@@ -15,7 +15,7 @@ class VirtualFile {
   func sync() throws(IOError) {}
   func byteCount() throws(IOError) -> Int { 0 }
 
-  /// Drops the frames of a transaction that did not commit: the next writer takes their place.
+  /// Drops the frames of an uncommitted transaction; the next writer reuses their offsets.
   func endTransaction() {}
 
   /// Runs `body`, and turns its error into a result code.
@@ -23,7 +23,7 @@ class VirtualFile {
     do { return try body() } catch {
       if error.code == EBUSY { return SQLITE_BUSY }
       if error.isDiskFull { return SQLITE_FULL }
-      // A failed read counts as damage, which a lack of descriptors or memory is not.
+      // A failed read counts as corruption, but running out of descriptors or memory does not.
       return failure == .readFailed && error.code != EIO ? SQLITE_IOERR : failure
     }
   }

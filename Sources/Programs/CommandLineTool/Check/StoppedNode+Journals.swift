@@ -45,7 +45,7 @@ extension StoppedNode {
           repair:
             "set it aside; the node learns the consensus state from its peers before it votes again"
         ) {
-          let aside = try SetAside.move(directory: votes)
+          let aside = try Quarantine.move(directory: votes)
           try JournalMark.remove(of: votes)
           return Files.exists(aside) ? ["set aside as \(aside)"] : []
         })

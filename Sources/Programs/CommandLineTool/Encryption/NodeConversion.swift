@@ -48,7 +48,7 @@ struct NodeConversion {
       }
       let name = path.dropFirst(node.data.count)
       guard
-        name.contains(SetAside.infix) || name.contains("/joining/") || name.hasPrefix("/restoring/")
+        name.contains(Quarantine.infix) || name.contains("/joining/") || name.hasPrefix("/restoring/")
       else { continue }
       throw ConfigurationError(
         source: path,

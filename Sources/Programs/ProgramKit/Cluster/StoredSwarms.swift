@@ -35,7 +35,7 @@ package enum StoredSwarms {
     // What was set aside counts no more.
     return ([data] + folders + others).filter { place in
       DatabaseFile.allCases.contains { $0.file(in: place).exists }
-        && !place.contains(SetAside.infix)
+        && !place.contains(Quarantine.infix)
     }
   }
 }

@@ -119,7 +119,7 @@ struct ExecutionState {
     history = LedgerHistory(at: ledger)
     self.database = database
     self.lanes = lanes
-    isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
+    isShortOfRoom = WriteBehind.isLowOnSpace(database.directory)
   }
 
   /// What readers ask for most, if that changed since it was asked for.
@@ -402,7 +402,7 @@ struct ExecutionState {
     ledger.evictAnswers()
     ledger.unload(keeping: cachedQuestions)
     flushCount += 1
-    isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
+    isShortOfRoom = WriteBehind.isLowOnSpace(database.directory)
     committedTree.update(ledger)
   }
 

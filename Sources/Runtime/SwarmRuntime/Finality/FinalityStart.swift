@@ -107,7 +107,7 @@ enum FinalityStart {
     VoteJournal, VoteRecovery
   ) {
     if Files.exists(setup.paths.votes), let loss = try VoteJournal.inspect(setup.paths.votes).loss {
-      let aside = try SetAside.move(directory: setup.paths.votes)
+      let aside = try Quarantine.move(directory: setup.paths.votes)
       setup.logger.log(.error, "the vote journal was corrupt", ["found": loss, "setAside": aside])
     }
     var options = VoteJournalOptions()

@@ -125,7 +125,7 @@ extension MemoryStoreWatch {
     _ setup: SwarmSetup, _ repair: MemoryRepair
   ) throws {
     let data = setup.paths.root
-    let prefix = setup.paths.lanesName + SetAside.infix
+    let prefix = setup.paths.lanesName + Quarantine.infix
     let names = Files.namesIfReadable(in: data).filter { $0.hasPrefix(prefix) }
     for name in names.sorted(by: >) {
       let other = "\(data)/\(name)/\(MemoryFile.directoryName)"

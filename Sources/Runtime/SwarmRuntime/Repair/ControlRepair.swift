@@ -49,7 +49,7 @@ package struct ControlRepair {
     let founded = Files.resolve(NodeConfiguration.foundedFileName, in: node)
     // Without it a founder would begin in its first life again and could vote twice.
     if !Files.exists(founded) { try Files.create(founded, Array("yes\n".utf8)) }
-    let aside = try SetAside.move(directory: path)
+    let aside = try Quarantine.move(directory: path)
     try JournalMark.remove(of: path)
     return aside
   }
@@ -58,7 +58,7 @@ package struct ControlRepair {
   /// prefix.
   package func truncate() throws -> String? {
     let data = Files.parent(of: path)
-    let copy = SetAside(directory: data, files: ["control"]).path(of: "control")
+    let copy = Quarantine(directory: data, files: ["control"]).path(of: "control")
     let isTruncated = try ControlStorage.truncate(Directory(path)) { last in
       do { try Files.copyTree(path, to: copy) } catch {
         try Files.removeTree(copy)

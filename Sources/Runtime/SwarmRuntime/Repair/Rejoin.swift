@@ -87,7 +87,7 @@ package enum Rejoin {
       let files = [paths.swarm.own, paths.rows, paths.ledger.own].map {
         String($0.dropFirst(paths.root.count + 1))
       }
-      book.stage = .aside(SetAside(directory: paths.root, files: files).mark)
+      book.stage = .aside(Quarantine(directory: paths.root, files: files).timestamp)
       try write(book, setup)
     }
     guard case .aside(let mark) = book.stage else { return false }
@@ -102,7 +102,7 @@ package enum Rejoin {
     var book = try book(at: setup.paths.rejoin)
     guard case .aside(let mark) = book.stage else { return }
     let directory = setup.paths.swarm.own
-    let aside = "\(directory)\(SetAside.infix)\(mark)"
+    let aside = "\(directory)\(Quarantine.infix)\(mark)"
     let log = "\(aside)/\(DatabaseFile.log.name)"
     if book.scope == .rows { try RepairLog(directory: directory).settle() }
     if Files.exists(log) {

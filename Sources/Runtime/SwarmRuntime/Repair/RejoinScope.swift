@@ -17,7 +17,7 @@ enum RejoinScope: String {
   /// own name after that was installed since.
   func setAside(_ paths: SwarmPaths, mark: String) throws {
     if self == .rows {
-      let aside = SetAside(directory: paths.swarm.own, mark: mark)
+      let aside = Quarantine(directory: paths.swarm.own, timestamp: mark)
       let file = DatabaseFile.state.name
       // A write-ahead log that a crash has left behind must not meet the next database.
       if !Files.exists(aside.path(of: file)) || !Files.exists(paths.rows) {
@@ -28,7 +28,7 @@ enum RejoinScope: String {
     if self == .lanes || self == .all { directories.append(paths.swarm.own) }
     if self == .ledger || self == .all { directories.append(paths.ledger.own) }
     for directory in directories {
-      let aside = "\(directory)\(SetAside.infix)\(mark)"
+      let aside = "\(directory)\(Quarantine.infix)\(mark)"
       if !Files.exists(aside) { try Files.moveIfPresent(directory, to: aside) }
     }
   }
