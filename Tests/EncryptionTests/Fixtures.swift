@@ -32,7 +32,7 @@ final class Vault: Sendable {
       uniqueKeysWithValues: TestFiles.names(in: path).map { ($0, TestFiles.read("\(path)/\($0)")) })
   }
 
-  var showsCanary: Bool { files.values.contains { $0.firstRange(of: canary) != nil } }
+  var leaksCanary: Bool { files.values.contains { $0.firstRange(of: canary) != nil } }
 
   var database: SQLiteFile {
     SQLiteFile(
@@ -42,7 +42,7 @@ final class Vault: Sendable {
 
   func rotate() throws { try KeyRotation(.open(path)).run() }
 
-  /// The number of rows after recovery, all of which must be right.
+  /// Returns the row count after recovery, and checks every row.
   func rowCount() throws -> Int {
     defer { extendLifetime(self) }
     let connection = try database.open(.writer)
@@ -62,7 +62,7 @@ final class Vault: Sendable {
     ).storage
   }
 
-  /// The number of Raft entries after recovery, all of which must be right.
+  /// Returns the Raft entry count after recovery, and checks every entry.
   func entryCount() throws -> Int {
     defer { extendLifetime(self) }
     #expect(try ControlStorage.inspect(path).corruptions.isEmpty)
@@ -72,7 +72,7 @@ final class Vault: Sendable {
   }
 }
 
-/// Sizes around the ends of plaintext and encrypted blocks.
+/// Returns a payload whose size is near a plaintext or ciphertext block boundary.
 func content(_ number: Int) -> [UInt8] {
   canary
     + repeatElement(

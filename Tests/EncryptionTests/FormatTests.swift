@@ -26,7 +26,7 @@ struct FormatTests {
     }
     try writer.execute("COMMIT")
     #expect(try Vault(vault.files).rowCount() == 300)
-    #expect(vault.files.keys.sorted() == ["keys", "test.db", "test.db-wal"] && !vault.showsCanary)
+    #expect(vault.files.keys.sorted() == ["keys", "test.db", "test.db-wal"] && !vault.leaksCanary)
   }
 
   @Test func `the frames of a rollback never overwrite another connection's commit`() throws {
@@ -38,7 +38,7 @@ struct FormatTests {
   }
 
   @Test(arguments: ["ciphertext", "tag", "nonce", "key", "zeros", "moved", "foreign"])
-  func `a changed page is damage, also after a rotation`(change: String) throws {
+  func `a modified page is corrupt, even after a key rotation`(change: String) throws {
     for name in ["test", "other"] {
       let writer = try SQLiteFile(
         path: "\(vault.path)/\(name).db", migrations: vault.database.migrations
@@ -93,17 +93,17 @@ struct FormatTests {
       #expect(file.read(at: offset, count: count) == Array(model[offset..<offset + count]))
     }
     #expect(try StoredFile.read(file.path).elementsEqual(model))
-    #expect(file.read(at: model.count - 1, count: 2) == nil && !vault.showsCanary)
+    #expect(file.read(at: model.count - 1, count: 2) == nil && !vault.leaksCanary)
   }
 
-  @Test func `conversion keeps rows, row IDs and frames, and can be repeated`() throws {
+  @Test func `conversion keeps rows, row IDs and frames, and is idempotent`() throws {
     let plain = try Vault(isEncrypted: false)
     try plain.database.open(.writer).insert(0..<30)
     try plain.database.open(.writer).execute("UPDATE item SET rowid = 1000 WHERE rowid = 30")
     let log = try plain.openLog()
     for number in 0..<270 { try log.append(number) }
     try log.close()
-    #expect(plain.showsCanary)
+    #expect(plain.leaksCanary)
     try Keyring.create(in: plain.path, under: master)
     #expect(try !ControlStorage.inspect(plain.path).corruptions.isEmpty, "plaintext is not accepted")
     for _ in 0..<2 {
@@ -116,10 +116,10 @@ struct FormatTests {
     }
     try plain.openLog().append(270)
     #expect(try plain.database.open(.reader).integer("SELECT max(rowid) FROM item") == 1_000)
-    #expect(try plain.rowCount() == 30 && plain.entryCount() == 271 && !plain.showsCanary)
+    #expect(try plain.rowCount() == 30 && plain.entryCount() == 271 && !plain.leaksCanary)
   }
 
-  @Test(arguments: [0, 10, 100, 4_096, 8_000]) func `one bad copy of the keys is survived`(
+  @Test(arguments: [0, 10, 100, 4_096, 8_000]) func `one corrupt key file copy is tolerated`(
     offset: Int
   ) throws {
     try vault.database.open(.writer).insert(0..<1)
@@ -130,17 +130,17 @@ struct FormatTests {
     #expect(keyring.isIntact)
   }
 
-  @Test func `a missing master key is neither damage nor a reason to write plaintext`() throws {
+  @Test func `a missing master key is not corruption, and no plaintext is written`() throws {
     for offset in [8, 4_104] {
       try TestFiles.patch("\(vault.path)/keys", at: offset, [1, 2, 3, 4])
     }
     let error = #expect(throws: SQLiteError.self) { try vault.database.open(.writer) }
     #expect(error?.isCorruptOrMismatched == false && error?.message.contains("master key 01020304") == true)
     #expect(throws: IOError.self) { try StoredFile.replace("\(vault.path)/marker", with: canary) }
-    #expect(!vault.showsCanary)
+    #expect(!vault.leaksCanary)
   }
 
-  @Test func `a file named keys that is not ours encrypts nothing`() throws {
+  @Test func `an unrelated file named keys does not enable encryption`() throws {
     let other = try Vault(["keys": canary])
     #expect(try Keyring.covering("\(other.path)/data/log.db") == nil)
     #expect(try Keyring.covering("\(vault.path)/data/log.db") != nil)

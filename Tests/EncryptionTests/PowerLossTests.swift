@@ -7,8 +7,8 @@ import Primitives
 import StorageTestKit
 import Testing
 
-/// A disk below one directory that loses power before every operation. Of what was not synced, any
-/// sector, file size and directory entry is either old or new.
+/// A model disk for one directory that loses power before every operation. Each unsynced sector,
+/// file size and directory entry is independently old or new.
 private struct VolatileDisk {
   let path: String
   var random: Xoshiro256
@@ -41,7 +41,7 @@ private struct VolatileDisk {
     }
   }
 
-  /// Notes that the last write in durable mode has returned.
+  /// Records that the last synchronous write has completed.
   mutating func completeWrite() throws {
     guard let (name, range) = durableWrite.take(), let file = listing()[name] else { return }
     try contents[file.status().inode]?.bytes.replaceSubrange(
@@ -69,7 +69,8 @@ private struct VolatileDisk {
 }
 
 struct PowerLossTests {
-  /// Recovers from a crash before each operation, and again after finishing the rotation there.
+  /// Returns an interception that checks recovery from a crash before each operation, and again
+  /// after finishing the rotation on the crash image.
   private func crashing(
     _ disk: Monitor<VolatileDisk>, count: @escaping @Sendable (Vault) throws -> Int
   ) -> FileInterception {
@@ -136,7 +137,7 @@ struct PowerLossTests {
     #expect(try vault.entryCount() == 6 && disk.read { $0.crashes } > 100)
   }
 
-  @Test(arguments: 1...UInt64(4)) func `a file whose removal is undone can be read`(seed: UInt64)
+  @Test(arguments: 1...UInt64(4)) func `a file whose removal is undone by a crash stays readable`(seed: UInt64)
     throws
   {
     let vault = try Vault()

@@ -28,7 +28,7 @@ struct RotationTests {
     #expect(try Vault(vault.files).rowCount() == 6)
     #expect(try reader.integer("SELECT count(*) FROM item") == 5)
     let keys = try Keyring.open(vault.path).keys
-    #expect(keys.number == 8 && !keys.isRotating && !vault.showsCanary)
+    #expect(keys.number == 8 && !keys.isRotating && !vault.leaksCanary)
   }
 
   @Test(arguments: [0, 1, 3])
@@ -64,7 +64,7 @@ struct RotationTests {
     #expect(try crashed.rowCount() == 30)
   }
 
-  @Test func `files that are written, read and renamed meanwhile lose nothing`() throws {
+  @Test func `files written, read and renamed during a rotation lose nothing`() throws {
     let rounds = Monitor(0)
     let rotation = Computation { [vault] in
       defer { rounds.update { $0 = .max } }

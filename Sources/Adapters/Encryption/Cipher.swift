@@ -21,15 +21,15 @@ final class Cipher: @unchecked Sendable {
   private var nonce: (count: UInt64, prefix: UInt32)
 
   init(_ key: Digest, number: UInt32) {
-    var made: gnutls_aead_cipher_hd_t?
+    var created: gnutls_aead_cipher_hd_t?
     var bytes = key.bytes
     let status = bytes.withUnsafeMutableBufferPointer { bytes in
       var datum = gnutls_datum_t(data: bytes.baseAddress, size: UInt32(bytes.count))
-      return unsafe gnutls_aead_cipher_init(&made, GNUTLS_CIPHER_AES_256_GCM, &datum)
+      return unsafe gnutls_aead_cipher_init(&created, GNUTLS_CIPHER_AES_256_GCM, &datum)
     }
-    guard status == 0, let made else { preconditionFailure("GnuTLS refused a key: \(status)") }
+    guard status == 0, let created else { preconditionFailure("GnuTLS refused a key: \(status)") }
     let random = Entropy.digest().words
-    (handle, self.number) = (made, number)
+    (handle, self.number) = (created, number)
     nonce = (random.0, UInt32(truncatingIfNeeded: random.1))
   }
 
@@ -48,12 +48,12 @@ final class Cipher: @unchecked Sendable {
     // Wrapping repeats a nonce only after 2^64 units.
     nonce.count &+= 1
     var size = plaintext.count + Cipher.tagBytes
-    let rest = unit + size
-    rest.storeBytes(of: nonce.count, as: UInt64.self)
-    rest.storeBytes(of: nonce.prefix, toByteOffset: 8, as: UInt32.self)
-    rest.storeBytes(of: number.littleEndian, toByteOffset: Cipher.nonceBytes, as: UInt32.self)
+    let trailer = unit + size
+    trailer.storeBytes(of: nonce.count, as: UInt64.self)
+    trailer.storeBytes(of: nonce.prefix, toByteOffset: 8, as: UInt32.self)
+    trailer.storeBytes(of: number.littleEndian, toByteOffset: Cipher.nonceBytes, as: UInt32.self)
     let status = unsafe gnutls_aead_cipher_encrypt(
-      handle, rest, Cipher.nonceBytes, associated, associated.count, Cipher.tagBytes,
+      handle, trailer, Cipher.nonceBytes, associated, associated.count, Cipher.tagBytes,
       plaintext.baseAddress, plaintext.count, unit, &size)
     precondition(status == 0, "GnuTLS could not encrypt: \(status)")
   }

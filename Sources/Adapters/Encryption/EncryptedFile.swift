@@ -12,12 +12,12 @@ package final class EncryptedFile: Sendable {
     /// It is all zeros.
     case hole
     /// It is torn or modified.
-    case damaged
+    case corrupt
     /// It names a key that is retired or unknown, which no crash explains.
     case keyMissing
   }
 
-  /// The units of one system call, at most: enough for the largest journal frame.
+  /// The maximum number of units per system call: enough for the largest journal frame.
   package static let batchUnits = 261
 
   /// The underlying file. Any change to it belongs in `exclusively`.
@@ -27,7 +27,7 @@ package final class EncryptedFile: Sendable {
   private let keyring: Keyring
   private let lock: FileLock
   private let coder: Mutex<UnitCoder>
-  /// Ciphertext on its way, guarded by `coder`.
+  /// The ciphertext I/O buffer, guarded by `coder`.
   private let buffer: AlignedBuffer
 
   package init(_ file: DiskFile, _ keyring: Keyring) throws(IOError) {
@@ -84,7 +84,7 @@ package final class EncryptedFile: Sendable {
     }
   }
 
-  /// The same for an array.
+  /// Encrypts and writes consecutive units from an array.
   package func write(_ plaintext: [UInt8], stride: Int, at first: Int) throws(IOError) {
     try plaintext.span.bytes.withUnsafeBytes { (bytes) throws(IOError) in
       try write(bytes, stride: stride, at: first)
@@ -107,10 +107,10 @@ package final class EncryptedFile: Sendable {
     var bytes = first
     for _ in 0..<8 {
       let completed = try RekeyJournal(in: keyring)?.completion(of: bytes, at: offset)
-      let again = try exclusively { () throws(IOError) in
+      let reread = try exclusively { () throws(IOError) in
         try file.read(at: offset, upTo: layout.unitBytes)
       }
-      let next = again == bytes ? completed ?? again : again
+      let next = reread == bytes ? completed ?? reread : reread
       if next == bytes { break }
       bytes = next
       if bytes.withUnsafeBytes({ coder.decrypt($0, unit: unit, into: plaintext) }) {
@@ -120,7 +120,7 @@ package final class EncryptedFile: Sendable {
     let number = bytes.count == layout.unitBytes ? bytes.withUnsafeBytes(Cipher.number) : 0
     // Arbitrary bytes, which a power loss can leave, name a key that cannot have existed.
     let isPlausible = number != 0 && Int(number) < Int(keyring.keys.number) + 64
-    return isPlausible && coder.cipher(number) == nil ? .keyMissing : .damaged
+    return isPlausible && coder.cipher(number) == nil ? .keyMissing : .corrupt
   }
 }
 

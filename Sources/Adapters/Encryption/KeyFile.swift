@@ -10,9 +10,8 @@ internal import Glibc
 /// block   "SOKEYS01" | wrapped: number 4 | created 8 | key 32 | previous key 32, or zeros | zeros
 /// ```
 ///
-/// The file has two such blocks, so that one bad sector does not cost a directory.
+/// The file has two such blocks, so that one bad sector does not make a directory unreadable.
 package struct KeyFile: Equatable, Sendable {
-  /// The file's name.
   package static let name = "keys"
   private static let magic = Array("SOKEYS01".utf8)
   private static let purpose = "data keys"
@@ -49,7 +48,7 @@ package struct KeyFile: Equatable, Sendable {
     let path = "\(directory)/\(name)"
     // Most directories have none.
     guard let status = try? Files.status(of: path), status.isRegular else { return false }
-    // Anybody can create a file in a sticky directory such as /tmp.
+    // Any user can create a file in a sticky directory such as /tmp.
     let parent = try Files.status(of: directory)
     guard parent.mode & 0o1000 == 0 || [parent.owner.user, geteuid()].contains(status.owner.user)
     else { return false }
@@ -97,8 +96,8 @@ package struct KeyFile: Equatable, Sendable {
     writer.write(createdMilliseconds)
     writer.write(key)
     writer.write(previous ?? .zero)
-    let room = DiskBlock.byteCount - KeyFile.magic.count - MasterKey.overheadBytes
-    let content = writer.bytes + repeatElement(0, count: room - writer.bytes.count)
+    let capacity = DiskBlock.byteCount - KeyFile.magic.count - MasterKey.overheadBytes
+    let content = writer.bytes + repeatElement(0, count: capacity - writer.bytes.count)
     let file = try directory.open("\(KeyFile.name).new", .cached)
     try file.write(
       KeyFile.offsets.flatMap { _ in KeyFile.magic + master.wrap(content, purpose: KeyFile.purpose)

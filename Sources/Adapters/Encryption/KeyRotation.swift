@@ -10,10 +10,10 @@ internal import Glibc
 /// It works below the stores and treats all files alike, write-ahead logs included, so it waits for
 /// no checkpoint, snapshot or reader. Every writer of the directory must be in this process.
 package struct KeyRotation {
-  /// The end of a rotation whose `proceed` returned false. It can be resumed.
+  /// Thrown when `proceed` returns false. The rotation can be resumed.
   package struct Cancelled: Error { package init() {} }
 
-  /// The units of one step, for whose read or write the file's writer may have to wait.
+  /// The number of units per step; the file's writer may block while they are read or written.
   private static let stepUnits = 128
 
   private let keyring: Keyring
@@ -50,7 +50,7 @@ package struct KeyRotation {
     try keyring.store(keys)
   }
 
-  /// Makes an interrupted step whole and durable, before its journal is overwritten.
+  /// Completes and syncs an interrupted step, before its journal is overwritten.
   private func completeLastStep() throws {
     guard let journal = try RekeyJournal(in: keyring) else { return }
     for file in try list().files {
@@ -60,17 +60,17 @@ package struct KeyRotation {
       {
         try file.exclusively { () throws(IOError) in
           let bytes = try file.file.read(at: offset, upTo: file.layout.unitBytes)
-          guard let whole = try journal.completion(of: bytes, at: offset),
-            coder.decrypt(whole[...], unit: offset / file.layout.unitBytes) != nil
+          guard let completed = try journal.completion(of: bytes, at: offset),
+            coder.decrypt(completed[...], unit: offset / file.layout.unitBytes) != nil
           else { return }
-          try file.file.write(whole, at: offset)
+          try file.file.write(completed, at: offset)
         }
       }
       try file.file.sync()
     }
   }
 
-  /// Rewrites every unit under the previous key, and returns their bytes.
+  /// Rewrites every unit under the previous key, and returns the byte count.
   private func pass(_ journal: DiskFile) throws -> Int {
     var (files, directories) = try list()
     var total = 0
@@ -113,7 +113,7 @@ package struct KeyRotation {
         // A torn frame ends its log, and must not turn into one whose key is missing.
         new.replaceSubrange(range.suffix(4), with: [0, 0, 0, 0])
       } else {
-        // Damage stays for the store to find and repair.
+        // Corruption is left for the store to find and repair.
         continue
       }
       changed.append(range)
@@ -159,7 +159,7 @@ package struct KeyRotation {
       }
     } catch  where error.code == ENOENT {
       // It was removed meanwhile, unless it is a dangling link, which may lead to files that need
-      // the key. That gets another code, or the parent would pass for removed.
+      // the key. That gets another code, or the parent would be treated as removed.
       if Files.isLink(path) { throw IOError("follow", path, code: ENOLINK) }
     }
   }

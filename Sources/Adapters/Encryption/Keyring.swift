@@ -32,7 +32,7 @@ package final class Keyring: Sendable {
   private static let earlierMax: UInt32 = 1_024
   private static let shared = SharedObjects<Keyring>()
 
-  /// The hook of tests on the changes to databases and on those of a rotation.
+  /// A test hook on the file operations of databases and rotations.
   package let interception: FileInterception?
   let locks = SharedObjects<FileLock>()
   private let handle: DiskFile
@@ -86,7 +86,7 @@ package final class Keyring: Sendable {
     }
   }
 
-  /// The present keys.
+  /// The current keys.
   package var keys: KeyFile { state.withLock { $0.keys } }
 
   /// The ID of the master key that wraps them.
@@ -98,9 +98,9 @@ package final class Keyring: Sendable {
   }
 
   /// Whether a file begins under a key that is newer than the key file, which is then an old copy.
-  /// Two units must agree, so that one damaged trailer does not look like that.
+  /// Two units must agree, so that one corrupt trailer does not look like that.
   package func isOutdated(for path: String) -> Bool {
-    // A file that cannot be read is for its store to report.
+    // The file's store reports an unreadable file.
     guard let file = try? DiskFile(reading: path) else { return false }
     let layout = UnitCoder(path: path, self).layout
     let numbers = (0..<2).map {
@@ -117,7 +117,7 @@ package final class Keyring: Sendable {
     try store(keys)
   }
 
-  /// The directory, also after it was moved.
+  /// The directory, even if it has been moved.
   var directory: Directory { Directory(handle.stablePath, interception: interception) }
 
   /// Makes keys durable, and then uses them (K1). For one thread of one process at a time.
@@ -150,7 +150,7 @@ final class FileLock: Sendable {
   let mutex = Mutex(())
 }
 
-/// One object per file, for as long as somebody holds it.
+/// A weak cache of one object per file.
 final class SharedObjects<Object: AnyObject & Sendable>: Sendable {
   private struct Entry { weak var object: Object? }
   private let entries = Mutex<[[UInt]: Entry]>([:])
@@ -162,10 +162,10 @@ final class SharedObjects<Object: AnyObject & Sendable>: Sendable {
   {
     try entries.withLock { (entries) throws(Failure) in
       if let found = entries[file.identity]?.object { return found }
-      let made = try make()
+      let created = try make()
       entries = entries.filter { $0.value.object != nil }
-      entries[file.identity] = Entry(object: made)
-      return made
+      entries[file.identity] = Entry(object: created)
+      return created
     }
   }
 }

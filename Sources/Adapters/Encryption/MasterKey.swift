@@ -23,7 +23,7 @@ package struct MasterKey: Sendable {
     MasterKey.loaded.withLock { $0[id] = self }
   }
 
-  /// A hash of the key, by which messages name it.
+  /// A hash that identifies the key in messages.
   package var id: String { Hexadecimal.text(fingerprint) }
 
   /// Encrypts a secret.
@@ -46,7 +46,7 @@ package struct MasterKey: Sendable {
   }
 }
 
-/// A failure to unwrap keys. It never counts as damage that a node repairs by itself.
+/// A failure to unwrap keys. It never counts as corruption that a node repairs by itself.
 package enum KeyError: Error, Hashable, CustomStringConvertible {
   /// A file is wrapped under a master key that is not loaded.
   case needsMasterKey(String, id: String)

@@ -48,9 +48,9 @@ struct RekeyJournal {
   func completion(of unit: [UInt8], at offset: Int) throws(IOError) -> [UInt8]? {
     guard range.contains(offset) else { return nil }
     let count = min(unit.count, range.upperBound - offset)
-    let place = RekeyJournal.headerBytes + offset - range.lowerBound
-    let old = try file.read(at: place, upTo: count)
-    let new = try file.read(at: place + range.count, upTo: count)
+    let journalOffset = RekeyJournal.headerBytes + offset - range.lowerBound
+    let old = try file.read(at: journalOffset, upTo: count)
+    let new = try file.read(at: journalOffset + range.count, upTo: count)
     guard old.count == unit.count, new.count == unit.count, unit != old, unit != new,
       unit.indices.allSatisfy({ unit[$0] == old[$0] || unit[$0] == new[$0] })
     else { return nil }

@@ -4,7 +4,7 @@ internal import Platform
 package struct UnitLayout: Equatable, Sendable {
   /// One unit per disk block.
   package static let blocks = UnitLayout(start: 0, contentBytes: DiskBlock.byteCount - trailerBytes)
-  /// One unit per frame of a SQLite write-ahead log, behind a constant header.
+  /// One unit per frame of a SQLite write-ahead log, after a constant header.
   package static let log = UnitLayout(start: 32, contentBytes: 24 + DiskBlock.byteCount)
   /// The bytes that encryption adds to a unit.
   package static var trailerBytes: Int { Cipher.trailerBytes }
@@ -20,10 +20,10 @@ package struct UnitLayout: Equatable, Sendable {
   /// The offset of a unit.
   package func offset(of unit: Int) -> Int { start + unit * unitBytes }
 
-  /// The plaintext bytes in a file of a size.
+  /// Returns the plaintext size of a file of `fileBytes`.
   package func contentBytes(in fileBytes: Int) -> Int {
-    let (whole, rest) = max(fileBytes - start, 0).quotientAndRemainder(dividingBy: unitBytes)
-    return whole * contentBytes + max(rest - Cipher.trailerBytes, 0)
+    let (fullUnits, remainder) = max(fileBytes - start, 0).quotientAndRemainder(dividingBy: unitBytes)
+    return fullUnits * contentBytes + max(remainder - Cipher.trailerBytes, 0)
   }
 }
 

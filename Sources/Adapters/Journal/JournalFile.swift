@@ -43,7 +43,7 @@ package struct JournalFile: Sendable {
       switch try file.read(unit: bytes.count / block.count, into: &block) {
       case .content(file.layout.contentBytes): bytes += block
       case .hole, .absent: bytes += repeatElement(0, count: count)
-      case .content, .damaged, .keyMissing: bytes += repeatElement(0xff, count: count)
+      case .content, .corrupt, .keyMissing: bytes += repeatElement(0xff, count: count)
       }
     }
     return bytes

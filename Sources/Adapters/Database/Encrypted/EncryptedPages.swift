@@ -45,7 +45,7 @@ final class EncryptedPages: PagesFile {
     case .absent: return .shortRead
     // A bulk load does not write a page that it frees, and may read it again.
     case .hole where log == nil: return SQLITE_OK
-    case .content, .hole, .damaged, .keyMissing: return .notAuthentic
+    case .content, .hole, .corrupt, .keyMissing: return .notAuthentic
     }
   }
 
