@@ -7,16 +7,16 @@ import Testing
 
 /// What came of posts, for a test that waits for it.
 private final class PostEnds: Sendable {
-  private let ends = Mutex<[HTTPPostEnd]>([])
+  private let ends = Mutex<[HTTPPostResult]>([])
   private let arrived = DispatchSemaphore(value: 0)
 
-  func take(_ end: HTTPPostEnd) {
+  func take(_ end: HTTPPostResult) {
     ends.withLock { $0.append(end) }
     arrived.signal()
   }
 
   /// The next one.
-  func next() -> HTTPPostEnd {
+  func next() -> HTTPPostResult {
     arrived.wait()
     return ends.withLock { $0.removeFirst() }
   }
@@ -40,7 +40,7 @@ struct HTTPPosterTests {
     line: String = "a"
   ) -> HTTPPost {
     HTTPPost(
-      number: number, url: "http://\(host):\(port)\(path)", host: host, line: line,
+      number: number, url: "http://\(host):\(port)\(path)", host: host, queue: line,
       headers: [HTTPField("webhook-id", "e\(number)")], body: Array("{}".utf8))
   }
 
@@ -57,10 +57,10 @@ struct HTTPPosterTests {
     defer { poster.stop() }
     for number: UInt64 in [1, 2, 3] {
       poster.post(post(number, to: harness.port, "/\(number)"))
-      #expect(ends.next() == HTTPPostEnd(number: number, outcome: .answered(status: 204)))
+      #expect(ends.next() == HTTPPostResult(number: number, outcome: .responded(status: 204)))
     }
     poster.post(post(4, to: harness.port, "/5"))
-    #expect(ends.next().outcome == .answered(status: 400))
+    #expect(ends.next().outcome == .responded(status: 400))
     #expect(harness.counters.connectionsNow == 1)
   }
 
@@ -74,7 +74,7 @@ struct HTTPPosterTests {
     let poster = try poster()
     defer { poster.stop() }
     poster.post(post(1, to: harness.port))
-    #expect(ends.next().outcome == .answered(status: 307))
+    #expect(ends.next().outcome == .responded(status: 307))
     #expect(targets.withLock { $0 } == ["/"])
   }
 
@@ -93,7 +93,7 @@ struct HTTPPosterTests {
     for allowed in [host, "127.0.0.0/8"] {
       let poster = try poster(allowing: [allowed])
       poster.post(post(2, to: harness.port, host: host))
-      #expect(ends.next().outcome == .answered(status: 200))
+      #expect(ends.next().outcome == .responded(status: 200))
       poster.stop()
     }
   }
@@ -111,7 +111,7 @@ struct HTTPPosterTests {
     defer { harness.stop() }
     let poster = try poster()
     defer { poster.stop() }
-    let most = UInt64(HTTPPoster.postsPerLineMax)
+    let most = UInt64(HTTPPoster.postsPerQueueMax)
     for number in 1...most { poster.post(post(number, to: harness.port, "/slow")) }
     for _ in 1...most { parked.wait() }
     poster.post(post(100, to: harness.port, "/quick"))

@@ -1,47 +1,44 @@
 package import Primitives
 
-/// What a server answered.
+/// An HTTP response received by the client.
 package struct HTTPClientResponse: Sendable {
-  /// The status code.
   package let status: Int
-  /// The header fields of the final answer in their order.
+  /// The header fields of the final response, in order.
   package let headers: [HTTPField]
   /// The body; empty when it was streamed.
   package let body: [UInt8]
 
-  /// The first value of a field, whose name is compared without regard to ASCII case.
+  /// Returns the first value of a field; names are case-insensitive.
   package func header(_ name: String) -> String? {
     headers.first { $0.name.lowercased() == name.lowercased() }?.value
   }
 }
 
-/// Why a request brought no answer.
+/// A request that failed without a response.
 package struct HTTPClientError: Error, Equatable, Sendable, CustomStringConvertible {
   /// The kind of failure.
   package enum Reason: Equatable, Sendable {
     /// No connection could be made.
     case cannotConnect
-    /// The time given to the request ran out.
+    /// The request timed out.
     case timedOut
     /// The body exceeds `HTTPConnection.responseBytesMax`.
     case responseTooLarge
-    /// The connection ended or broke before the answer was complete.
+    /// The connection ended or broke before the response was complete.
     case connectionLost
     /// The server's certificate was not accepted or TLS failed otherwise.
     case tls
-    /// Nobody wanted the answer any more.
+    /// The caller cancelled the request.
     case cancelled
-    /// Anything else, such as a malformed URL or answer.
+    /// Anything else, such as a malformed URL or response.
     case other
   }
 
-  /// The URL that was asked for.
+  /// The requested URL.
   package let url: String
-  /// The kind of failure.
   package let reason: Reason
-  /// libcurl's own words.
+  /// libcurl's error message.
   package let message: String
 
-  /// A sentence for people.
   package var description: String { "\(url): \(message)" }
 }

@@ -1,16 +1,16 @@
 package import Primitives
 import CCurl
 
-/// A blocking HTTP/1.1 client that keeps its connections open between requests.
+/// A blocking HTTP/1.1 client with keep-alive.
 ///
-/// One instance serves one thread at a time; many may work on many threads at once. Redirects are
-/// not followed, so that no secret goes to a host that its owner has not named. Nodes are addressed
-/// directly; a connection that is given proxies reaches servers beyond them.
+/// An instance is not thread-safe, but separate instances can run concurrently. Redirects are not
+/// followed, so that credentials go only to hosts that the caller named. Nodes are contacted
+/// directly; proxies are for external servers.
 package final class HTTPConnection {
   /// libcurl's process-wide setup, done once by whichever thread comes first.
-  static let isReady = ccurl_global_init() == CURLE_OK
+  static let isInitialized = ccurl_global_init() == CURLE_OK
 
-  /// The longest wait for a connection to a server that may be anywhere, in milliseconds.
+  /// The maximum connect timeout for an external server.
   private static let connectMillisecondsMax = 10_000
 
   private let handle: UnsafeMutableRawPointer
@@ -19,22 +19,22 @@ package final class HTTPConnection {
   private let isCancelled: (@Sendable () -> Bool)?
   private let errorText: UnsafeMutablePointer<CChar>
 
-  /// Makes a client that trusts the system's certificates, or only those in the named PEM file.
+  /// Creates a client that trusts the system's certificates, or only those in the named PEM file.
   ///
   /// - Parameters:
-  ///   - responseBytesMax: A longer body is refused with `HTTPClientError`.
+  ///   - responseBytesMax: A longer body fails with `HTTPClientError`.
   ///   - certificateAuthorityPath: The PEM file.
-  ///   - checksNames: Whether a certificate must name the host that is asked. It need not when the
-  ///     PEM file has the server's own one, which nobody else can use.
-  ///   - proxies: What stands between this host and a server that is no node. Such a server may
-  ///     send its answers compressed, and is given up after 10 seconds when it does not connect.
-  ///   - isCancelled: Is asked once a second at least; a request ends when it says so.
+  ///   - verifiesHostname: Whether the certificate must match the host name. Unnecessary if the PEM
+  ///     file pins the server's own certificate.
+  ///   - proxies: The proxies for an external server. Also enables compressed responses and limits
+  ///     connecting to 10 seconds.
+  ///   - isCancelled: Polled at least once a second; returning true aborts the request.
   package init(
     responseBytesMax: Int = 64 << 20, certificateAuthorityPath: String? = nil,
-    checksNames: Bool = true, proxies: HTTPProxies? = nil,
+    verifiesHostname: Bool = true, proxies: HTTPProxies? = nil,
     isCancelled: (@Sendable () -> Bool)? = nil
   ) {
-    precondition(Self.isReady, "libcurl cannot be set up")
+    precondition(Self.isInitialized, "libcurl cannot be set up")
     guard let handle = curl_easy_init() else { preconditionFailure("no memory for libcurl") }
     self.handle = handle
     self.responseBytesMax = responseBytesMax
@@ -43,7 +43,7 @@ package final class HTTPConnection {
     errorText = .allocate(capacity: Int(CURL_ERROR_SIZE))
     errorText.initialize(repeating: 0, count: Int(CURL_ERROR_SIZE))
     set(CURLOPT_NOSIGNAL, 1)
-    // Who gives a request up does not wait for a name server either.
+    // A cancelled request must not wait for a pending DNS lookup.
     if isCancelled != nil { set(CURLOPT_QUICK_EXIT, 1) }
     set(CURLOPT_TCP_NODELAY, 1)
     set(CURLOPT_NOPROXY, proxies?.exceptions ?? "*")
@@ -53,7 +53,7 @@ package final class HTTPConnection {
     set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
     set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
     if let certificateAuthorityPath { set(CURLOPT_CAINFO, certificateAuthorityPath) }
-    if !checksNames { set(CURLOPT_SSL_VERIFYHOST, 0) }
+    if !verifiesHostname { set(CURLOPT_SSL_VERIFYHOST, 0) }
     check(ccurl_set_error_buffer(handle, errorText))
     check(ccurl_set_socket_maker(handle, Self.makeSocket, nil))
   }
@@ -69,7 +69,7 @@ package final class HTTPConnection {
     errorText.deallocate()
   }
 
-  /// Sends a request and waits for the whole answer; any status is an answer.
+  /// Sends a request and waits for the complete response; error statuses do not throw.
   ///
   /// `timeoutMilliseconds` covers everything from connecting to the last byte of the body.
   package func send(
@@ -84,10 +84,9 @@ package final class HTTPConnection {
       status: status, headers: transfer.headers, body: transfer.body)
   }
 
-  /// Sends a request and takes the body piece by piece as it arrives, until it ends or `onChunk`
-  /// returns `false`.
+  /// Sends a request and streams the response body until it ends or `onChunk` returns `false`.
   ///
-  /// Without `timeoutMilliseconds` the body may take forever; connecting may not.
+  /// Without `timeoutMilliseconds`, only connecting has a timeout.
   package func stream(
     method: String = "GET", url: String, headers: [HTTPField] = [], body: [UInt8] = [],
     timeoutMilliseconds: Int? = nil,
@@ -113,8 +112,8 @@ package final class HTTPConnection {
     set(CURLOPT_URL, url)
     set(CURLOPT_TIMEOUT_MS, timeoutMilliseconds)
     let connectMax = HTTPConnection.connectMillisecondsMax
-    let connecting = timeoutMilliseconds > 0 ? timeoutMilliseconds : connectMax
-    set(CURLOPT_CONNECTTIMEOUT_MS, proxies == nil ? connecting : min(connecting, connectMax))
+    let connectTimeout = timeoutMilliseconds > 0 ? timeoutMilliseconds : connectMax
+    set(CURLOPT_CONNECTTIMEOUT_MS, proxies == nil ? connectTimeout : min(connectTimeout, connectMax))
     if let proxies { set(CURLOPT_PROXY, proxies.proxy(for: url)) }
     set(CURLOPT_CUSTOMREQUEST, nil)
     set(CURLOPT_NOBODY, 0)
@@ -127,11 +126,11 @@ package final class HTTPConnection {
     }
     errorText.pointee = 0
     let code = body.withUnsafeBytes { bytes in
-      // libcurl takes a null pointer for "read it from a callback".
-      var nothing: UInt8 = 0
-      return withUnsafePointer(to: &nothing) { nothing in
+      // libcurl treats a null pointer as "read the body from a callback".
+      var placeholder: UInt8 = 0
+      return withUnsafePointer(to: &placeholder) { placeholder in
         if method != "GET" && method != "HEAD" || !body.isEmpty {
-          check(ccurl_set_body(handle, bytes.baseAddress ?? UnsafeRawPointer(nothing), bytes.count))
+          check(ccurl_set_body(handle, bytes.baseAddress ?? UnsafeRawPointer(placeholder), bytes.count))
         }
         let context = Unmanaged.passUnretained(transfer).toOpaque()
         check(ccurl_set_callbacks(handle, Transfer.onBody, Transfer.onHeader, context))
@@ -164,7 +163,7 @@ package final class HTTPConnection {
     check(ccurl_set_text(handle, option, value))
   }
 
-  /// An option is refused only for lack of memory or when libcurl lacks what the package needs.
+  /// Setting an option fails only when out of memory or if libcurl lacks a required feature.
   private func check(_ code: CURLcode) {
     precondition(code == CURLE_OK, "libcurl: \(String(cString: curl_easy_strerror(code)))")
   }
@@ -172,15 +171,15 @@ package final class HTTPConnection {
   private static func append(
     _ line: String, to list: UnsafeMutablePointer<curl_slist>?
   ) -> UnsafeMutablePointer<curl_slist>? {
-    guard let longer = curl_slist_append(list, line) else {
+    guard let extended = curl_slist_append(list, line) else {
       preconditionFailure("no memory for a header")
     }
-    return longer
+    return extended
   }
 }
 
 extension HTTPClientError.Reason {
-  /// The kind of failure that libcurl names.
+  /// Classifies a libcurl error code.
   init(_ code: CURLcode) {
     self =
       switch code {
@@ -196,7 +195,7 @@ extension HTTPClientError.Reason {
   }
 }
 
-/// What has arrived of one answer.
+/// The part of a response received so far.
 private final class Transfer {
   private(set) var headers: [HTTPField] = []
   private(set) var body: [UInt8] = []
@@ -226,7 +225,7 @@ private final class Transfer {
   }
 
   private func receiveHeader(_ bytes: UnsafeRawBufferPointer) {
-    // A status line starts the fields of this answer; an interim answer's fields are forgotten.
+    // A status line starts a new response; discard the fields of an interim one.
     if bytes.starts(with: "HTTP/".utf8) {
       headers = []
       return
@@ -245,7 +244,7 @@ private final class Transfer {
     context.map { Unmanaged<Transfer>.fromOpaque($0).takeUnretainedValue() }
   }
 
-  /// Returns the bytes taken; any other count makes libcurl give up.
+  /// Returns the number of bytes consumed; a short count aborts the transfer.
   static let onBody: ccurl_data_callback = { bytes, size, count, context in
     guard let transfer = Transfer.transfer(context) else { return 0 }
     let buffer = UnsafeRawBufferPointer(start: bytes, count: size * count)
@@ -258,7 +257,7 @@ private final class Transfer {
     return size * count
   }
 
-  /// Returns 0 to go on; anything else makes libcurl give up.
+  /// Returns 0 to continue; any other value aborts the transfer.
   static let onProgress: curl_xferinfo_callback = { context, _, _, _, _ in
     Transfer.transfer(context)?.isCancelled?() == true ? 1 : 0
   }

@@ -1,49 +1,45 @@
 internal import Platform
 package import Primitives
 
-/// Something that is posted to a host which a client has named.
+/// A POST request to a client-supplied URL.
 package struct HTTPPost: Sendable {
-  /// Its sender's number for it.
+  /// The caller's identifier for the request.
   package let number: UInt64
-  /// Where it goes.
   package let url: String
-  /// The host there, as the URL names it.
+  /// The URL's host.
   package let host: String
-  /// Of posts with the same line few go at a time.
-  package let line: String
-  /// The header fields.
+  /// The key by which concurrent requests are limited.
+  package let queue: String
   package let headers: [HTTPField]
-  /// What is posted.
   package let body: [UInt8]
 
   package init(
-    number: UInt64, url: String, host: String, line: String, headers: [HTTPField],
+    number: UInt64, url: String, host: String, queue: String, headers: [HTTPField],
     body: [UInt8]
   ) {
     self.number = number
     self.url = url
     self.host = host
-    self.line = line
+    self.queue = queue
     self.headers = headers
     self.body = body
   }
 }
 
-/// What came of a post.
-package struct HTTPPostEnd: Hashable, Sendable {
-  /// The ways in which it can end.
+/// The result of a POST request.
+package struct HTTPPostResult: Hashable, Sendable {
+  /// A response, or the reason that there was none.
   package enum Outcome: Hashable, Sendable {
-    /// The host answered with a status, whichever, and perhaps the seconds of `Retry-After`.
-    case answered(status: Int, retryAfterSeconds: Int? = nil)
-    /// The host's name leads to an address that the node does not connect to.
+    /// The host responded, with any status and optionally `Retry-After`.
+    case responded(status: Int, retryAfterSeconds: Int? = nil)
+    /// The host name resolves to a forbidden address.
     case addressRefused
-    /// No answer came.
+    /// No response arrived.
     case failed(HTTPClientError.Reason)
   }
 
-  /// The number that its sender gave it.
+  /// The caller's identifier for the request.
   package let number: UInt64
-  /// How it ended.
   package let outcome: Outcome
 
   package init(number: UInt64, outcome: Outcome) {
@@ -52,41 +48,41 @@ package struct HTTPPostEnd: Hashable, Sendable {
   }
 }
 
-/// Posts to hosts that clients have named, many at a time, on a thread of its own.
+/// Sends concurrent POST requests to client-supplied URLs, on a dedicated thread.
 ///
-/// Each address is judged when a connection to it is made, so that no name server can lead the node
-/// elsewhere after its host was found harmless. Redirects are not followed, proxies not used, and
-/// of answers only the status and `Retry-After` are kept. Connections stay open for the next post.
+/// Each address is checked at connect time, which defeats DNS rebinding. Redirects are not
+/// followed, proxies are not used, and only a response's status and `Retry-After` are kept.
+/// Connections are reused.
 package final class HTTPPoster: Sendable {
-  /// Posts that are under way at once; more wait.
+  /// The maximum number of requests in flight; further ones are queued.
   package static let postsMax = 64
-  /// Those of one line: whoever answers slowly holds up its own line and no other.
-  package static let postsPerLineMax = 4
+  /// The same limit per queue, so that a slow receiver delays only its own requests.
+  package static let postsPerQueueMax = 4
 
   private let inbox: PostInbox
   private let thread: WorkerThread
 
-  /// Starts the thread. `onEnd` is called there, once for each post, unless `stop` comes before.
+  /// Starts the thread. `onComplete` is called on it once per request, unless `stop` comes first.
   ///
   /// - Parameters:
-  ///   - rules: Which hosts may be connected to.
-  ///   - timeoutMilliseconds: What a post may take, from looking up its host to the whole answer.
-  ///   - onEnd: Hears what came of a post.
+  ///   - rules: The allowed hosts.
+  ///   - timeoutMilliseconds: The timeout of a request, from DNS lookup to the complete response.
+  ///   - onComplete: Receives each request's result.
   package init(
     rules: EgressPolicy, timeoutMilliseconds: Int = 15_000,
-    onEnd: @escaping @Sendable (HTTPPostEnd) -> Void
+    onComplete: @escaping @Sendable (HTTPPostResult) -> Void
   ) {
     let inbox = PostInbox()
     self.inbox = inbox
     thread = WorkerThread {
-      PostLoop(inbox, rules, timeoutMilliseconds: timeoutMilliseconds, onEnd: onEnd).run()
+      PostLoop(inbox, rules, timeoutMilliseconds: timeoutMilliseconds, onComplete: onComplete).run()
     }
   }
 
-  /// Posts something as soon as its turn comes.
+  /// Queues a request.
   package func post(_ post: HTTPPost) { inbox.add(post) }
 
-  /// Gives up what is under way and ends the thread.
+  /// Aborts the requests in flight and stops the thread.
   package func stop() {
     inbox.close()
     thread.join()

@@ -3,18 +3,18 @@ import Glibc
 import Primitives
 import Synchronization
 
-/// The way from other threads to the one that posts.
+/// The queue from other threads to the posting thread.
 ///
-/// Safe: beside the lock there is only the handle of libcurl, which never changes. Other threads
-/// than the one that posts give it to `curl_multi_wakeup` alone, which any thread may call, and
-/// whoever calls it holds this object, so that the handle is still there.
+/// Safe: the only state outside the lock is the immutable libcurl handle. Other threads pass it
+/// only to `curl_multi_wakeup`, which is thread-safe, and they keep it alive by holding this
+/// object.
 final class PostInbox: @unchecked Sendable {
-  /// What libcurl works with.
+  /// The libcurl multi handle.
   let multi: UnsafeMutableRawPointer
   private let state = Mutex((posts: [HTTPPost](), isClosed: false))
 
   init() {
-    precondition(HTTPConnection.isReady, "libcurl cannot be set up")
+    precondition(HTTPConnection.isInitialized, "libcurl cannot be set up")
     guard let multi = curl_multi_init() else { preconditionFailure("no memory for libcurl") }
     self.multi = multi
   }
@@ -31,8 +31,8 @@ final class PostInbox: @unchecked Sendable {
     curl_multi_wakeup(multi)
   }
 
-  /// What has come since the last call; `nil` when it is time to end.
-  func take() -> [HTTPPost]? {
+  /// Removes and returns the queued requests; `nil` once closed.
+  func drain() -> [HTTPPost]? {
     state.withLock { state in
       defer { state.posts = [] }
       return state.isClosed ? nil : state.posts
@@ -40,93 +40,93 @@ final class PostInbox: @unchecked Sendable {
   }
 }
 
-/// Works on posts until its inbox is closed; confined to one thread.
+/// Sends requests until its inbox is closed; confined to one thread.
 final class PostLoop {
-  /// How long libcurl may wait when it has nothing to do: whatever comes wakes it.
+  /// The poll timeout when idle; a new request interrupts the poll.
   private static let idleMilliseconds: Int32 = 60_000
 
   private let inbox: PostInbox
   private let rules: EgressPolicy
   private let timeoutMilliseconds: Int
-  private let onEnd: (HTTPPostEnd) -> Void
-  /// First come first served, but for lines that have their share.
-  private var waiting: [HTTPPost] = []
-  /// How many are under way of each line that has any.
-  private var busy: [String: Int] = [:]
-  private var underWay: [UnsafeMutableRawPointer: PostTransfer] = [:]
+  private let onComplete: (HTTPPostResult) -> Void
+  /// Requests in FIFO order; those whose queue is at its limit are skipped.
+  private var pending: [HTTPPost] = []
+  /// The number of requests in flight per queue, if nonzero.
+  private var inFlightCounts: [String: Int] = [:]
+  private var inFlight: [UnsafeMutableRawPointer: PostTransfer] = [:]
 
   init(
     _ inbox: PostInbox, _ rules: EgressPolicy, timeoutMilliseconds: Int,
-    onEnd: @escaping (HTTPPostEnd) -> Void
+    onComplete: @escaping (HTTPPostResult) -> Void
   ) {
     self.inbox = inbox
     self.rules = rules
     self.timeoutMilliseconds = timeoutMilliseconds
-    self.onEnd = onEnd
+    self.onComplete = onComplete
     check(ccurl_multi_set_long(inbox.multi, CURLMOPT_MAXCONNECTS, HTTPPoster.postsMax))
   }
 
   func run() {
-    while let posts = inbox.take() {
-      waiting += posts
-      while underWay.count < HTTPPoster.postsMax,
-        let place = waiting.firstIndex(where: {
-          busy[$0.line, default: 0] < HTTPPoster.postsPerLineMax
+    while let posts = inbox.drain() {
+      pending += posts
+      while inFlight.count < HTTPPoster.postsMax,
+        let index = pending.firstIndex(where: {
+          inFlightCounts[$0.queue, default: 0] < HTTPPoster.postsPerQueueMax
         })
       {
-        begin(waiting.remove(at: place))
+        begin(pending.remove(at: index))
       }
       var running: Int32 = 0
       check(curl_multi_perform(inbox.multi, &running))
-      // What has ended leaves room for what waits.
-      if endFinished() { continue }
+      // Finished requests free capacity for pending ones.
+      if reapFinished() { continue }
       check(curl_multi_poll(inbox.multi, nil, 0, PostLoop.idleMilliseconds, nil))
     }
-    for handle in underWay.keys { check(curl_multi_remove_handle(inbox.multi, handle)) }
+    for handle in inFlight.keys { check(curl_multi_remove_handle(inbox.multi, handle)) }
   }
 
   private func begin(_ post: HTTPPost) {
     let transfer = PostTransfer(post, rules, timeoutMilliseconds: timeoutMilliseconds)
-    busy[post.line, default: 0] += 1
-    underWay[transfer.handle] = transfer
+    inFlightCounts[post.queue, default: 0] += 1
+    inFlight[transfer.handle] = transfer
     check(curl_multi_add_handle(inbox.multi, transfer.handle))
   }
 
-  /// Tells what came of posts that are over; whether there were any.
-  private func endFinished() -> Bool {
+  /// Reports the results of finished requests; returns whether there were any.
+  private func reapFinished() -> Bool {
     var hasEnded = false
-    var left: Int32 = 0
-    while let message = curl_multi_info_read(inbox.multi, &left)?.pointee {
+    var remainingMessages: Int32 = 0
+    while let message = curl_multi_info_read(inbox.multi, &remainingMessages)?.pointee {
       guard message.msg == CURLMSG_DONE, let handle = message.easy_handle,
-        let transfer = underWay.removeValue(forKey: handle)
+        let transfer = inFlight.removeValue(forKey: handle)
       else { continue }
       let outcome = transfer.outcome(message.data.result)
       check(curl_multi_remove_handle(inbox.multi, handle))
-      let rest = busy[transfer.post.line, default: 1] - 1
-      busy[transfer.post.line] = rest > 0 ? rest : nil
-      onEnd(HTTPPostEnd(number: transfer.post.number, outcome: outcome))
+      let remaining = inFlightCounts[transfer.post.queue, default: 1] - 1
+      inFlightCounts[transfer.post.queue] = remaining > 0 ? remaining : nil
+      onComplete(HTTPPostResult(number: transfer.post.number, outcome: outcome))
       hasEnded = true
     }
     return hasEnded
   }
 
-  /// These calls fail only for lack of memory, or when they are made wrongly.
+  /// These calls fail only when out of memory or misused.
   private func check(_ code: CURLMcode) {
     precondition(code == CURLM_OK, "libcurl: \(String(cString: curl_multi_strerror(code)))")
   }
 }
 
-/// One post that is under way.
+/// One request in flight.
 final class PostTransfer {
-  /// Bytes of an answer that are read: nobody looks at them.
-  private static let answerBytesMax = 65_536
+  /// The maximum number of response bytes that are read and discarded.
+  private static let responseBytesMax = 65_536
 
   let post: HTTPPost
   let handle: UnsafeMutableRawPointer
   private let rules: EgressPolicy
   private var headers: UnsafeMutablePointer<curl_slist>?
-  private var answerBytes = 0
-  /// Whether an address was judged and refused.
+  private var responseBytes = 0
+  /// Whether the host rules rejected an address.
   private var isRefused = false
 
   init(_ post: HTTPPost, _ rules: EgressPolicy, timeoutMilliseconds: Int) {
@@ -135,10 +135,10 @@ final class PostTransfer {
     self.handle = handle
     self.rules = rules
     for line in ["Expect:"] + post.headers.map({ "\($0.name): \($0.value)" }) {
-      guard let longer = curl_slist_append(headers, line) else {
+      guard let extended = curl_slist_append(headers, line) else {
         preconditionFailure("no memory for a header")
       }
-      headers = longer
+      headers = extended
     }
     let context = Unmanaged.passUnretained(self).toOpaque()
     check(ccurl_set_callbacks(handle, PostTransfer.onBody, PostTransfer.onHeader, context))
@@ -154,7 +154,7 @@ final class PostTransfer {
     check(ccurl_set_long(handle, CURLOPT_TIMEOUT_MS, timeoutMilliseconds))
     check(ccurl_set_long(handle, CURLOPT_TCP_NODELAY, 1))
     check(ccurl_set_long(handle, CURLOPT_NOSIGNAL, 1))
-    // Who stops does not wait for name servers.
+    // Shutdown must not wait for pending DNS lookups.
     check(ccurl_set_long(handle, CURLOPT_QUICK_EXIT, 1))
   }
 
@@ -163,12 +163,12 @@ final class PostTransfer {
     curl_slist_free_all(headers)
   }
 
-  func outcome(_ code: CURLcode) -> HTTPPostEnd.Outcome {
+  func outcome(_ code: CURLcode) -> HTTPPostResult.Outcome {
     let status = ccurl_get_long(handle, CURLINFO_RESPONSE_CODE)
-    // The status is the answer, whatever becomes of the body.
+    // The status decides the outcome, even if reading the body fails.
     if status >= 200 {
       let seconds = ccurl_retry_after(handle)
-      return .answered(status: status, retryAfterSeconds: seconds > 0 ? Int(seconds) : nil)
+      return .responded(status: status, retryAfterSeconds: seconds > 0 ? Int(seconds) : nil)
     }
     return isRefused ? .addressRefused : .failed(HTTPClientError.Reason(code))
   }
@@ -177,21 +177,21 @@ final class PostTransfer {
     precondition(code == CURLE_OK, "libcurl: \(String(cString: curl_easy_strerror(code)))")
   }
 
-  // MARK: What libcurl calls
+  // MARK: libcurl callbacks
 
   private static func transfer(_ context: UnsafeMutableRawPointer?) -> PostTransfer? {
     context.map { Unmanaged<PostTransfer>.fromOpaque($0).takeUnretainedValue() }
   }
 
-  /// Returns the bytes taken; any other count makes libcurl give up.
+  /// Returns the number of bytes consumed; a short count aborts the transfer.
   private static let onBody: ccurl_data_callback = { _, size, count, context in
     guard let transfer = PostTransfer.transfer(context) else { return 0 }
-    transfer.answerBytes += size * count
-    return transfer.answerBytes <= PostTransfer.answerBytesMax ? size * count : 0
+    transfer.responseBytes += size * count
+    return transfer.responseBytes <= PostTransfer.responseBytesMax ? size * count : 0
   }
 
-  /// Ends the transfer with the header unless a body of known length follows: some receivers answer
-  /// at once and keep the connection open while they work.
+  /// Ends the transfer after the headers unless a body of known length follows: some receivers
+  /// respond immediately and keep the connection open while they work.
   private static let onHeader: ccurl_data_callback = { _, size, count, context in
     guard size * count <= 2, let handle = PostTransfer.transfer(context)?.handle else {
       return size * count
@@ -200,11 +200,11 @@ final class PostTransfer {
     return status < 200 || status == 204 || ccurl_content_length(handle) >= 0 ? size * count : 0
   }
 
-  /// Makes the socket for one address, if that may be connected to.
+  /// Creates the socket for an address, if the host rules allow it.
   private static let makeSocket: curl_opensocket_callback = { context, _, target in
     guard let transfer = PostTransfer.transfer(context), let target,
       let address = InternetAddress(target),
-      transfer.rules.allows(address, of: transfer.post.host, excluding: InternetAddress.present)
+      transfer.rules.allows(address, of: transfer.post.host, excluding: InternetAddress.interfaceAddresses)
     else {
       PostTransfer.transfer(context)?.isRefused = true
       return CURL_SOCKET_BAD
@@ -215,7 +215,7 @@ final class PostTransfer {
 }
 
 extension InternetAddress {
-  /// The address that libcurl is about to connect to; `nil` when it is none of the Internet.
+  /// The address that libcurl is about to connect to; `nil` unless it is IPv4 or IPv6.
   fileprivate init?(_ target: UnsafeMutablePointer<curl_sockaddr>) {
     guard let start = MemoryLayout<curl_sockaddr>.offset(of: \.addr) else { return nil }
     // The structure ends in a longer address than it declares.
@@ -223,7 +223,7 @@ extension InternetAddress {
   }
 
   /// The addresses of this host's interfaces.
-  fileprivate static var present: [InternetAddress] {
+  fileprivate static var interfaceAddresses: [InternetAddress] {
     var first: UnsafeMutablePointer<ifaddrs>?
     guard getifaddrs(&first) == 0 else { return [] }
     defer { freeifaddrs(first) }
@@ -241,7 +241,7 @@ extension InternetAddress {
     return found
   }
 
-  /// Reads an address of the kernel's.
+  /// Parses a `sockaddr`.
   private init?(_ address: UnsafeRawPointer, family: Int32) {
     switch family {
     case AF_INET:

@@ -82,7 +82,7 @@ private struct HealthEndpoint {
   ) -> (isWell: Bool, text: String) {
     // A request that can be given up does not wait for a name server that is silent.
     let connection = HTTPConnection(
-      certificateAuthorityPath: certificate, checksNames: !isOwn, isCancelled: { false })
+      certificateAuthorityPath: certificate, verifiesHostname: !isOwn, isCancelled: { false })
     do {
       let answer = try connection.send(
         method: "GET", url: url + (isLive ? "/health" : "/ready"),

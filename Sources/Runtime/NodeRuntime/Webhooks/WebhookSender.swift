@@ -22,7 +22,7 @@ final class WebhookSender: WebhookBackend {
   /// The swarm; `nil` for `main`.
   private let swarm: SwarmNumber?
   private var timer: TimerToken?
-  private var ends: Mailbox<HTTPPostEnd>?
+  private var ends: Mailbox<HTTPPostResult>?
   private var poster: HTTPPoster?
   /// Who waits for the end of which post.
   private var underWay: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
@@ -114,7 +114,7 @@ final class WebhookSender: WebhookBackend {
     underWay[postCount] = completion
     begunPoster().post(
       HTTPPost(
-        number: postCount, url: message.url, host: message.host, line: message.line,
+        number: postCount, url: message.url, host: message.host, queue: message.line,
         headers: message.headers.map { HTTPField($0.name, $0.value) }, body: message.body))
   }
 
@@ -126,23 +126,23 @@ final class WebhookSender: WebhookBackend {
     return poster
   }
 
-  private func take(_ end: HTTPPostEnd) {
+  private func take(_ end: HTTPPostResult) {
     underWay.removeValue(forKey: end.number)?(WebhookDeliveryQueue.Outcome(end.outcome))
   }
 }
 
 extension WebhookDeliveryQueue.Outcome {
   /// What an answer, or none, means to a webhook.
-  fileprivate init(_ outcome: HTTPPostEnd.Outcome) {
+  fileprivate init(_ outcome: HTTPPostResult.Outcome) {
     self =
       switch outcome {
-      case .answered(200...299, _): .accepted
-      case .answered(410, _): .gone
-      case .answered(let status, let seconds?):
+      case .responded(200...299, _): .accepted
+      case .responded(410, _): .gone
+      case .responded(let status, let seconds?):
         .deferred(
           WebhookReason(code: UInt16(clamping: status)),
           milliseconds: UInt64(UInt32(clamping: seconds)) * 1_000)
-      case .answered(let status, nil): .failed(WebhookReason(code: UInt16(clamping: status)))
+      case .responded(let status, nil): .failed(WebhookReason(code: UInt16(clamping: status)))
       case .addressRefused: .failed(.addressRefused)
       case .failed(.cannotConnect): .failed(.noConnection)
       case .failed(.tls): .failed(.tlsFailed)
