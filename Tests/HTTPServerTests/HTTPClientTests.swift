@@ -4,7 +4,7 @@ import HTTPClient
 import HTTPServer
 import Testing
 
-/// A thread that can be waited for.
+/// A joinable thread.
 final class ReaderThread {
   private let done = DispatchSemaphore(value: 0)
 
@@ -23,7 +23,7 @@ final class ReaderThread {
 
 @Suite
 struct HTTPClientTests {
-  @Test func `requests reuse one connection and responses carry everything`() throws {
+  @Test func `requests reuse one connection, and responses have status, headers and body`() throws {
     let harness = try ServerHarness { request, responder, _ in
       responder.respond(
         HTTPResponse(
@@ -66,7 +66,7 @@ struct HTTPClientTests {
     }
   }
 
-  @Test func `an answer that does not come times out`() throws {
+  @Test func `a request without a response times out`() throws {
     let harness = try ServerHarness { _, responder, harness in harness.parked.append(responder) }
     defer { harness.stop() }
     do throws(HTTPClientError) {
@@ -78,7 +78,7 @@ struct HTTPClientTests {
     }
   }
 
-  @Test func `a response beyond the cap is refused`() throws {
+  @Test func `a response above the size limit is rejected`() throws {
     let harness = try ServerHarness { _, responder, _ in
       responder.respond(HTTPResponse(status: 200, text: String(repeating: "x", count: 1_001)))
     }
@@ -92,7 +92,7 @@ struct HTTPClientTests {
     }
   }
 
-  @Test func `other protocols than HTTP are refused`() {
+  @Test func `non-HTTP schemes are rejected`() {
     #expect(throws: HTTPClientError.self) {
       try HTTPConnection().send(method: "GET", url: "file:///etc/hostname")
     }

@@ -2,7 +2,7 @@ import HTTPServer
 import Primitives
 
 extension HTTPResponse {
-  /// Makes an answer from text, UTF-8 unless `contentType` says otherwise.
+  /// Creates a response with `text` as its UTF-8 body.
   init(
     status: Int, contentType: String = "text/plain; charset=utf-8", headers: [HTTPField] = [],
     text: String

@@ -43,7 +43,7 @@ struct HTTPServerTests {
     #expect(harness.counters.responsesSuccess == 1)
   }
 
-  @Test func `an absolute target and the asterisk form are understood`() throws {
+  @Test func `absolute-form and asterisk-form targets are accepted`() throws {
     let harness = try ServerHarness { request, responder, _ in
       responder.respond(
         HTTPResponse(status: 200, text: request.segments.joined(separator: "|") + "."))
@@ -58,7 +58,7 @@ struct HTTPServerTests {
     }
   }
 
-  @Test func `HEAD answers like GET without the body`() throws {
+  @Test func `HEAD responds like GET without the body`() throws {
     let harness = try ServerHarness { request, responder, _ in
       #expect(request.method == .get)
       responder.respond(HTTPResponse(status: 200, text: request.isHead ? "12345" : "get"))
@@ -72,7 +72,7 @@ struct HTTPServerTests {
     #expect(client.response()?.body == "get")
   }
 
-  @Test func `pipelined requests with bodies are answered in order`() throws {
+  @Test func `pipelined requests with bodies are served in order`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -83,18 +83,18 @@ struct HTTPServerTests {
     #expect(harness.counters.connectionsNow == 1)
   }
 
-  @Test func `a chunked body is joined, whatever its pieces`() throws {
+  @Test func `a chunked body is reassembled however it is fragmented`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
     let head = "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
     client.send(head + "3\r\nabc\r\n1;ext=1\r\nd\r\n0\r\n\r\n")
     #expect(client.response()?.body == "POST / abcd")
-    for piece in [head, "2\r", "\nx", "y\r\n", "0\r\nTrailer: t\r\n", "\r\n"] { client.send(piece) }
+    for fragment in [head, "2\r", "\nx", "y\r\n", "0\r\nTrailer: t\r\n", "\r\n"] { client.send(fragment) }
     #expect(client.response()?.body == "POST / xy")
   }
 
-  @Test func `a client that expects 100 Continue gets it and then the answer`() throws {
+  @Test func `a client that expects 100 Continue receives it before the response`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -105,7 +105,7 @@ struct HTTPServerTests {
     #expect(client.response()?.body == "POST / ok")
   }
 
-  @Test func `an HTTP/1.0 request is answered and its connection closed`() throws {
+  @Test func `an HTTP/1.0 request is served and its connection closed`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -124,7 +124,7 @@ struct HTTPServerTests {
     #expect(client.response()?.body == "::1")
   }
 
-  @Test func `a port in use and a wrong address are reported`() throws {
+  @Test func `a port in use and an invalid address are reported`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let port = harness.port
@@ -157,25 +157,25 @@ struct HTTPServerTests {
     }
   }
 
-  @Test func `TLS below 1.2 is refused`() throws {
+  @Test func `TLS below 1.2 is rejected`() throws {
     let harness = try ServerHarness {
       $0.tls = HTTPServerCertificate(
         certificatePEM: Array(TestCertificate.certificatePEM.utf8),
         privateKeyPEM: Array(TestCertificate.privateKeyPEM.utf8))
     }
     defer { harness.stop() }
-    // A ClientHello of TLS 1.1 (RFC 4346, section 7.4.1.2) with two suites that it had.
+    // A TLS 1.1 ClientHello (RFC 4346, section 7.4.1.2) with two cipher suites of that version.
     let random = String(repeating: "r", count: 32)
     let hello = "\u{3}\u{2}" + random + "\0\0\u{4}\0\u{2f}\0\u{35}\u{1}\0"
     let handshake = "\u{1}\0\0" + String(UnicodeScalar(UInt8(hello.utf8.count))) + hello
     let client = RawClient(port: harness.port)
     client.send(
       "\u{16}\u{3}\u{1}\0" + String(UnicodeScalar(UInt8(handshake.utf8.count))) + handshake)
-    // No handshake begins: the server ends the connection.
+    // The server closes the connection without starting a handshake.
     #expect(client.read(through: "\u{16}\u{3}") == nil)
   }
 
-  @Test func `a certificate that is none keeps the server from starting`() {
+  @Test func `an invalid certificate prevents startup`() {
     #expect(throws: HTTPServerError.self) {
       try ServerHarness {
         $0.tls = HTTPServerCertificate(certificatePEM: [65], privateKeyPEM: [66])
@@ -183,7 +183,7 @@ struct HTTPServerTests {
     }
   }
 
-  @Test func `a problem is written as RFC 9457 asks`() throws {
+  @Test func `problem details follow RFC 9457`() throws {
     let response = Problem(title: "T", status: 409, detail: "a \"b\"").response()
     #expect(response.status == 409)
     #expect(response.contentType == "application/problem+json")

@@ -4,7 +4,7 @@ import Testing
 
 private let get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n"
 
-/// A handler that keeps every responder for the test to answer.
+/// A handler that parks every request except `/now`, so that the test can respond later.
 private let park: ServerHarness.Handler = { request, responder, harness in
   if request.segments == ["now"] {
     responder.respond(HTTPResponse(status: 200, text: "now"))
@@ -15,7 +15,7 @@ private let park: ServerHarness.Handler = { request, responder, harness in
 
 @Suite
 struct LifecycleTests {
-  @Test func `an answer may come later, on the same connection as the next`() throws {
+  @Test func `a deferred response precedes the next one on its connection`() throws {
     let harness = try ServerHarness(handler: park)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -31,10 +31,10 @@ struct LifecycleTests {
     #expect(counters.responsesSuccess == 2)
   }
 
-  @Test func `a server that an answer has woken asks to be run at once`() throws {
+  @Test func `responding to a parked request sets the poll timeout to zero`() throws {
     let harness = try ServerHarness(
       {
-        // Nothing but the answer can make the loop run the server before the client gives up.
+        // With these timeouts, only the response can wake the loop before the client times out.
         $0.idleTimeoutMilliseconds = 600_000
         $0.headerDeadlineMilliseconds = 600_000
         $0.bodyDeadlineMilliseconds = 600_000
@@ -53,7 +53,7 @@ struct LifecycleTests {
     #expect(client.response()?.body == "later")
   }
 
-  @Test func `an answer to a client that left is harmless`() throws {
+  @Test func `responding to a disconnected client is harmless`() throws {
     let harness = try ServerHarness(handler: park)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -65,14 +65,14 @@ struct LifecycleTests {
     }
     #expect(harness.wait { $0.connectionsNow == 0 })
     #expect(harness.counters.parkedNow == 0)
-    #expect(harness.counters.answersDropped == 1)
-    #expect(harness.onLoop { _ in harness.parked[0].isOver } == true)
+    #expect(harness.counters.responsesDropped == 1)
+    #expect(harness.onLoop { _ in harness.parked[0].isFinished } == true)
     let other = RawClient(port: harness.port)
     other.send("GET /now HTTP/1.1\r\nHost: a\r\n\r\n")
     #expect(other.response()?.body == "now")
   }
 
-  @Test func `beyond the limit of waiting requests, more are told to come back`() throws {
+  @Test func `requests beyond the parking limit get 503 with Retry-After`() throws {
     let harness = try ServerHarness({ $0.parkedMax = 2 }, handler: park)
     defer { harness.stop() }
     let clients = (0..<2).map { _ in RawClient(port: harness.port) }
@@ -80,9 +80,9 @@ struct LifecycleTests {
     #expect(harness.wait { $0.parkedNow == 2 })
     let third = RawClient(port: harness.port)
     third.send(get)
-    let refused = try #require(third.response())
-    #expect(refused.status == 503)
-    #expect(refused.headers.contains("Retry-After: 1\r\n"))
+    let rejected = try #require(third.response())
+    #expect(rejected.status == 503)
+    #expect(rejected.headers.contains("Retry-After: 1\r\n"))
     third.send("GET /now HTTP/1.1\r\nHost: a\r\n\r\n")
     #expect(third.response()?.body == "now")
     _ = harness.onLoop { _ in
@@ -94,7 +94,7 @@ struct LifecycleTests {
     #expect(counters.parkedNow == 0)
   }
 
-  @Test func `a handler that forgets to park is refused for it all the same`() throws {
+  @Test func `the parking limit applies even if the handler does not call park`() throws {
     let harness = try ServerHarness({ $0.parkedMax = 1 }) { _, responder, harness in
       harness.parked.append(responder)
     }
@@ -109,10 +109,10 @@ struct LifecycleTests {
       for responder in harness.parked { responder.respond(HTTPResponse(status: 200, text: "ok")) }
     }
     #expect(first.response()?.body == "ok")
-    #expect(harness.counters.answersDropped == 1)
+    #expect(harness.counters.responsesDropped == 1)
   }
 
-  @Test func `a second answer stops the program`() async {
+  @Test func `responding twice traps`() async {
     await #expect(processExitsWith: .failure) {
       let harness = try ServerHarness { _, responder, _ in
         responder.respond(HTTPResponse(status: 200, text: "1"))
@@ -125,7 +125,7 @@ struct LifecycleTests {
   }
 
   @Test(arguments: ["", "G", "GET / HTTP/1.1\r\nHost: a\r\n"])
-  func `headers that do not end are cut off at their deadline`(bytes: String) throws {
+  func `incomplete headers time out at their deadline`(bytes: String) throws {
     let harness = try ServerHarness { $0.headerDeadlineMilliseconds = 200 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -134,7 +134,7 @@ struct LifecycleTests {
     #expect(harness.counters.timeouts == 1)
   }
 
-  @Test func `a body that does not end is cut off at its deadline`() throws {
+  @Test func `an incomplete body times out at its deadline`() throws {
     let harness = try ServerHarness { $0.bodyDeadlineMilliseconds = 200 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -144,7 +144,7 @@ struct LifecycleTests {
     #expect(harness.counters.requests == 0)
   }
 
-  @Test func `a connection without a next request is closed`() throws {
+  @Test func `an idle connection is closed`() throws {
     let harness = try ServerHarness { $0.idleTimeoutMilliseconds = 200 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -203,7 +203,7 @@ struct LifecycleTests {
     #expect(waiting.waitForClose())
   }
 
-  @Test func `the longest idle connection gives way to a new one`() throws {
+  @Test func `the longest-idle connection is evicted for a new one`() throws {
     let harness = try ServerHarness { $0.connectionsMax = 3 }
     defer { harness.stop() }
     let old = (0..<3).map { _ in RawClient(port: harness.port) }
@@ -220,7 +220,7 @@ struct LifecycleTests {
     #expect(harness.counters.idleClosed == 1)
   }
 
-  @Test func `when all connections are busy a new one is refused`() throws {
+  @Test func `a new connection is rejected when all are busy`() throws {
     let harness = try ServerHarness({ $0.connectionsMax = 2 }, handler: park)
     defer { harness.stop() }
     let busy = (0..<2).map { _ in RawClient(port: harness.port) }
@@ -257,7 +257,7 @@ struct LifecycleTests {
     for client in clients { #expect(client.waitForClose()) }
   }
 
-  @Test func `a server that is let go stops, and its responders do no harm`() throws {
+  @Test func `a released server stops, and its responders become no-ops`() throws {
     var responders: [HTTPResponder] = []
     var server: HTTPServer? = try HTTPServer(configuration: HTTPServerConfiguration()) {
       responders.append($1)
@@ -267,12 +267,12 @@ struct LifecycleTests {
     while let running = server, running.counters.parkedNow == 0 { running.run() }
     server = nil
     #expect(client.waitForClose())
-    #expect(responders[0].isOver)
+    #expect(responders[0].isFinished)
     #expect(!responders[0].park())
     responders[0].respond(HTTPResponse(status: 200, text: "nobody"))
   }
 
-  @Test func `a stream for a refused request takes nothing`() throws {
+  @Test func `a stream for a rejected request accepts no writes`() throws {
     let harness = try ServerHarness({ $0.parkedMax = 0 }) { _, responder, harness in
       #expect(!responder.park())
       harness.streams.append(responder.stream(contentType: "text/plain"))
@@ -285,7 +285,7 @@ struct LifecycleTests {
     #expect(harness.counters.streamsNow == 0)
   }
 
-  @Test func `many clients on many threads are all answered`() async throws {
+  @Test func `concurrent clients all get their responses`() async throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let url = "http://127.0.0.1:\(harness.port)/t"
@@ -293,16 +293,16 @@ struct LifecycleTests {
       for _ in 0..<8 {
         group.addTask {
           let connection = HTTPConnection()
-          var good = 0
+          var successes = 0
           for index in 0..<50 {
             let body = Array("\(index)".utf8)
             let response = try? connection.send(method: "POST", url: url, body: body)
-            if response?.body == Array("POST /t ".utf8) + body { good += 1 }
+            if response?.body == Array("POST /t ".utf8) + body { successes += 1 }
           }
-          return good
+          return successes
         }
       }
-      for await good in group { #expect(good == 50) }
+      for await successes in group { #expect(successes == 50) }
     }
     #expect(harness.counters.requests == 400)
   }

@@ -24,11 +24,11 @@ final class RawClient {
     if var bytes = receiveBufferBytes {
       setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, socklen_t(MemoryLayout<Int32>.size))
     }
-    // A server that neither answers nor closes fails the test instead of hanging it.
-    var patience = timeval(tv_sec: 20, tv_usec: 0)
+    // A server that neither responds nor closes fails the test instead of hanging it.
+    var timeout = timeval(tv_sec: 20, tv_usec: 0)
     let size = socklen_t(MemoryLayout<timeval>.size)
-    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, size)
-    setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, size)
+    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, size)
+    setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, size)
     connect(descriptor, info.ai_addr, info.ai_addrlen)
     freeaddrinfo(found)
   }
@@ -51,7 +51,7 @@ final class RawClient {
     close()
   }
 
-  /// Sends text; returns whether all of it was taken.
+  /// Sends text; returns whether all of it was sent.
   @discardableResult
   func send(_ text: String) -> Bool {
     let bytes = Array(text.utf8)
@@ -99,7 +99,7 @@ final class RawClient {
     return nil
   }
 
-  /// Reads one response; without a body when it answers HEAD.
+  /// Reads one response, without a body if `isHead`.
   func response(isHead: Bool = false) -> Response? {
     guard let head = read(through: "\r\n\r\n"), head.utf8.count > 12 else { return nil }
     let status = Int(head.split(separator: " ")[1]) ?? 0

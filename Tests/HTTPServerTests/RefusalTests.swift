@@ -2,11 +2,11 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// One way to break HTTP and what must come of it.
-struct BrokenRequest: Sendable, CustomTestStringConvertible {
+/// A malformed HTTP request with its expected result.
+struct MalformedRequest: Sendable, CustomTestStringConvertible {
   let testDescription: String
   let bytes: String
-  /// The status of the answer; `nil` when the connection may just close.
+  /// The response status; `nil` if the server may close without responding.
   let status: Int?
 
   init(_ description: String, _ status: Int?, _ bytes: String) {
@@ -16,78 +16,78 @@ struct BrokenRequest: Sendable, CustomTestStringConvertible {
   }
 }
 
-private let malformed: [BrokenRequest] = [
-  BrokenRequest(
+private let malformed: [MalformedRequest] = [
+  MalformedRequest(
     "length and transfer coding", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"
   ),
-  BrokenRequest(
+  MalformedRequest(
     "transfer coding and length", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nContent-Length: 3\r\n\r\n0\r\n\r\n"
   ),
-  BrokenRequest(
+  MalformedRequest(
     "two lengths", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\nContent-Length: 3\r\n\r\nabc"),
-  BrokenRequest(
+  MalformedRequest(
     "a list of lengths", 400, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3, 3\r\n\r\nabc"),
-  BrokenRequest(
+  MalformedRequest(
     "a signed length", 400, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: +3\r\n\r\nabc"),
-  BrokenRequest(
+  MalformedRequest(
     "a negative length", 400, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: -3\r\n\r\nabc"),
-  BrokenRequest(
+  MalformedRequest(
     "an unknown transfer coding", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest(
     "two transfer codings", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n"
       + "0\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest(
     "a transfer coding in HTTP/1.0", 400,
     "POST / HTTP/1.0\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"),
-  BrokenRequest("a space before the colon", 400, "GET / HTTP/1.1\r\nHost : a\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest("a space before the colon", 400, "GET / HTTP/1.1\r\nHost : a\r\n\r\n"),
+  MalformedRequest(
     "a tab before the colon", 400, "GET / HTTP/1.1\r\nHost: a\r\nX\t: a\r\n\r\n"),
-  BrokenRequest("an empty name", 400, "GET / HTTP/1.1\r\nHost: a\r\n: a\r\n\r\n"),
-  BrokenRequest("a header without colon", 400, "GET / HTTP/1.1\r\nHost: a\r\nX\r\n\r\n"),
-  BrokenRequest("a folded header", 400, "GET / HTTP/1.1\r\nHost: a\r\nX: a\r\n b\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest("an empty name", 400, "GET / HTTP/1.1\r\nHost: a\r\n: a\r\n\r\n"),
+  MalformedRequest("a header without colon", 400, "GET / HTTP/1.1\r\nHost: a\r\nX\r\n\r\n"),
+  MalformedRequest("a folded header", 400, "GET / HTTP/1.1\r\nHost: a\r\nX: a\r\n b\r\n\r\n"),
+  MalformedRequest(
     "a space before the first header", 400, "GET / HTTP/1.1\r\n Host: a\r\nX: a\r\n\r\n"),
-  BrokenRequest("bare line feeds", 400, "GET / HTTP/1.1\nHost: a\n\n"),
-  BrokenRequest("a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest("bare line feeds", 400, "GET / HTTP/1.1\nHost: a\n\n"),
+  MalformedRequest("a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
+  MalformedRequest(
     "a bare line feed behind a header", 400, "GET / HTTP/1.1\r\nHost: a\nX: a\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest(
     "a bare line feed behind the last header", 400, "GET / HTTP/1.1\r\nHost: a\n\r\n"),
-  BrokenRequest("a bare line feed as the blank line", 400, "GET / HTTP/1.1\r\nHost: a\r\n\n"),
-  BrokenRequest("a bare carriage return", 400, "GET / HTTP/1.1\r\nHost: a\rX: a\r\n\r\n"),
-  BrokenRequest("a zero byte in a value", 400, "GET / HTTP/1.1\r\nHost: a\0b\r\n\r\n"),
-  BrokenRequest("a control character in a value", 400, "GET / HTTP/1.1\r\nHost: a\u{1}\r\n\r\n"),
-  BrokenRequest("no host", 400, "GET / HTTP/1.1\r\n\r\n"),
-  BrokenRequest("two hosts", 400, "GET / HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n"),
-  BrokenRequest("a space in the target", 400, "GET /a b HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("two spaces before the target", 400, "GET  / HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("a target without slash", 400, "GET a HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("a fragment", 400, "GET /#a HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("half an escape", 400, "GET /%4 HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("an escape that is no number", 400, "GET /%zz HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("an escaped zero", 400, "GET /%00 HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("escapes that are not UTF-8", 400, "GET /%FF HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("an unknown method", 501, "BREW / HTTP/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest(
+  MalformedRequest("a bare line feed as the blank line", 400, "GET / HTTP/1.1\r\nHost: a\r\n\n"),
+  MalformedRequest("a bare carriage return", 400, "GET / HTTP/1.1\r\nHost: a\rX: a\r\n\r\n"),
+  MalformedRequest("a zero byte in a value", 400, "GET / HTTP/1.1\r\nHost: a\0b\r\n\r\n"),
+  MalformedRequest("a control character in a value", 400, "GET / HTTP/1.1\r\nHost: a\u{1}\r\n\r\n"),
+  MalformedRequest("no host", 400, "GET / HTTP/1.1\r\n\r\n"),
+  MalformedRequest("two hosts", 400, "GET / HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n"),
+  MalformedRequest("a space in the target", 400, "GET /a b HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("two spaces before the target", 400, "GET  / HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("a target without slash", 400, "GET a HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("a fragment", 400, "GET /#a HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("half an escape", 400, "GET /%4 HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("an escape that is no number", 400, "GET /%zz HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("an escaped zero", 400, "GET /%00 HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("escapes that are not UTF-8", 400, "GET /%FF HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("an unknown method", 501, "BREW / HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest(
     "a chunk size that is no number", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n"),
-  BrokenRequest(
+  MalformedRequest(
     "a chunk without its end", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n"),
 ]
 
-/// What libmicrohttpd refuses before it tells anybody, so it is not counted.
-private let early: [BrokenRequest] = [
-  BrokenRequest("no version", nil, "GET /\r\n\r\n"),
-  BrokenRequest("an unknown version", 505, "GET / HTTP/2.0\r\nHost: a\r\n\r\n"),
-  BrokenRequest("a malformed version", 400, "GET / HTTX/1.1\r\nHost: a\r\n\r\n"),
-  BrokenRequest("no target", nil, "GET\r\n\r\n"),
-  BrokenRequest("a TLS hello", nil, "\u{16}\u{3}\u{1}\u{0}\u{5}\u{1}\u{0}\u{0}\u{1}\u{0}\n"),
+/// Requests that libmicrohttpd rejects before any callback, so they are not counted.
+private let rejectedByLibrary: [MalformedRequest] = [
+  MalformedRequest("no version", nil, "GET /\r\n\r\n"),
+  MalformedRequest("an unknown version", 505, "GET / HTTP/2.0\r\nHost: a\r\n\r\n"),
+  MalformedRequest("a malformed version", 400, "GET / HTTX/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("no target", nil, "GET\r\n\r\n"),
+  MalformedRequest("a TLS hello", nil, "\u{16}\u{3}\u{1}\u{0}\u{5}\u{1}\u{0}\u{0}\u{1}\u{0}\n"),
 ]
 
 @Suite
@@ -99,7 +99,7 @@ struct RefusalTests {
   }
 
   @Test(arguments: malformed)
-  func `a malformed request is refused, counted and closed`(request: BrokenRequest) throws {
+  func `a malformed request is rejected, counted and closed`(request: MalformedRequest) throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -112,8 +112,8 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test(arguments: early)
-  func `what is hardly HTTP is refused and closed`(request: BrokenRequest) throws {
+  @Test(arguments: rejectedByLibrary)
+  func `an invalid request line is rejected and closed`(request: MalformedRequest) throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -125,7 +125,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test func `a refusal is a problem that says what is wrong`() throws {
+  @Test func `an error response has problem details with the cause`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -139,7 +139,7 @@ struct RefusalTests {
   }
 
   @Test(arguments: [0, 1])
-  func `headers up to the limit are read and one byte more is refused`(excess: Int) throws {
+  func `headers at the limit are accepted and one byte more is rejected`(excess: Int) throws {
     let harness = try ServerHarness { $0.headerBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -151,7 +151,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test func `headers without end are refused and counted`() throws {
+  @Test func `unterminated oversized headers are rejected and counted`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -162,7 +162,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test func `more than 64 header fields are refused`() throws {
+  @Test func `more than 64 header fields are rejected`() throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
     for (count, status) in [(63, 200), (64, 431)] {
@@ -178,8 +178,8 @@ struct RefusalTests {
     let harness = try ServerHarness { $0.headerDeadlineMilliseconds = 3_600_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
-    let most = String(repeating: "a&", count: 64)
-    client.send("GET /?\(most) HTTP/1.1\r\nHost: a\r\n\r\n")
+    let itemsAtLimit = String(repeating: "a&", count: 64)
+    client.send("GET /?\(itemsAtLimit) HTTP/1.1\r\nHost: a\r\n\r\n")
     #expect(client.response()?.status == 200)
     let items = String(repeating: "a&", count: count)
     client.send("GET /?\(items) HTTP/1.1\r\nHost: a\r\n\r\n")
@@ -191,7 +191,7 @@ struct RefusalTests {
   }
 
   @Test(arguments: [0, 1])
-  func `a target up to the limit is read and one byte more is refused`(excess: Int) throws {
+  func `a target at the limit is accepted and one byte more is rejected`(excess: Int) throws {
     let harness = try ServerHarness { $0.targetBytesMax = 500 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -202,7 +202,7 @@ struct RefusalTests {
   }
 
   @Test(arguments: [0, 1, 1_000])
-  func `a body with a length up to the limit is read and more is refused`(excess: Int) throws {
+  func `a fixed-length body at the limit is accepted and a larger one rejected`(excess: Int) throws {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -213,7 +213,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test func `a body announced far beyond the limit is refused before it is sent`() throws {
+  @Test func `a Content-Length far above the limit is rejected before the body is sent`() throws {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -228,7 +228,7 @@ struct RefusalTests {
   }
 
   @Test(arguments: [0, 1, 999])
-  func `a chunked body up to the limit is read and more is refused`(excess: Int) throws {
+  func `a chunked body at the limit is accepted and a larger one rejected`(excess: Int) throws {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -241,7 +241,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test func `a chunked body without end is cut off`() throws {
+  @Test func `an endless chunked body closes the connection`() throws {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)

@@ -3,10 +3,10 @@ import Glibc
 import HTTPServer
 import Synchronization
 
-/// A server with a loop of its own on a thread, as small as its owner's loop can be.
+/// A server on its own thread, driven by a minimal event loop.
 ///
-/// Safe: `server` and `parked` are touched by the loop's thread only, everything
-/// that other threads touch is inside `shared`.
+/// Safe: only the loop thread accesses `server` and `parked`; all state that other threads access
+/// is in `shared`.
 final class ServerHarness: @unchecked Sendable {
   typealias Handler = @Sendable (HTTPRequest, HTTPResponder, ServerHarness) -> Void
 
@@ -78,7 +78,7 @@ final class ServerHarness: @unchecked Sendable {
     if let error = failure.withLock({ $0 }) { throw error }
   }
 
-  /// Answers every request with its method, target and body.
+  /// Responds to every request with its method, target and body.
   static let echo: Handler = { request, responder, _ in
     let body = Array("\(request.method.rawValue) \(request.target) ".utf8) + request.body
     responder.respond(HTTPResponse(status: 200, contentType: "text/plain", body: body))
@@ -103,8 +103,8 @@ final class ServerHarness: @unchecked Sendable {
     self.server = nil
   }
 
-  /// Polls as the server's owner must, and no oftener: true when the server is to run, because its
-  /// descriptor is readable or its time has come. Commands of the tests alone do not make it run.
+  /// Polls no more often than the server requires. Returns true if the server must run because its
+  /// descriptor is readable or its timeout expired. Test commands alone do not run it.
   private func waitForServer(_ server: HTTPServer) -> Bool {
     let timeout = server.timeoutMilliseconds.map { Int32(clamping: $0) } ?? -1
     var polled = [

@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 /// Opens a stream for every request and records how each one ends.
-private final class Streams: Sendable {
+private final class StreamRecorder: Sendable {
   let ends = Mutex<[HTTPStream.End]>([])
 
   var handler: ServerHarness.Handler {
@@ -20,17 +20,17 @@ private final class Streams: Sendable {
 struct StreamTests {
   private let get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n"
 
-  @Test func `pieces arrive as they are written and the connection goes on`() throws {
-    let streams = Streams()
+  @Test func `chunks arrive as they are written, and the connection is reusable`() throws {
+    let streams = StreamRecorder()
     let harness = try ServerHarness(handler: streams.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
     client.send(get)
     let head = try #require(client.read(through: "\r\n\r\n"))
     #expect(head.contains("Transfer-Encoding: chunked\r\n"))
-    for piece in ["data: 1\n\n", "data: two\n\n"] {
-      #expect(harness.onLoop { _ in harness.streams[0].write(Array(piece.utf8)) } == true)
-      #expect(client.read(through: piece) != nil)
+    for payload in ["data: 1\n\n", "data: two\n\n"] {
+      #expect(harness.onLoop { _ in harness.streams[0].write(Array(payload.utf8)) } == true)
+      #expect(client.read(through: payload) != nil)
     }
     _ = harness.onLoop { _ in harness.streams[0].close() }
     #expect(client.read(through: "0\r\n\r\n") != nil)
@@ -41,8 +41,8 @@ struct StreamTests {
     #expect(client.read(through: "\r\n\r\n")?.hasPrefix("HTTP/1.1 200") == true)
   }
 
-  @Test func `a client that left is found by a later write`() throws {
-    let streams = Streams()
+  @Test func `a later write detects a disconnected client`() throws {
+    let streams = StreamRecorder()
     let harness = try ServerHarness(handler: streams.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -54,16 +54,16 @@ struct StreamTests {
     #expect(streams.ends.withLock { $0 } == [.clientLeft])
   }
 
-  @Test func `a reader that falls behind is dropped`() throws {
-    let streams = Streams()
+  @Test func `a slow reader is dropped`() throws {
+    let streams = StreamRecorder()
     let harness = try ServerHarness({ $0.streamBytesMax = 100_000 }, handler: streams.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port, receiveBufferBytes: 4_096)
     client.send(get)
     #expect(client.read(through: "\r\n\r\n") != nil)
     var writes = 0
-    let piece = [UInt8](repeating: 120, count: 50_000)
-    while writes < 10_000, harness.onLoop({ _ in harness.streams[0].write(piece) }) == true {
+    let payload = [UInt8](repeating: 120, count: 50_000)
+    while writes < 10_000, harness.onLoop({ _ in harness.streams[0].write(payload) }) == true {
       writes += 1
     }
     #expect(writes < 10_000)
@@ -90,12 +90,12 @@ struct StreamTests {
     #expect(harness.wait { $0.streamsNow == 1 })
     var expected: [UInt8] = []
     while expected.count < 1 << 20 {
-      let piece = (0..<10_007).map { UInt8(truncatingIfNeeded: expected.count + $0 * 7) }
+      let payload = (0..<10_007).map { UInt8(truncatingIfNeeded: expected.count + $0 * 7) }
       let isWritten = harness.onLoop { _ in
         guard harness.streams[0].pendingBytes < 32 << 10 else { return false }
-        return harness.streams[0].write(piece)
+        return harness.streams[0].write(payload)
       }
-      if isWritten == true { expected += piece }
+      if isWritten == true { expected += payload }
     }
     _ = harness.onLoop { _ in harness.streams[0].close() }
     reader.join()
@@ -103,14 +103,14 @@ struct StreamTests {
     #expect(received.withLock { $0 } == expected)
   }
 
-  @Test func `a stream that is drained asks for more, and lacks nothing`() throws {
-    let pieces = 40
+  @Test func `a drained stream requests more data and loses none`() throws {
+    let chunkCount = 40
     let harness = try ServerHarness({ $0.streamBytesMax = 64 << 10 }) { _, responder, harness in
       let stream = responder.stream(contentType: "application/octet-stream")
       harness.streams.append(stream)
       var next = 0
       stream.onDrained = { [weak stream] in
-        guard next < pieces else { return stream?.close() ?? () }
+        guard next < chunkCount else { return stream?.close() ?? () }
         stream?.write([UInt8](repeating: UInt8(next), count: 50_000))
         next += 1
       }
@@ -122,13 +122,13 @@ struct StreamTests {
       return true
     }
     #expect(response.status == 200)
-    #expect(received.count == pieces * 50_000)
+    #expect(received.count == chunkCount * 50_000)
     #expect(received.enumerated().allSatisfy { Int($0.element) == $0.offset / 50_000 })
     #expect(harness.wait { $0.streamsNow == 0 })
   }
 
   @Test func `a stream that is abandoned ends as too slow`() throws {
-    let streams = Streams()
+    let streams = StreamRecorder()
     let harness = try ServerHarness(handler: streams.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -140,8 +140,8 @@ struct StreamTests {
     #expect(harness.onLoop { _ in harness.streams[0].write([1]) } == false)
   }
 
-  @Test func `a streaming client may stop reading when it has enough`() throws {
-    let streams = Streams()
+  @Test func `a streaming client may stop reading early`() throws {
+    let streams = StreamRecorder()
     let harness = try ServerHarness(handler: { request, responder, harness in
       streams.handler(request, responder, harness)
       harness.streams[0].write(Array("abc".utf8))
@@ -157,7 +157,7 @@ struct StreamTests {
   }
 
   @Test func `HEAD of a stream has no body and ends it`() throws {
-    let streams = Streams()
+    let streams = StreamRecorder()
     let harness = try ServerHarness(handler: streams.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)

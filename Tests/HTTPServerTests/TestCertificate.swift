@@ -1,5 +1,5 @@
 /// A self-signed certificate for `localhost` and `127.0.0.1`, valid from 2020 to 2120, with its
-/// P-256 key. It protects nothing but the connections of these tests.
+/// P-256 key. For tests only.
 enum TestCertificate {
   static let certificatePEM = """
     -----BEGIN CERTIFICATE-----

@@ -2,14 +2,14 @@ import Glibc
 import HTTPServer
 import Testing
 
-/// How connections become WebSockets (RFC 6455 section 4).
+/// Tests of the WebSocket upgrade handshake (RFC 6455 section 4).
 @Suite
 struct UpgradeTests {
-  /// Upgrades every request, at once or when told, and keeps what comes of it.
+  /// A handler that upgrades every request, immediately or on demand, and records the results.
   ///
-  /// Safe: touched by the loop's thread only; tests reach it through `onLoop`.
-  private final class Upgrades: @unchecked Sendable {
-    var taken: [UpgradedConnection?] = []
+  /// Safe: only the loop thread accesses it; tests use `onLoop`.
+  private final class UpgradeRecorder: @unchecked Sendable {
+    var results: [UpgradedConnection?] = []
     var parked: [(HTTPRequest, HTTPResponder)] = []
     let isParking: Bool
 
@@ -22,7 +22,7 @@ struct UpgradeTests {
     }
 
     func upgrade(_ request: HTTPRequest, _ responder: HTTPResponder) {
-      _ = responder.upgrade(request, subprotocol: "a.v1") { [self] in taken.append($0) }
+      _ = responder.upgrade(request, subprotocol: "a.v1") { [self] in results.append($0) }
     }
   }
 
@@ -36,7 +36,7 @@ struct UpgradeTests {
     ([line] + fields).map { "\($0)\r\n" }.joined() + "\r\n"
   }
 
-  /// Reads what is there of a socket that does not block, waiting for the first byte.
+  /// Waits for data on a non-blocking socket and returns the available bytes.
   private func read(_ descriptor: Int32) -> String {
     var state = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     poll(&state, 1, 20_000)
@@ -46,8 +46,8 @@ struct UpgradeTests {
   }
 
   @Test(arguments: [false, true])
-  func `the socket outlives the server's connection, with what came early`(isParked: Bool) throws {
-    let upgrades = Upgrades(isParking: isParked)
+  func `an upgraded socket outlives its HTTP connection and keeps early data`(isParked: Bool) throws {
+    let upgrades = UpgradeRecorder(isParking: isParked)
     let harness = try ServerHarness(handler: upgrades.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -65,23 +65,23 @@ struct UpgradeTests {
     #expect(head.contains("\r\nSec-WebSocket-Protocol: a.v1\r\n"))
     #expect(head.lowercased().contains("\r\nupgrade: websocket\r\n"))
     #expect(head.lowercased().contains("\r\nconnection: upgrade\r\n"))
-    // The library is done with it, and the connection is not.
+    // The library has released the connection, but the socket stays open.
     #expect(harness.wait { $0.connectionsNow == 0 && $0.requests == 1 })
-    let socket = try #require(harness.onLoop { _ in upgrades.taken.first??.descriptor } ?? nil)
-    #expect(harness.onLoop { _ in upgrades.taken.first??.early } == Array("early".utf8))
+    let socket = try #require(harness.onLoop { _ in upgrades.results.first??.descriptor } ?? nil)
+    #expect(harness.onLoop { _ in upgrades.results.first??.buffered } == Array("early".utf8))
     defer { close(socket) }
     client.send("to the server")
     #expect(read(socket) == "to the server")
     #expect(send(socket, "to the client", 13, Int32(MSG_NOSIGNAL)) == 13)
     #expect(client.read(through: "client") == "to the client")
-    // Others are served as before.
+    // Other clients are still served.
     let other = RawClient(port: harness.port)
     other.send(Self.request(["Host: a"]))
     if !isParked { #expect(other.response()?.status == 426) }
   }
 
-  @Test func `a crowded server does not shut connections that have left it`() throws {
-    let upgrades = Upgrades()
+  @Test func `a server at its connection limit does not close upgraded sockets`() throws {
+    let upgrades = UpgradeRecorder()
     let harness = try ServerHarness({ $0.connectionsMax = 1 }, handler: upgrades.handler)
     defer { harness.stop() }
     let clients = (0..<20).map { _ in
@@ -91,7 +91,7 @@ struct UpgradeTests {
       return client
     }
     #expect(harness.wait { $0.connectionsNow == 0 })
-    let sockets = harness.onLoop { _ in upgrades.taken.compactMap { $0?.descriptor } } ?? []
+    let sockets = harness.onLoop { _ in upgrades.results.compactMap { $0?.descriptor } } ?? []
     #expect(sockets.count == clients.count)
     for socket in sockets {
       #expect(send(socket, "on", 2, Int32(MSG_NOSIGNAL)) == 2)
@@ -104,10 +104,10 @@ struct UpgradeTests {
     (1, "GET / HTTP/1.1", 426), (2, "GET / HTTP/1.1", 426), (3, "GET / HTTP/1.1", 426),
     (4, "GET / HTTP/1.1", 400), (nil, "GET / HTTP/1.0", 426), (nil, "POST / HTTP/1.1", 426),
   ])
-  func `a request that is no handshake is refused`(
+  func `a request that is not a handshake is rejected`(
     missing: Int?, line: String, status: Int
   ) throws {
-    let upgrades = Upgrades()
+    let upgrades = UpgradeRecorder()
     let harness = try ServerHarness(handler: upgrades.handler)
     defer { harness.stop() }
     var fields = Self.fields
@@ -118,15 +118,15 @@ struct UpgradeTests {
     #expect(response.status == status)
     #expect(response.headers.contains("\r\nSec-WebSocket-Version: 13\r\n") == (status == 426))
     #expect(response.body.contains("\"detail\":"))
-    #expect(harness.onLoop { _ in upgrades.taken.map { $0 == nil } } == [true])
+    #expect(harness.onLoop { _ in upgrades.results.map { $0 == nil } } == [true])
   }
 
   @Test(arguments: [
     "Sec-WebSocket-Version: 8", "Sec-WebSocket-Key: ", "Sec-WebSocket-Key: AAAA",
     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=", "Connection: close", "Upgrade: h2c",
   ])
-  func `a handshake with a wrong field is refused`(field: String) throws {
-    let upgrades = Upgrades()
+  func `a handshake with an invalid header is rejected`(field: String) throws {
+    let upgrades = UpgradeRecorder()
     let harness = try ServerHarness(handler: upgrades.handler)
     defer { harness.stop() }
     let name = field.prefix { $0 != ":" }
@@ -137,8 +137,8 @@ struct UpgradeTests {
     #expect(status == (name == "Sec-WebSocket-Key" ? 400 : 426))
   }
 
-  @Test func `an upgrade whose client has left gives its place back`() throws {
-    let upgrades = Upgrades(isParking: true)
+  @Test func `an upgrade whose client has disconnected releases its slot`() throws {
+    let upgrades = UpgradeRecorder(isParking: true)
     let harness = try ServerHarness(handler: upgrades.handler)
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
@@ -149,13 +149,13 @@ struct UpgradeTests {
       for (request, responder) in upgrades.parked { upgrades.upgrade(request, responder) }
     }
     #expect(harness.wait { $0.connectionsNow == 0 })
-    let taken = harness.onLoop { _ in
-      upgrades.taken.map { connection in
-        // Whether the kernel took the answer before it knew of the reset is not for us to say.
+    let results = harness.onLoop { _ in
+      upgrades.results.map { connection in
+        // The kernel may accept the response before it sees the reset, so either result is valid.
         if let connection { close(connection.descriptor) }
         return true
       }
     }
-    #expect(taken == [true])
+    #expect(results == [true])
   }
 }

@@ -1,13 +1,12 @@
-/// The bytes that requests and responses may occupy at a node, over all its protocols.
+/// A node's memory budget for requests and responses, across all protocols.
 ///
 /// Work whose size is known or bounded reserves its bytes before it starts. A response is charged
 /// until it has been sent. Confined to the thread of the node's loop.
 package final class ByteBudget {
-  /// Messages up to this size are not counted: the limits on connections bound them, and they stay
-  /// possible when large ones have used up the budget.
+  /// Messages up to this size are not counted: the limits on connections bound them, and they are
+  /// still served when large ones have used up the budget.
   package static let smallBytes = 16 << 10
 
-  /// The size of the budget.
   package let limit: Int
   /// The bytes that are reserved or charged.
   package private(set) var used = 0
@@ -23,10 +22,10 @@ package final class ByteBudget {
     return true
   }
 
-  /// Counts bytes that exist already, also beyond the limit.
+  /// Accounts for bytes that are already allocated, even beyond the limit.
   package func charge(_ count: Int) { used += count }
 
-  /// Returns bytes that were reserved or charged.
+  /// Releases bytes that were reserved or charged.
   package func release(_ count: Int) {
     precondition(count <= used, "\(count) bytes are released of \(used)")
     used -= count

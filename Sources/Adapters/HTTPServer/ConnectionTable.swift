@@ -1,9 +1,9 @@
-/// The open connections and the deadline that each one is under.
+/// The open connections and their deadlines.
 ///
-/// Every deadline of one phase has the same length, so a list in order of entry is in order of
-/// time: each transition and each look at the next deadline is O(1).
+/// All timeouts of one phase are equal, so a list in insertion order is sorted by deadline: each
+/// transition, and finding the next deadline, is O(1).
 struct ConnectionTable {
-  /// What a connection is waited for.
+  /// The input that the server is waiting for on a connection.
   enum Phase: Int {
     /// The end of a request's headers.
     case header
@@ -13,18 +13,18 @@ struct ConnectionTable {
     case idle
     /// The first request line of a new connection.
     case fresh
-    /// Nothing that the client owes: the handler works or the answer is being sent.
+    /// No input: the handler is running or the response is being sent.
     case untimed
   }
 
-  /// A new connection that has said nothing for this long counts as idle.
-  private static let silenceMilliseconds: UInt64 = 1_000
+  /// A new connection that has sent nothing for this long counts as idle.
+  private static let graceMilliseconds: UInt64 = 1_000
 
   private struct Slot {
     var descriptor: Int32 = -1
-    /// Whether it was told to go.
-    var isLeaving = false
-    /// Whether it came while nobody could make room for it.
+    /// Whether it was shut down to make way for another connection.
+    var isEvicted = false
+    /// Whether it was accepted over the limit, with no idle connection to evict.
     var isExcess = false
     var phase = Phase.untimed
     var deadlineMilliseconds: UInt64 = 0
@@ -44,18 +44,18 @@ struct ConnectionTable {
   private var lists = [List](repeating: List(), count: 4)
   private let durationsMilliseconds: [UInt64]
   private(set) var count = 0
-  private var leavingCount = 0
-  /// Connections that were not told to go.
-  var stayingCount: Int { count - leavingCount }
+  private var evictedCount = 0
+  /// The number of connections that have not been evicted.
+  var liveCount: Int { count - evictedCount }
 
   init(headerMilliseconds: Int, bodyMilliseconds: Int, idleMilliseconds: Int) {
-    // By the numbers of the phases; a new connection owes its headers from the beginning.
+    // Indexed by phase; a new connection gets the header timeout.
     durationsMilliseconds =
       [headerMilliseconds, bodyMilliseconds, idleMilliseconds, headerMilliseconds]
       .map(UInt64.init)
   }
 
-  /// Takes in an accepted connection, which owes its first headers; returns its slot.
+  /// Adds an accepted connection and starts its header timeout; returns its slot.
   mutating func open(descriptor: Int32, remoteAddress: String, now: UInt64) -> Int {
     let slot = freeSlots.popLast() ?? slots.count
     if slot == slots.count { slots.append(Slot()) }
@@ -67,7 +67,7 @@ struct ConnectionTable {
   }
 
   mutating func close(slot: Int) {
-    if slots[slot].isLeaving { leavingCount -= 1 }
+    if slots[slot].isEvicted { evictedCount -= 1 }
     enter(.untimed, slot: slot, now: 0)
     slots[slot] = Slot()
     freeSlots.append(slot)
@@ -118,29 +118,29 @@ struct ConnectionTable {
     slots[slot].exchange = exchange
   }
 
-  /// The requests that are under way.
+  /// The requests in flight.
   var exchanges: [HTTPExchange] { slots.compactMap(\.exchange) }
 
-  /// The earliest deadline, or `nil` when no client owes anything.
+  /// The earliest deadline, or `nil` if no connection is in a timed phase.
   var nextDeadlineMilliseconds: UInt64? {
     lists.compactMap { $0.head >= 0 ? slots[$0.head].deadlineMilliseconds : nil }.min()
   }
 
-  /// Takes the connection that has been idle for longest; `nil` when none is. Its socket is to be
-  /// shut down.
+  /// Evicts the longest-idle connection and returns its socket for the caller to shut down; `nil`
+  /// if none is idle.
   mutating func popLongestIdle(now: UInt64) -> Int32? {
     var longest: (slot: Int, since: UInt64)?
     for phase in [Phase.idle, .fresh] {
       let slot = lists[phase.rawValue].head
       guard slot >= 0 else { continue }
       let since = slots[slot].deadlineMilliseconds - durationsMilliseconds[phase.rawValue]
-      guard phase == .idle || since + Self.silenceMilliseconds <= now else { continue }
+      guard phase == .idle || since + Self.graceMilliseconds <= now else { continue }
       if longest.map({ since < $0.since }) ?? true { longest = (slot, since) }
     }
     guard let slot = longest?.slot else { return nil }
     enter(.untimed, slot: slot, now: now)
-    slots[slot].isLeaving = true
-    leavingCount += 1
+    slots[slot].isEvicted = true
+    evictedCount += 1
     return slots[slot].descriptor
   }
 

@@ -1,8 +1,8 @@
 package import Primitives
 
 extension HTTPRequest {
-  /// Makes a request that came over no connection, as if it had; `nil` when the target breaks the
-  /// grammar. The header fields are taken as they are.
+  /// Creates an in-process request; `nil` if the target is malformed. The header fields are not
+  /// validated.
   package init?(
     _ method: HTTPMethod, _ target: String, headers: [HTTPField] = [], body: [UInt8] = [],
     isHead: Bool = false

@@ -1,17 +1,12 @@
 package import Primitives
-/// The methods that requests may use; others are refused with 501.
+/// The supported request methods; others are rejected with 501.
 package enum HTTPMethod: String, Sendable, CaseIterable {
-  /// Reads; a HEAD request arrives as this with `HTTPRequest.isHead` set.
+  /// Also represents HEAD, with `HTTPRequest.isHead` set.
   case get = "GET"
-  /// Submits.
   case post = "POST"
-  /// Replaces.
   case put = "PUT"
-  /// Changes in part.
   case patch = "PATCH"
-  /// Removes.
   case delete = "DELETE"
-  /// Asks what is possible.
   case options = "OPTIONS"
 }
 
@@ -19,7 +14,7 @@ package enum HTTPMethod: String, Sendable, CaseIterable {
 package struct HTTPQueryItem: Equatable, Sendable {
   /// The part before `=`.
   package let name: String
-  /// The part behind `=`; empty without one.
+  /// The part after `=`; empty without one.
   package let value: String
 }
 
@@ -27,17 +22,17 @@ package struct HTTPQueryItem: Equatable, Sendable {
 package struct HTTPRequest: Sendable {
   /// A number unique within the server, for logs.
   package let id: UInt64
-  /// What is asked; HEAD is `.get`.
+  /// HEAD is represented as `.get`.
   package let method: HTTPMethod
-  /// Whether only the headers of the answer are sent; the library cuts off the body.
+  /// Whether this is a HEAD request; the library then omits the response body.
   package let isHead: Bool
   /// The request target as it was sent.
   package let target: String
-  /// The path between its slashes, percent-decoded; `/` alone is one empty segment.
+  /// The percent-decoded path segments; `/` alone is one empty segment.
   package let segments: [String]
-  /// The query in its order.
+  /// The query items, in order.
   package let query: [HTTPQueryItem]
-  /// The header fields in their order.
+  /// The header fields, in order.
   package let headers: HTTPHeaders
   /// The whole body, empty without one.
   package let body: [UInt8]
@@ -51,9 +46,9 @@ package struct HTTPRequest: Sendable {
   }
 }
 
-/// Header fields in received order over one block of bytes.
+/// Header fields in received order, stored in one buffer.
 package struct HTTPHeaders: Sendable {
-  /// Where a field lies inside the block.
+  /// A field's location in the buffer.
   private struct Field {
     var nameStart: Int32
     var nameCount: Int32
@@ -63,7 +58,7 @@ package struct HTTPHeaders: Sendable {
   private var block: [UInt8] = []
   private var fields: [Field] = []
 
-  /// Makes an empty list with room for `fieldCount` fields in `byteCount` bytes.
+  /// Creates an empty list with capacity for `fieldCount` fields in `byteCount` bytes.
   init(fieldCount: Int, byteCount: Int) {
     block.reserveCapacity(byteCount)
     fields.reserveCapacity(fieldCount)
@@ -88,10 +83,9 @@ package struct HTTPHeaders: Sendable {
     }
   }
 
-  /// The number of fields.
   package var count: Int { fields.count }
 
-  /// The first value of a field, whose name is compared without regard to ASCII case.
+  /// The first value of a field; names are ASCII case-insensitive.
   package subscript(_ name: String) -> String? {
     for field in fields where matches(field, name) { return value(of: field) }
     return nil
@@ -128,7 +122,7 @@ package struct HTTPHeaders: Sendable {
   }
 }
 
-/// Maps ASCII capitals to small letters and leaves other bytes alone.
+/// Lowercases an ASCII letter; other bytes are unchanged.
 func lowercased(_ byte: UInt8) -> UInt8 {
   byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z") ? byte | 0x20 : byte
 }

@@ -1,7 +1,7 @@
 package import Primitives
 import JSONText
 
-/// An answer as a value. The server adds `Date`, `Content-Length` and `Connection`.
+/// An HTTP response. The server adds `Date`, `Content-Length` and `Connection`.
 package struct HTTPResponse: Sendable {
   /// The status code, 200 to 599.
   package var status: Int
@@ -9,7 +9,6 @@ package struct HTTPResponse: Sendable {
   package var contentType: String?
   /// Further header fields.
   package var headers: [HTTPField]
-  /// The body.
   package var body: [UInt8]
 
   package init(
@@ -21,27 +20,27 @@ package struct HTTPResponse: Sendable {
     self.body = body
   }
 
-  /// Makes an answer from a finished JSON text. It ends its line, as terminals like it.
+  /// Creates a response from encoded JSON, with a trailing newline for terminals.
   package static func json(
     _ text: [UInt8], status: Int = 200, contentType: String = "application/json",
     headers: [HTTPField] = []
   ) -> HTTPResponse {
-    let end = UInt8(ascii: "\n")
+    let newline = UInt8(ascii: "\n")
     return HTTPResponse(
       status: status, contentType: contentType, headers: headers,
-      body: text.last == end ? text : text + [end])
+      body: text.last == newline ? text : text + [newline])
   }
 }
 
 /// An error as RFC 9457 describes it, sent as `application/problem+json`.
 package struct Problem: Equatable, Sendable {
-  /// A URI that names the kind of problem; `about:blank` means the status says it all.
+  /// A URI that names the kind of problem; `about:blank` adds nothing to the status.
   package var type: String
   /// A short summary that is the same for every problem of its type.
   package var title: String
   /// The HTTP status.
   package var status: Int
-  /// What went wrong this time.
+  /// An explanation specific to this occurrence.
   package var detail: String
 
   package init(type: String = "about:blank", title: String, status: Int, detail: String) {
@@ -51,7 +50,7 @@ package struct Problem: Equatable, Sendable {
     self.detail = detail
   }
 
-  /// The answer that carries this problem.
+  /// Returns the response that carries this problem.
   package func response(headers: [HTTPField] = []) -> HTTPResponse {
     var writer = JSONWriter()
     writer.beginObject()

@@ -1,7 +1,7 @@
 import CMicroHTTPD
 import Glibc
 
-// libmicrohttpd's callbacks, in the order in which a request meets them.
+// libmicrohttpd's callbacks, in the order in which they are called for a request.
 
 extension HTTPServer {
   private static func server(_ context: UnsafeMutableRawPointer?) -> HTTPServer? {
@@ -12,7 +12,7 @@ extension HTTPServer {
     context.map { Unmanaged<HTTPExchange>.fromOpaque($0).takeUnretainedValue() }
   }
 
-  /// The slot of a connection, which its context pointer carries as one more than its index.
+  /// Returns a connection's slot; its context pointer stores the index plus one.
   private static func slot(_ context: UnsafeMutableRawPointer?) -> Int {
     Int(bitPattern: context) - 1
   }
@@ -29,8 +29,8 @@ extension HTTPServer {
       if server.configuration.tls != nil, let connection {
         server.openTLS(connection, slot: opened)
       }
-      server.makeRoom()
-      server.connections.setExcess(server.isCrowded, slot: opened)
+      server.evictIdle()
+      server.connections.setExcess(server.isOverLimit, slot: opened)
     } else {
       server.closeTLS(slot: HTTPServer.slot(slot.pointee))
       server.connections.close(slot: HTTPServer.slot(slot.pointee))
@@ -38,7 +38,7 @@ extension HTTPServer {
     server.counters.connectionsNow = server.connections.count
   }
 
-  /// A request line was read: its target is still whole.
+  /// A request line was read; its target has not been split yet.
   static let onTarget:
     @convention(c) (
       UnsafeMutableRawPointer?, UnsafePointer<CChar>?, OpaquePointer?
@@ -84,7 +84,7 @@ extension HTTPServer {
     return cmhd_yes()
   }
 
-  /// A request is over: answered, refused or cut off.
+  /// A request has ended: completed, rejected or aborted.
   static let onCompleted: MHD_RequestCompletedCallback = { context, connection, exchange, code in
     guard let server = HTTPServer.server(context),
       let exchange = HTTPServer.exchange(exchange?.pointee)
@@ -97,10 +97,10 @@ extension HTTPServer {
 
 extension HTTPServer {
   /// A body of up to this many times the limit is read and discarded, so that its client gets 413.
-  private static let drainedBodies = 16
+  private static let drainFactor = 16
 
-  /// Checks a request's line and headers; a refusal is answered now unless its body is worth
-  /// reading first.
+  /// Validates the request line and headers. A refusal is sent immediately, unless the body must be
+  /// drained first.
   private func receiveHead(
     of exchange: HTTPExchange, method: UnsafePointer<CChar>, url: UnsafePointer<CChar>,
     version: UnsafePointer<CChar>
@@ -110,8 +110,8 @@ extension HTTPServer {
     counters.bytesIn += UInt64(byteCount)
     do throws(Refusal) {
       if connections.isExcess(slot: exchange.slot) {
-        makeRoom()
-        guard !isCrowded else { throw .crowded(configuration.connectionsMax) }
+        evictIdle()
+        guard !isOverLimit else { throw .tooManyConnections(configuration.connectionsMax) }
         connections.setExcess(false, slot: exchange.slot)
       }
       let fieldCount = cmhd_headers(exchange.connection, fields, RequestHead.fieldsMax)
@@ -132,7 +132,7 @@ extension HTTPServer {
         targetCount: exchange.target.count,
         fields: UnsafeBufferPointer(start: fields, count: fieldCount))
       let framing = try head.check()
-      exchange.knowsUpgrade = head.isVersion("HTTP/1.1")
+      exchange.supportsUpgrade = head.isVersion("HTTP/1.1")
       exchange.head = try Self.parse(head, target: exchange.target)
       try expectBody(framing, of: exchange)
     } catch {
@@ -160,7 +160,7 @@ extension HTTPServer {
     return ParsedHead(method: method, isHead: isHead, target: target, headers: headers)
   }
 
-  /// Starts the body's deadline and room.
+  /// Starts the body timeout and reserves memory for the body.
   private func expectBody(_ framing: BodyFraming, of exchange: HTTPExchange) throws(Refusal) {
     let limit = configuration.bodyBytesMax
     switch framing {
@@ -168,10 +168,10 @@ extension HTTPServer {
       connections.enter(.untimed, slot: exchange.slot, now: nowMilliseconds)
       return
     case .count(let count) where count > limit:
-      // Answering before the body is read makes the kernel reset the connection and the client
-      // lose the answer: a body not far over the limit is read and thrown away first.
+      // Responding before the body is read makes the kernel reset the connection, and the client
+      // loses the response. So a body moderately over the limit is drained first.
       let isExpecting = exchange.head?.headers["Expect"] != nil
-      guard count <= Self.drainedBodies * limit, !isExpecting else { throw .bodyTooLarge(limit) }
+      guard count <= Self.drainFactor * limit, !isExpecting else { throw .bodyTooLarge(limit) }
       exchange.refusal = .bodyTooLarge(limit)
     case .count(let count):
       if reserve(count, for: exchange) { exchange.body.reserveCapacity(count) }
@@ -180,8 +180,8 @@ extension HTTPServer {
     connections.enter(.body, slot: exchange.slot, now: nowMilliseconds)
   }
 
-  /// Sees to it that the budget covers a body of some bytes; if it cannot, the body is discarded
-  /// and the request refused.
+  /// Reserves budget for a body of `count` bytes; on failure, discards the body and rejects the
+  /// request.
   private func reserve(_ count: Int, for exchange: HTTPExchange) -> Bool {
     guard count > max(exchange.budgetBytes, ByteBudget.smallBytes) else { return true }
     guard budget.reserve(count - exchange.budgetBytes) else {
@@ -195,7 +195,7 @@ extension HTTPServer {
     return true
   }
 
-  /// Takes a piece of the body; returns `false` when the connection is to be closed.
+  /// Receives a chunk of the body; returns `false` if the connection must be closed.
   private func receiveBody(
     _ bytes: UnsafeBufferPointer<UInt8>, of exchange: HTTPExchange
   ) -> Bool {
@@ -210,15 +210,16 @@ extension HTTPServer {
     }
     exchange.body = []
     exchange.refusal = .bodyTooLarge(limit)
-    guard exchange.bodyBytes <= Self.drainedBodies * limit else {
+    guard exchange.bodyBytes <= Self.drainFactor * limit else {
       counters.refusedBodyTooLarge += 1
-      exchange.stage = .answered
+      exchange.stage = .responded
       return false
     }
     return true
   }
 
-  /// Hands a complete request to the handler, and parks it when no answer came at once.
+  /// Passes a complete request to the handler, and parks it unless the handler responds
+  /// immediately.
   private func dispatch(_ exchange: HTTPExchange) {
     connections.enter(.untimed, slot: exchange.slot, now: nowMilliseconds)
     if let refusal = exchange.refusal {
@@ -242,24 +243,25 @@ extension HTTPServer {
     }
   }
 
-  /// Forgets a request that is over and starts the wait for the next one.
+  /// Cleans up a finished request and starts the idle timeout.
   private func complete(
     _ exchange: HTTPExchange, status: Int, isCompleted: Bool, isShutdown: Bool
   ) {
     if exchange.stage == .receiving {
-      let isCut = !exchange.hasHead && Self.hasTooManyItems(exchange.target)
-      countLibraryRefusal(isCut ? 414 : status)
+      let wasAborted = !exchange.hasHead && Self.hasTooManyItems(exchange.target)
+      countLibraryRefusal(wasAborted ? 414 : status)
     }
-    let isUnsent = exchange.stage == .answered && status > 0 && !isCompleted && !isShutdown
-    if isUnsent && exchange.stream == nil { counters.answersDropped += 1 }
-    releasePlace(of: exchange)
+    let isUnsent = exchange.stage == .responded && status > 0 && !isCompleted && !isShutdown
+    if isUnsent && exchange.stream == nil { counters.responsesDropped += 1 }
+    releaseParkingSlot(of: exchange)
     budget.release(exchange.budgetBytes)
     exchange.budgetBytes = 0
-    exchange.stage = .over
+    exchange.stage = .finished
     connections.setExchange(nil, slot: exchange.slot)
-    // What left HTTP is closed here next; till then its socket is another's and not to be shut.
+    // An upgraded connection is about to be closed here. Its socket has a new owner, so no timeout
+    // may shut it down.
     connections.enter(
-      exchange.hasLeftHTTP ? .untimed : .idle, slot: exchange.slot, now: nowMilliseconds)
+      exchange.isUpgraded ? .untimed : .idle, slot: exchange.slot, now: nowMilliseconds)
     exchange.endUpgrade()
     guard let stream = exchange.stream else { return }
     exchange.stream = nil
@@ -269,7 +271,7 @@ extension HTTPServer {
     stream.report(end)
   }
 
-  /// Counts a refusal that libmicrohttpd decided without asking.
+  /// Counts a request that libmicrohttpd rejected by itself.
   private func countLibraryRefusal(_ status: Int) {
     switch status {
     case 413: counters.refusedBodyTooLarge += 1

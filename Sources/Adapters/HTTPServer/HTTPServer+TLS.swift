@@ -1,9 +1,9 @@
 import CMicroHTTPD
 import Glibc
 
-// What libmicrohttpd 0.9.75 lacks with TLS in epoll mode. It polls a pending handshake in a loop,
-// forwards an upgraded connection 4 bytes at a time and does not report its client leaving, and
-// cannot change its certificate.
+// Workarounds for libmicrohttpd 0.9.75 with TLS in epoll mode. It polls a pending handshake in a
+// loop, forwards an upgraded connection 4 bytes at a time and does not report a client disconnect,
+// and cannot change its certificate.
 
 /// A certificate chain with its key, for as long as the server or a connection uses it.
 final class TLSCredentials {
@@ -37,7 +37,7 @@ final class ForwardingBuffer {
 
 /// The state of one connection with TLS.
 struct TLSConnection {
-  /// Why its socket is watched here instead of, or beside, the library.
+  /// The reason that the socket is watched here, instead of or in addition to by the library.
   enum Watch {
     /// It is suspended until more of its handshake or first request arrives.
     case input
@@ -46,7 +46,7 @@ struct TLSConnection {
   }
 
   let connection: OpaquePointer
-  /// `nil` for those that the server started with.
+  /// `nil` if the connection uses the server's initial certificate.
   let credentials: TLSCredentials?
   var watch: Watch?
   var buffer: ForwardingBuffer?
@@ -78,7 +78,7 @@ extension HTTPServer {
     for slot in connections.slots(in: .fresh) {
       let descriptor = connections.descriptor(slot: slot)
       guard let tls = tlsConnections[slot], tls.watch == nil, cmhd_awaits_input(tls.connection),
-        !Self.hasArrivals(descriptor), cmhd_watch_add(watchDescriptor, descriptor, slot, true)
+        !Self.hasPendingInput(descriptor), cmhd_watch_add(watchDescriptor, descriptor, slot, true)
       else { continue }
       MHD_suspend_connection(tls.connection)
       tlsConnections[slot]?.watch = .input
@@ -99,7 +99,7 @@ extension HTTPServer {
   }
 
   /// Resumes the connections that have input, and returns the slots of those that have hung up.
-  func takeWatched() -> [Int] {
+  func pollWatched() -> [Int] {
     guard watchDescriptor >= 0 else { return [] }
     var slots = [Int](repeating: 0, count: 64)
     slots.removeLast(slots.count - cmhd_watch_take(watchDescriptor, &slots, slots.count))
@@ -110,14 +110,14 @@ extension HTTPServer {
     }
   }
 
-  /// Passes a hang-up on, after the library has forwarded what came before it.
+  /// Propagates a hang-up, after the library has forwarded the preceding data.
   func reportHangUp(slot: Int) {
     guard case .hangUp(let socket)? = tlsConnections[slot]?.watch else { return }
     shutdown(socket, Int32(SHUT_RD))
     unwatch(slot)
   }
 
-  /// Leaves a connection to the library again.
+  /// Stops watching a connection and returns it to the library.
   func unwatch(_ slot: Int) {
     guard let tls = tlsConnections[slot], let watch = tls.watch else { return }
     cmhd_watch_remove(watchDescriptor, connections.descriptor(slot: slot))

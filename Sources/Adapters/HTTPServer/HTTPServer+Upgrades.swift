@@ -2,47 +2,47 @@ import CMicroHTTPD
 import Glibc
 import Primitives
 
-// How a connection becomes a WebSocket (RFC 6455 section 4.2).
+// The WebSocket opening handshake (RFC 6455 section 4.2).
 //
-// libmicrohttpd keeps connections that left HTTP suspended, and walks all of them whenever it
-// resumes one: with 10,000 that costs each answer that came later most of a millisecond. So the
-// socket is duplicated and the library told that it is done with its own, which it closes without
-// shutting the connection down. With TLS its socket is one end of a pair that it pumps, and stays.
+// libmicrohttpd keeps upgraded connections suspended, and walks all of them whenever it resumes
+// one: with 10,000, that adds almost a millisecond to each deferred response. So the socket is
+// duplicated and the library's descriptor released, which it closes without a shutdown. With TLS
+// the socket is one end of a pair that the library pumps, so the library keeps the connection.
 
 extension HTTPServer {
-  /// The version of the protocol that is spoken.
+  /// The supported WebSocket version.
   private static let webSocketVersion = "13"
-  /// What a handshake's key is hashed with.
+  /// The GUID appended to the handshake key before hashing.
   private static let webSocketSuffix = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
-  /// Answers a handshake; returns the status.
+  /// Responds to a handshake; returns the status.
   func upgrade(
     _ exchange: HTTPExchange, _ request: HTTPRequest, subprotocol: String?,
-    taken: @escaping (UpgradedConnection?) -> Void
+    completion: @escaping (UpgradedConnection?) -> Void
   ) -> Int {
     let key: String
     do throws(HandshakeFault) {
-      key = try Self.webSocketKey(of: request, knowsUpgrade: exchange.knowsUpgrade)
+      key = try Self.webSocketKey(of: request, supportsUpgrade: exchange.supportsUpgrade)
     } catch {
-      taken(nil)
-      answer(exchange, with: error.response)
+      completion(nil)
+      respond(exchange, with: error.response)
       return error.response.status
     }
     switch exchange.stage {
     case .dispatching, .parked: break
-    case .answered, .over:
-      counters.answersDropped += 1
-      taken(nil)
+    case .responded, .finished:
+      counters.responsesDropped += 1
+      completion(nil)
       return 101
     case .receiving: preconditionFailure("request \(exchange.id) is answered before it is complete")
     }
     var headers = [
       HTTPField("Upgrade", "websocket"),
-      HTTPField("Sec-WebSocket-Accept", Self.acceptance(of: key)),
+      HTTPField("Sec-WebSocket-Accept", Self.acceptValue(of: key)),
     ]
     if let subprotocol { headers.append(HTTPField("Sec-WebSocket-Protocol", subprotocol)) }
-    exchange.onUpgrade = taken
-    // The exchange lives until the request is over, which is after the library has called.
+    exchange.onUpgrade = completion
+    // The exchange lives until the request completes, which is after the library's callback.
     let response = cmhd_upgrade_response(
       Self.onUpgrade, Unmanaged.passUnretained(exchange).toOpaque())
     queue(response, status: 101, headers: headers, on: exchange)
@@ -50,48 +50,48 @@ extension HTTPServer {
   }
 
   private static let onUpgrade: MHD_UpgradeHandler = {
-    context, _, _, early, earlyCount, socket, handle in
+    context, _, _, buffered, bufferedCount, socket, handle in
     guard let exchange = HTTPServer.exchange(context), let server = exchange.server, let handle
     else { return }
-    server.handOver(exchange, socket, RequestHead.bytes(early, earlyCount), handle)
+    server.handOver(exchange, socket, RequestHead.bytes(buffered, bufferedCount), handle)
   }
 
   private func handOver(
-    _ exchange: HTTPExchange, _ socket: Int32, _ early: UnsafeBufferPointer<UInt8>,
+    _ exchange: HTTPExchange, _ socket: Int32, _ buffered: UnsafeBufferPointer<UInt8>,
     _ handle: OpaquePointer
   ) {
-    let taken = exchange.onUpgrade
+    let completion = exchange.onUpgrade
     exchange.onUpgrade = nil
     exchange.upgrade = handle
-    exchange.hasLeftHTTP = true
+    exchange.isUpgraded = true
     let descriptor = fcntl(socket, F_DUPFD_CLOEXEC, 3)
-    let bytes = Array(early)
+    let bytes = Array(buffered)
     if configuration.tls == nil || descriptor < 0 {
       exchange.endUpgrade()
     } else {
       forward(slot: exchange.slot, to: socket, handle)
     }
-    taken?(
+    completion?(
       descriptor < 0
         ? nil
-        : UpgradedConnection(descriptor: descriptor, early: bytes) { exchange.endUpgrade() })
+        : UpgradedConnection(descriptor: descriptor, buffered: bytes) { exchange.endUpgrade() })
   }
 
-  /// Proves that the key was read by a server of WebSockets.
-  private static func acceptance(of key: String) -> String {
+  /// Computes `Sec-WebSocket-Accept`.
+  private static func acceptValue(of key: String) -> String {
     let text = Array((key + webSocketSuffix).utf8)
     var hash = [UInt8](repeating: 0, count: 20)
-    let isMade = cmhd_sha1(text, text.count, &hash)
-    precondition(isMade, "GnuTLS makes no SHA-1, which WebSockets need")
+    let succeeded = cmhd_sha1(text, text.count, &hash)
+    precondition(succeeded, "GnuTLS makes no SHA-1, which WebSockets need")
     return Base64.text(hash)
   }
 
   /// Checks a handshake; returns its key.
   private static func webSocketKey(
-    of request: HTTPRequest, knowsUpgrade: Bool
+    of request: HTTPRequest, supportsUpgrade: Bool
   ) throws(HandshakeFault) -> String {
-    guard request.method == .get, !request.isHead, knowsUpgrade,
-      request.headers.lists("Upgrade", "websocket"), request.headers.lists("Connection", "upgrade")
+    guard request.method == .get, !request.isHead, supportsUpgrade,
+      request.headers.containsToken("Upgrade", "websocket"), request.headers.containsToken("Connection", "upgrade")
     else { throw .required("this endpoint requires a WebSocket client") }
     guard request.headers.values("Sec-WebSocket-Version") == [webSocketVersion] else {
       throw .required("only WebSocket version \(webSocketVersion) is supported")
@@ -106,7 +106,7 @@ extension HTTPServer {
   }
 }
 
-/// Why a request is no handshake for a WebSocket.
+/// An invalid WebSocket handshake, with its error response.
 private struct HandshakeFault: Error {
   let response: HTTPResponse
 
@@ -120,13 +120,13 @@ private struct HandshakeFault: Error {
 }
 
 extension HTTPHeaders {
-  /// Whether a field that is a list of words has one, without regard to ASCII case.
-  package func lists(_ name: String, _ word: String) -> Bool {
+  /// Returns whether a comma-separated field contains a token, ignoring ASCII case.
+  package func containsToken(_ name: String, _ token: String) -> Bool {
     values(name).contains { value in
       value.utf8.split(separator: UInt8(ascii: ",")).contains { part in
         let part = part.drop { $0 == 0x20 || $0 == 0x09 }
         let end = part.lastIndex { $0 != 0x20 && $0 != 0x09 }
-        return end.map { part[...$0].elementsEqual(word.utf8) { lowercased($0) == lowercased($1) } }
+        return end.map { part[...$0].elementsEqual(token.utf8) { lowercased($0) == lowercased($1) } }
           ?? false
       }
     }

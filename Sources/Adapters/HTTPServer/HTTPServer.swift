@@ -2,27 +2,27 @@ import CMicroHTTPD
 import Glibc
 import Platform
 
-/// An HTTP/1.1 server without a thread of its own, over libmicrohttpd.
+/// An HTTP/1.1 server on libmicrohttpd, without a thread of its own.
 ///
 /// The owner's loop polls `pollDescriptor` for reading, for at most `timeoutMilliseconds`, and then
-/// calls `run()`, which reads, calls the handler and writes. Everything happens on that one thread:
-/// the server, its responders and its streams are not safe to use from others.
+/// calls `run()`, which reads, calls the handler and writes. The server, its responders and its
+/// streams are confined to that thread.
 ///
-///     accept ─▶ header ─▶ body ─▶ handler ─▶ answer ─▶ idle ─▶ header …
-///                 │         │        └─ parked ─┘         │
-///                 └ deadline┴──────── closed ─────────────┘ deadline
+/// ```
+/// accept ─▶ header ─▶ body ─▶ handler ─▶ response ─▶ idle ─▶ header …
+///             │         │        └─ parked ─┘          │
+///             └ deadline┴───────── closed ─────────────┘ deadline
+/// ```
 ///
-/// Refused requests are answered by the server with a `Problem` and counted. What breaks the
-/// grammar so early or so badly that libmicrohttpd answers by itself (a request line without
-/// version, more header bytes than a connection's memory, a broken chunk) gets a `Problem` that
-/// says less.
+/// Rejected requests get a `Problem` and are counted. Requests that libmicrohttpd rejects by itself
+/// (a request line without a version, headers that exceed a connection's memory, a malformed chunk)
+/// get a less detailed `Problem`.
 package final class HTTPServer {
-  /// Receives each complete request and the means to answer it.
+  /// Receives each complete request with its responder.
   package typealias Handler = (HTTPRequest, HTTPResponder) -> Void
 
   /// The port that the server listens on.
   package let boundPort: UInt16
-  /// Counts of what the server did.
   package internal(set) var counters = HTTPServerCounters()
 
   let configuration: HTTPServerConfiguration
@@ -36,18 +36,17 @@ package final class HTTPServer {
   var connections: ConnectionTable
   var nowMilliseconds = UInt64(SystemClock.milliseconds)
   var requestsStarted: UInt64 = 0
-  /// Room for the header fields of the request being checked.
+  /// A scratch buffer for the header fields of the request being validated.
   let fields: UnsafeMutablePointer<cmhd_field>
   private var daemon: OpaquePointer?
   private var isRunning = false
-  /// Whether a parked request was answered, or a stream written to, since the last `run()`, which
-  /// sends it: libmicrohttpd neither signals its descriptor nor shortens its time-out for that when
-  /// it has no thread.
+  /// Whether a parked request or a stream has new output for the next `run()` to send. In external
+  /// polling mode, libmicrohttpd neither signals its descriptor nor shortens its timeout for that.
   package internal(set) var hasResumed = false
-  /// How often one `run()` has the library go on. It goes in small steps: after an answer it finds
-  /// out in the next that no request has come meanwhile, and waits for one in the next but one.
+  /// The maximum number of library steps per `run()`. After a response, it takes one step to find
+  /// that no request has arrived, and another to start waiting for one.
   private static let stepsMax = 4
-  /// Whether no more connections are taken.
+  /// Whether the server has stopped accepting connections.
   private(set) var isQuiescing = false
 
   /// Binds, listens and starts accepting with the next `run()`.
@@ -99,11 +98,11 @@ package final class HTTPServer {
       return daemonTimeout < 0 ? nil : Int(daemonTimeout)
     }
     let now = UInt64(SystemClock.milliseconds)
-    let own = deadline > now ? Int(deadline - now) : 0
-    return daemonTimeout < 0 ? own : min(own, Int(daemonTimeout))
+    let ownTimeout = deadline > now ? Int(deadline - now) : 0
+    return daemonTimeout < 0 ? ownTimeout : min(ownTimeout, Int(daemonTimeout))
   }
 
-  /// Handles what is ready and closes connections past their deadline; never waits.
+  /// Handles ready connections and closes those past their deadline; never blocks.
   package func run() {
     guard let daemon else { return }
     precondition(!isRunning, "run() is called by a handler")
@@ -115,53 +114,53 @@ package final class HTTPServer {
       // libmicrohttpd reads the end of the connection in this same run and closes it.
       shutdown(descriptor, Int32(SHUT_RDWR))
     }
-    makeRoom()
-    let hungUp = takeWatched()
+    evictIdle()
+    let hungUp = pollWatched()
     for step in 0..<HTTPServer.stepsMax {
       hasResumed = false
-      let isFine = cmhd_run(daemon)
-      precondition(isFine, "libmicrohttpd cannot poll its own descriptor")
+      let succeeded = cmhd_run(daemon)
+      precondition(succeeded, "libmicrohttpd cannot poll its own descriptor")
       // With TLS the library closes an upgraded connection one step after its last byte, and does
       // not ask for that step.
-      let isOwed = step == 0 && watchDescriptor >= 0
-      guard isOwed || hasResumed || cmhd_timeout_milliseconds(daemon) == 0 else { break }
+      let needsExtraStep = step == 0 && watchDescriptor >= 0
+      guard needsExtraStep || hasResumed || cmhd_timeout_milliseconds(daemon) == 0 else { break }
     }
     for slot in hungUp { reportHangUp(slot: slot) }
     if watchDescriptor >= 0, cmhd_timeout_milliseconds(daemon) == 0 { suspendHandshakes() }
   }
 
   /// Closes idle connections while there are too many.
-  func makeRoom() {
-    while isCrowded, let descriptor = connections.popLongestIdle(now: nowMilliseconds) {
+  func evictIdle() {
+    while isOverLimit, let descriptor = connections.popLongestIdle(now: nowMilliseconds) {
       counters.idleClosed += 1
       shutdown(descriptor, Int32(SHUT_RDWR))
     }
   }
 
-  /// Whether more clients are connected than the server serves.
-  var isCrowded: Bool { connections.stayingCount > configuration.connectionsMax }
+  /// Whether the connection limit is exceeded.
+  var isOverLimit: Bool { connections.liveCount > configuration.connectionsMax }
 
-  /// Closes the listening socket, so that clients turn elsewhere at once, and connections on which
-  /// no request is under way; the others are closed with their answers.
+  /// Closes idle connections and the listening socket, so that clients fail over immediately. Other
+  /// connections close after their responses.
   ///
-  /// Keep running until `counters.connectionsNow` is 0 or patience ends, then call `stop()`.
+  /// Keep running until `counters.connectionsNow` is 0 or a timeout expires, then call `stop()`.
   package func quiesce() {
     guard let daemon, !isQuiescing else { return }
     isQuiescing = true
     // Without a thread of its own the library does not use the socket any more.
     Glibc.close(MHD_quiesce_daemon(daemon))
-    for descriptor in connections.idleDescriptors where !Self.hasArrivals(descriptor) {
+    for descriptor in connections.idleDescriptors where !Self.hasPendingInput(descriptor) {
       shutdown(descriptor, Int32(SHUT_RDWR))
     }
   }
 
-  /// Whether bytes wait to be read, perhaps a request.
-  static func hasArrivals(_ descriptor: Int32) -> Bool {
+  /// Whether the socket has unread bytes, which may be a request.
+  static func hasPendingInput(_ descriptor: Int32) -> Bool {
     var byte: UInt8 = 0
     return recv(descriptor, &byte, 1, Int32(MSG_PEEK | MSG_DONTWAIT)) > 0
   }
 
-  /// Closes every connection and the listening socket; waiting responders become void.
+  /// Closes every connection and the listening socket; pending responders become no-ops.
   package func stop() {
     guard let daemon else { return }
     precondition(!isRunning, "stop() is called by a handler")
@@ -183,11 +182,11 @@ package final class HTTPServer {
     options.is_ipv6 = socket.isIPv6
     options.connections_max = UInt32(
       configuration.connectionsMax + HTTPServerConfiguration.refusedConnectionsMax)
-    // Room for the largest headers and their records, and a little beyond, so that excess is
-    // refused by us. Not more, since the library clears this memory for every request.
+    // Slightly more than the largest headers and their records need, so that this server rejects
+    // oversized ones itself. No more, since the library zeroes this memory for every request.
     let records = (RequestHead.fieldsMax + RequestHead.queryItemsMax) * RequestHead.recordBytes
     options.connection_memory_bytes = configuration.headerBytesMax + records + 2_048
-    // The library's own timeout only has to catch clients that do not read their answer.
+    // The library's own timeout only has to catch clients that do not read their response.
     let longest = max(
       configuration.headerDeadlineMilliseconds, configuration.bodyDeadlineMilliseconds,
       configuration.idleTimeoutMilliseconds)

@@ -1,15 +1,15 @@
 internal import Platform
 
-/// Where the server listens and what one client may cost it.
+/// The server's listen address, limits and timeouts.
 package struct HTTPServerConfiguration: Sendable {
   /// The numeric IPv4 or IPv6 address to bind.
   package var address = "127.0.0.1"
   /// The TCP port; 0 lets the system choose, see `HTTPServer.boundPort`.
   package var port: UInt16 = 0
-  /// Open connections. For a further one the connection that has been idle for longest is closed;
-  /// when none is idle, its request is refused with 503.
+  /// The connection limit. A further connection evicts the longest-idle one; if none is idle, its
+  /// request is rejected with 503.
   package var connectionsMax = 1_024
-  /// Connections beyond these that are taken in to be refused; more wait in the listening queue.
+  /// Extra connections accepted only to be rejected; further ones wait in the listen backlog.
   package static let refusedConnectionsMax = 16
   /// Bytes of the request line and the header fields; more is refused with 431,
   /// and so are more than 64 fields.
@@ -26,7 +26,7 @@ package struct HTTPServerConfiguration: Sendable {
   package var bodyDeadlineMilliseconds = 30_000
   /// Time that a kept-alive connection may wait for its next request line.
   package var idleTimeoutMilliseconds = 60_000
-  /// Requests that wait for a later answer; more are refused with 503.
+  /// The limit on requests awaiting a deferred response; more are rejected with 503.
   package var parkedMax = 1_024
   /// Bytes that a stream holds for its reader; a reader that falls further behind is dropped.
   package var streamBytesMax = 256 << 10
@@ -50,7 +50,7 @@ package struct HTTPServerCertificate: Sendable {
   }
 }
 
-/// Why a server did not start.
+/// A failure to start the server.
 package struct HTTPServerError: Error, Equatable, Sendable, CustomStringConvertible {
   /// The step that failed.
   package enum Reason: Equatable, Sendable {
@@ -58,16 +58,14 @@ package struct HTTPServerError: Error, Equatable, Sendable, CustomStringConverti
     case invalidAddress
     /// The socket could not be created, bound or listened on; `errno` says why.
     case cannotListen(errno: Int32)
-    /// libmicrohttpd refused to start, with TLS most often over the certificate or key.
+    /// libmicrohttpd failed to start; with TLS, usually because of the certificate or key.
     case cannotStart
   }
 
-  /// The address and port that were asked for.
+  /// The requested address and port.
   package let endpoint: String
-  /// The step that failed.
   package let reason: Reason
 
-  /// A sentence for people.
   package var description: String {
     switch reason {
     case .invalidAddress: "\(endpoint) is not a numeric address"
@@ -77,7 +75,7 @@ package struct HTTPServerError: Error, Equatable, Sendable, CustomStringConverti
   }
 }
 
-/// Counts since the server started, except where a name says `Now`.
+/// Counters since the server started; names that end in `Now` are gauges.
 package struct HTTPServerCounters: Equatable, Sendable {
   /// Requests handed to the handler.
   package var requests: UInt64 = 0
@@ -89,20 +87,20 @@ package struct HTTPServerCounters: Equatable, Sendable {
   package var responsesClientError: UInt64 = 0
   /// Responses queued with a status of 500 or more.
   package var responsesServerError: UInt64 = 0
-  /// Requests refused with 413, or cut off far beyond that limit.
+  /// Requests refused with 413, or aborted far beyond that limit.
   package var refusedBodyTooLarge: UInt64 = 0
   /// Requests refused with 431 or 414.
   package var refusedHeaderTooLarge: UInt64 = 0
-  /// Requests refused because they break HTTP's grammar or framing, or ask for an unknown method.
+  /// Requests rejected for invalid syntax or framing, or an unknown method.
   package var refusedMalformed: UInt64 = 0
-  /// Requests refused with 503 because `parkedMax` others wait, or `connectionsMax` are connected.
+  /// Requests rejected with 503 at `parkedMax` or `connectionsMax`.
   package var refusedTooMany: UInt64 = 0
-  /// Idle connections closed to make room for others.
+  /// Idle connections evicted at the connection limit.
   package var idleClosed: UInt64 = 0
   /// Connections closed by the header, body or idle deadline.
   package var timeouts: UInt64 = 0
-  /// Answers that did not reach their clients, which had left or been refused before.
-  package var answersDropped: UInt64 = 0
+  /// Responses dropped because the client had disconnected or was already rejected.
+  package var responsesDropped: UInt64 = 0
   /// Streams dropped because their reader fell behind.
   package var streamsDropped: UInt64 = 0
   /// Header and body bytes of requests.
@@ -111,7 +109,7 @@ package struct HTTPServerCounters: Equatable, Sendable {
   package var bytesOut: UInt64 = 0
   /// Open connections.
   package var connectionsNow = 0
-  /// Requests that wait for a later answer.
+  /// Requests awaiting a deferred response.
   package var parkedNow = 0
   /// Streams that are open.
   package var streamsNow = 0

@@ -1,17 +1,17 @@
 import CMicroHTTPD
 import Glibc
 
-/// A response body that is written piece by piece, such as server-sent events.
+/// A streaming response body, such as server-sent events.
 ///
-/// Use it on the server's thread only. While nothing is pending, the connection is suspended and a
-/// client that leaves is not noticed before the next write, so quiet streams need a regular sign
-/// of life (a comment line every 15 s for server-sent events).
+/// Confined to the server's thread. While nothing is pending, the connection is suspended and a
+/// disconnect goes unnoticed until the next write, so idle streams need a heartbeat (a comment line
+/// every 15 s for server-sent events).
 package final class HTTPStream {
-  /// How a stream ended.
+  /// The reason that a stream ended.
   package enum End: Equatable, Sendable {
     /// `close()` was called and everything was sent.
     case finished
-    /// The client left or its connection failed.
+    /// The client disconnected or its connection failed.
     case clientLeft
     /// The client read too slowly for `HTTPServerConfiguration.streamBytesMax`.
     case tooSlow
@@ -29,8 +29,8 @@ package final class HTTPStream {
   /// Called once when the stream has ended, on the server's thread; do not stop the server in it.
   package var onClosed: ((End) -> Void)?
 
-  /// Called whenever everything written has been handed to the connection, on the server's thread:
-  /// the time to write more, if there is more.
+  /// Called on the server's thread whenever the pending output is drained, so that the owner can
+  /// write more.
   package var onDrained: (() -> Void)?
 
   private let bytesMax: Int
@@ -41,14 +41,14 @@ package final class HTTPStream {
   private var isSuspended = false
   private var connection: OpaquePointer?
   private var descriptor: Int32 = -1
-  /// Tells the server that it must run.
+  /// Notifies the server that it must run.
   private var onResume: (() -> Void)?
 
   init(bytesMax: Int) {
     self.bytesMax = bytesMax
   }
 
-  /// Makes a stream that nobody reads.
+  /// Returns a stream that has already ended.
   static func ended() -> HTTPStream {
     let stream = HTTPStream(bytesMax: 0)
     stream.state = .ended
@@ -80,7 +80,7 @@ package final class HTTPStream {
     state = .aborted
     pending = []
     sentCount = 0
-    // The connection may wait for a full socket: only shutting it down gets its attention.
+    // The connection may be blocked on a full socket buffer; only a shutdown wakes it.
     shutdown(descriptor, Int32(SHUT_RDWR))
     resume()
   }
@@ -140,7 +140,7 @@ package final class HTTPStream {
     }
   }
 
-  /// Learns that the connection is done with this body; returns how the stream ended.
+  /// Marks the stream as ended and returns the reason.
   func end(isCompleted: Bool, isShutdown: Bool) -> End {
     let end: End =
       switch state {

@@ -3,14 +3,14 @@ import Glibc
 
 /// Opens listening TCP sockets on numeric addresses.
 enum ListeningSocket {
-  /// An open socket; whoever holds it closes it.
+  /// An open socket, which the caller must close.
   struct Opened {
     let descriptor: Int32
     let port: UInt16
     let isIPv6: Bool
   }
 
-  /// Binds and listens without blocking accepts.
+  /// Binds a non-blocking socket and listens on it.
   static func open(address: String, port: UInt16) throws(HTTPServerError) -> Opened {
     let endpoint = address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
     var hints = addrinfo()
@@ -49,7 +49,7 @@ enum ListeningSocket {
     return withUnsafeMutableBytes(of: &storage) { bytes in
       guard let base = bytes.baseAddress else { return 0 }
       getsockname(descriptor, base.assumingMemoryBound(to: sockaddr.self), &length)
-      // Both families keep the port, in network order, behind the two bytes of the family.
+      // Both families keep the port, in network order, after the two bytes of the family.
       return UInt16(bigEndian: bytes.load(fromByteOffset: 2, as: UInt16.self))
     }
   }

@@ -1,9 +1,9 @@
 import CMicroHTTPD
 import Glibc
 
-/// Why a request is answered by the server itself.
+/// A request rejected by the server itself, with its error response.
 struct Refusal: Error {
-  /// The count that the refusal belongs to.
+  /// The counter that the refusal increments.
   enum Kind {
     case bodyTooLarge
     case headerTooLarge
@@ -27,7 +27,7 @@ struct Refusal: Error {
     Refusal(.bodyTooLarge, 413, "Content Too Large", "the body exceeds \(limit) bytes")
   }
 
-  static func crowded(_ limit: Int) -> Refusal {
+  static func tooManyConnections(_ limit: Int) -> Refusal {
     Refusal(.tooMany, 503, "Service Unavailable", "\(limit) clients are connected and busy")
   }
 
@@ -37,7 +37,7 @@ struct Refusal: Error {
   }
 }
 
-/// How the end of a request body is found.
+/// The way that a request body is delimited.
 enum BodyFraming: Equatable {
   case none
   case count(Int)
@@ -46,16 +46,16 @@ enum BodyFraming: Equatable {
 
 /// A request's line and header fields as libmicrohttpd left them in its read buffer.
 ///
-/// libmicrohttpd tolerates what lets two parsers disagree about where a request ends: bare line
-/// feeds, folded lines, space before a colon, repeated lengths. It parses in place, replacing each
-/// line end by zeros, so the distances between the parsed strings tell what stood between them:
-/// exactly CR LF is two bytes. A request where any distance differs is refused.
+/// libmicrohttpd tolerates syntax that enables request smuggling: bare line feeds, folded lines,
+/// space before a colon, repeated lengths. It parses in place, replacing each line end by zeros, so
+/// the distances between the parsed strings reveal the original separators: exactly CR LF is two
+/// bytes. A request where any distance differs is refused.
 struct RequestHead {
   /// Fields beyond this count are refused with 431.
   static let fieldsMax = 64
   /// A target with more `&` than this has its connection closed.
   static let queryItemsMax = 64
-  /// What libmicrohttpd needs in a connection's memory for each field and each query item.
+  /// The connection memory that libmicrohttpd needs per field and per query item.
   static let recordBytes = 64
 
   let method: UnsafePointer<CChar>
@@ -67,7 +67,7 @@ struct RequestHead {
   let targetCount: Int
   let fields: UnsafeBufferPointer<cmhd_field>
 
-  /// Checks line ends, names, values and framing; returns how the body ends.
+  /// Checks line ends, names, values and framing; returns the body's framing.
   func check() throws(Refusal) -> BodyFraming {
     guard hasStrictLines else {
       throw .malformed("lines must end in CR LF and must not be folded")
@@ -114,7 +114,7 @@ struct RequestHead {
     strcmp(version, text) == 0
   }
 
-  /// Whether single spaces and CR LF are all that stands between the parts (RFC 9112 section 2.2).
+  /// Whether the only separators are single spaces and CR LF (RFC 9112 section 2.2).
   private var hasStrictLines: Bool {
     let start = Int(bitPattern: method)
     let target = Int(bitPattern: url)

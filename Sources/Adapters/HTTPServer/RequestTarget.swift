@@ -2,13 +2,13 @@ internal import Primitives
 
 /// The parts of a request target in origin form or absolute form (RFC 9112 section 3.2).
 struct RequestTarget: Equatable {
-  /// The path between its slashes, percent-decoded.
+  /// The percent-decoded path segments.
   private(set) var segments: [String] = []
-  /// The query in its order.
+  /// The query items, in order.
   private(set) var query: [HTTPQueryItem] = []
 
-  /// Splits and decodes a target, or returns `nil` when it breaks the grammar, or when a decoded
-  /// part is not UTF-8 or holds a zero byte.
+  /// Splits and decodes a target, or returns `nil` when it is malformed, or when a decoded part is
+  /// not UTF-8 or holds a zero byte.
   init?(_ target: [UInt8]) {
     var rest = target[...]
     if rest.first != UInt8(ascii: "/") {
@@ -54,7 +54,7 @@ struct RequestTarget: Equatable {
     return nil
   }
 
-  /// Resolves `%` escapes, or returns `nil` for broken ones, zero bytes and broken UTF-8.
+  /// Percent-decodes a string; `nil` for invalid escapes, zero bytes or invalid UTF-8.
   private static func decoded(_ text: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
     var needsDecoding = false
     for byte in text where byte == UInt8(ascii: "%") || (plusIsSpace && byte == UInt8(ascii: "+")) {

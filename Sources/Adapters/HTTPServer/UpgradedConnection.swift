@@ -1,21 +1,21 @@
 internal import CMicroHTTPD
 
-/// A connection that has left HTTP for another protocol.
+/// A connection upgraded from HTTP to another protocol.
 package struct UpgradedConnection {
-  /// The connected socket. Whoever takes the connection owns and closes it.
+  /// The connected socket, which the recipient owns and must close.
   package let descriptor: Int32
-  /// What the client sent right behind its request: to be read before anything from the socket.
-  package let early: [UInt8]
+  /// Bytes received after the request, to be consumed before reading from the socket.
+  package let buffered: [UInt8]
   /// To be called on the server's thread once the socket is closed.
   package let onClosed: () -> Void
 }
 
 extension HTTPExchange {
-  /// Ends whatever is left of an upgrade: one that did not come about, or the library's part.
+  /// Fails a pending upgrade, or closes the library's handle of a completed one.
   func endUpgrade() {
-    let taken = onUpgrade
+    let completion = onUpgrade
     onUpgrade = nil
-    taken?(nil)
+    completion?(nil)
     guard let handle = upgrade else { return }
     upgrade = nil
     server?.unwatch(slot)

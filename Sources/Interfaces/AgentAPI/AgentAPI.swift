@@ -125,7 +125,7 @@ package final class AgentAPI {
     Responder(
       park: responder.park, respond: responder.respond,
       stream: { responder.stream(contentType: $0, headers: $1) },
-      hasLeft: { responder.hasClientLeft },
+      hasLeft: { responder.isClientDisconnected },
       upgrade: sockets.map { sockets in
         { [self] in upgrade(request, responder, $0, sockets) }
       })
@@ -145,7 +145,7 @@ package final class AgentAPI {
     return responder.upgrade(request, subprotocol: upgrade.subprotocol) { connection in
       guard let connection else { return sockets.release() }
       let socket = sockets.open(
-        connection.descriptor, early: connection.early, silenceCode: upgrade.silenceCode,
+        connection.descriptor, early: connection.buffered, silenceCode: upgrade.silenceCode,
         onClosed: connection.onClosed)
       let talk = upgrade.begin(socket)
       socket.onText = { talk.received($0) }

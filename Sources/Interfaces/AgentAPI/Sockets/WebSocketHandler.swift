@@ -18,7 +18,7 @@ struct WebSocketHandler: ProtocolHandler {
     let headers = arrival.request.headers
     let offer = "Sec-WebSocket-Protocol"
     let isNamed = headers[offer] != nil
-    guard !isNamed || headers.lists(offer, RPCSession.name) else {
+    guard !isNamed || headers.containsToken(offer, RPCSession.name) else {
       throw APIProblem(
         field: offer, rule: "unknown", "offers no supported subprotocol; use \(RPCSession.name)")
     }
