@@ -3,7 +3,6 @@ internal import Glibc
 
 /// A failure that libnats or the server reported.
 package struct JetStreamError: Error, CustomStringConvertible {
-  /// The message.
   package let description: String
 }
 
@@ -24,10 +23,10 @@ package final class JetStreamConnection {
   private let stream: String
   private var connection: OpaquePointer?
   private var context: OpaquePointer?
-  /// Tells its messages from those of any other connection.
+  /// A random prefix that distinguishes this connection's message IDs.
   private let name = String(UInt64.random(in: 0 ... .max), radix: 36)
 
-  /// Connects to one of some servers, separated by commas.
+  /// Connects to one of a comma-separated list of servers.
   package init(urls: String, stream: String, credentialsFile: String?) throws {
     self.stream = stream
     var options: OpaquePointer?
@@ -90,7 +89,7 @@ package final class JetStreamConnection {
       ? value.map { String(cString: $0) } : nil
   }
 
-  /// Appends messages directly behind a sequence number. When it throws, a prefix may be stored.
+  /// Appends messages directly after a sequence number. When it throws, a prefix may be stored.
   ///
   /// Each names the one before it, so two writers cannot interleave, and the acknowledgement of the
   /// last covers all.
@@ -110,13 +109,13 @@ package final class JetStreamConnection {
       for (key, value) in headers + content.headers.map({ ($0, $1) }) {
         try Self.check(natsMsgHeader_Set(message, key, value))
       }
-      // The first one waits too, for the reason why the stream takes none.
+      // The first message is synchronous too, to learn the reason if the stream rejects it.
       let waits = index.isMultiple(of: 1_024) || index == messages.count - 1
       let status =
         waits
         ? js_PublishMsg(nil, context, message, nil, nil)
         : js_PublishMsgAsync(context, &message, nil)
-      // The reason is that of an earlier message, which the next attempt sends first.
+      // The cause is an earlier message, which the next attempt sends first.
       guard status != NATS_ERR || index == 0 else {
         throw JetStreamError(description: "NATS: the stream rejected a message")
       }
@@ -128,7 +127,7 @@ package final class JetStreamConnection {
     guard status != NATS_OK else { return }
     var last = NATS_OK
     let detail = nats_GetLastError(&last).map { String(cString: $0) }
-    // The library begins with its source line, and quotes URLs with their passwords.
+    // libnats prefixes errors with a source location, and quotes URLs with their passwords.
     let text = detail.flatMap {
       last == status && !$0.contains("@") ? $0.split(separator: "): ", maxSplits: 1).last : nil
     }
