@@ -57,18 +57,18 @@ struct FrameChainTests {
   }
 
   @Test(arguments: [0, 16, 32, 40, 44, 48, 4_095])
-  func `one bad block is restored; two are a torn last frame, or damage before it`(offset: Int)
+  func `one bad block is repaired; two mean a torn last frame or earlier corruption`(offset: Int)
     throws
   {
     var file = try file(1, 2, 3)
     file[4 * block + offset] ^= 1
     file[block + offset] ^= 1
-    #expect(scan(file).values == [1, 2, 3] && scan(file).chain.flaws.map(\.frame) == [1, 3])
+    #expect(scan(file).values == [1, 2, 3] && scan(file).chain.restorableBlocks.map(\.frame) == [1, 3])
     file[5 * block + offset] ^= 1
     #expect(scan(file).values == [1, 2])
     #expect(try scan(file).chain.checkTail(of: file, named: "log"))
     file[offset] ^= 1
-    #expect(throws: JournalDamage("log", "no valid frame, but one follows at byte 8192")) {
+    #expect(throws: JournalCorruption("log", "no valid frame, but one follows at byte 8192")) {
       try scan(file).chain.checkTail(of: file, named: "log")
     }
   }
@@ -78,7 +78,7 @@ struct FrameChainTests {
     #expect(scan(spliced).values == [1])
   }
 
-  @Test func `a block is refused under another magic or tag, and when cut short`() {
+  @Test func `a block is rejected if truncated or read with another magic or tag`() {
     let format = BlockFormat(magic: "TESTFMT1", .voteRecord)
     let bytes = format.encode { $0.write(UInt8(7)) }
     func decode(_ format: BlockFormat, _ bytes: [UInt8]) -> UInt8? {

@@ -2,14 +2,14 @@ import Journal
 import Platform
 import Testing
 
-/// A log that records its calls, and blocks in a write while `isHeld`.
+/// A log that records its calls, and blocks in a write while `isBlocked`.
 private struct RecordingLog: GroupLog {
   struct Calls {
     var groups: [[UInt64]] = []
     var durable: [UInt64] = []
     var failures: [IOError] = []
     var requests: [String] = []
-    var isHeld = false
+    var isBlocked = false
     var isFinished = false
   }
 
@@ -27,7 +27,7 @@ private struct RecordingLog: GroupLog {
       calls.groups.append(steps)
       calls.requests += requests
     }
-    _ = calls.wait { $0.isHeld ? nil : true }
+    _ = calls.wait { $0.isBlocked ? nil : true }
     if steps.contains(Self.failingStep) { throw Self.failure }
     if let last = steps.last { writer.acknowledge(through: last, stepCount: steps.count) { _ in } }
   }
@@ -54,11 +54,11 @@ struct GroupWriterTests {
 
   /// Runs `body` while the thread is blocked in the write of `step`.
   private func whileWriting(_ step: UInt64, _ body: () -> Void) {
-    calls.update { $0.isHeld = true }
+    calls.update { $0.isBlocked = true }
     #expect(submit(step) == .accepted)
     _ = calls.wait { $0.groups.last }
     body()
-    calls.update { $0.isHeld = false }
+    calls.update { $0.isBlocked = false }
   }
 
   @Test func `steps that queue behind a write become one group`() throws {

@@ -75,7 +75,7 @@ import VoteStorage
           flipped.files[0][VoteDamageTests.start + block * 4_096 + offset] ^= 4
         }
         if frame < 2 {
-          guard case .damaged(let damages)? = try VoteDamageTests.refusal(flipped),
+          guard case .corrupt(let damages)? = try VoteDamageTests.refusal(flipped),
             let file = damages.first?.file, let place = damages.first?.offset
           else {
             Issue.record("byte \(offset) of frame \(frame) is not missed")
@@ -96,7 +96,7 @@ import VoteStorage
       let from = VoteDamageTests.start + source * 8_192
       let to = VoteDamageTests.start + target * 8_192
       moved.files[0].replaceSubrange(to..<to + 4_096, with: image.files[0][from..<from + 4_096])
-      guard case .damaged? = try VoteDamageTests.refusal(moved) else {
+      guard case .corrupt? = try VoteDamageTests.refusal(moved) else {
         Issue.record("frame \(source + 1) passes for frame \(target + 1)")
         continue
       }
@@ -125,7 +125,7 @@ import VoteStorage
     try journal.close()
     var image = JournalImage(directory.journal)
     for block in 2...3 { image.files[0][VoteDamageTests.start + block * 4_096 + 50] ^= 1 }
-    guard case .damaged? = try VoteDamageTests.refusal(image) else {
+    guard case .corrupt? = try VoteDamageTests.refusal(image) else {
       Issue.record("the last frame is not missed")
       return
     }
@@ -141,7 +141,7 @@ import VoteStorage
     for offset in Array(0..<145) + [4_095] {
       var flipped = image
       flipped.files[1][offset] ^= 16
-      guard case .damaged? = try VoteDamageTests.refusal(flipped) else {
+      guard case .corrupt? = try VoteDamageTests.refusal(flipped) else {
         Issue.record("byte \(offset) of the header is not missed")
         continue
       }

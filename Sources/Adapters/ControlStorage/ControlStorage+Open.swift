@@ -44,12 +44,12 @@ extension ControlStorage {
         scan = try DirectoryScan(directory)
       }
       guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
-        throw OpenJournalError.Reason.damaged(scan.corruptions)
+        throw OpenJournalError.Reason.corrupt(scan.corruptions)
       }
       let disk = try ControlDisk(
         directory, scan, slots, log: log, recovery, segmentBytes: options.segmentBytes,
         reserve: options.reserve)
-      for block in log.chain.flaws {
+      for block in log.chain.restorableBlocks {
         logger.log(.warning, "restored a block of the Raft log", ["block": "\(block)"])
       }
       if let torn = log.torn {

@@ -23,11 +23,11 @@ package struct ControlStorageReport: Hashable, Sendable {
   /// The number of segments, including a preallocated one.
   package internal(set) var segments = 0
   /// A write torn by a crash, which recovery drops; not corruption.
-  package internal(set) var tornWrite: JournalDamage?
+  package internal(set) var tornWrite: JournalCorruption?
   /// Empty if a node can start from the directory.
-  package internal(set) var corruptions: [JournalDamage] = []
+  package internal(set) var corruptions: [JournalCorruption] = []
   /// Corrupt blocks that recovery restores.
-  package internal(set) var restorableBlocks: [JournalFlaw] = []
+  package internal(set) var restorableBlocks: [RestorableBlock] = []
 }
 
 extension ControlStorage {
@@ -58,16 +58,16 @@ extension ControlStorage {
       // A decoding error is reported when a node starts from this log.
       report.configuration = try? RaftConfiguration(decoding: last.payload)
     }
-    report.restorableBlocks = log.chain.flaws.filter { $0.frame <= scan.durableFrames }
+    report.restorableBlocks = log.chain.restorableBlocks.filter { $0.frame <= scan.durableFrames }
     report.segments = log.segments.count
     if let first = log.entries.first, let last = log.entries.last {
       report.entries = first.index...last.index
       report.terms = min(first.term, last.term)...max(first.term, last.term)
     }
     if let torn = log.torn, log.corruption == nil {
-      report.tornWrite = JournalDamage(torn.file, at: torn.end, "a torn write")
+      report.tornWrite = JournalCorruption(torn.file, at: torn.end, "a torn write")
     } else if let slots = scan.slots, slots.other == nil, scan.corruptions.isEmpty {
-      report.tornWrite = JournalDamage(HardStateSlot.file, "a torn slot")
+      report.tornWrite = JournalCorruption(HardStateSlot.file, "a torn slot")
     }
     return report
   }

@@ -13,7 +13,7 @@ struct DirectoryScan: Sendable {
   private(set) var log: LogScan?
   /// Files that are not needed: unfinished ones and older snapshots.
   private(set) var obsolete: [String] = []
-  private(set) var corruptions: [JournalDamage] = []
+  private(set) var corruptions: [JournalCorruption] = []
   /// The last acknowledged frame and slot counter, according to the `JournalMark`.
   private(set) var marked: (life: UInt64, frame: UInt64, slot: UInt64)?
 
@@ -28,7 +28,7 @@ struct DirectoryScan: Sendable {
     guard names.contains(HardStateSlot.file) else {
       isNew = segments.isEmpty && snapshots.isEmpty
       if !isNew {
-        corruptions.append(JournalDamage(HardStateSlot.file, "is missing, but a log exists"))
+        corruptions.append(JournalCorruption(HardStateSlot.file, "is missing, but a log exists"))
       }
       return
     }
@@ -68,22 +68,22 @@ struct DirectoryScan: Sendable {
     slots = RecoveredSlots(bytes)
     guard let slots else {
       corruptions.append(
-        JournalDamage(HardStateSlot.file, "both slots fail their checksums: the vote is lost"))
+        JournalCorruption(HardStateSlot.file, "both slots fail their checksums: the vote is lost"))
       return
     }
     if slots.areMismatched {
-      corruptions.append(JournalDamage(HardStateSlot.file, "the two slots belong to different files"))
+      corruptions.append(JournalCorruption(HardStateSlot.file, "the two slots belong to different files"))
     }
   }
 
   private mutating func readSnapshot(_ index: UInt64, _ bytes: [UInt8], _ raftIncarnation: UInt64) {
     let name = SnapshotFile.file(index)
     guard let file = SnapshotFile.decode(in: bytes), file.index == index else {
-      corruptions.append(JournalDamage(name, "differs from what was written"))
+      corruptions.append(JournalCorruption(name, "differs from what was written"))
       return
     }
     if file.raftIncarnation != raftIncarnation {
-      corruptions.append(JournalDamage(name, "belongs to another incarnation of the log"))
+      corruptions.append(JournalCorruption(name, "belongs to another incarnation of the log"))
     }
     snapshot = file
     snapshotBytes = bytes.count
@@ -98,7 +98,7 @@ struct DirectoryScan: Sendable {
     let offset = end?.end ?? 0
     func require(_ holds: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String)
     {
-      if !holds { corruptions.append(JournalDamage(file, at: offset, finding())) }
+      if !holds { corruptions.append(JournalCorruption(file, at: offset, finding())) }
     }
     require(
       marked.map { $0.life == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,

@@ -30,7 +30,7 @@ struct LogScan: Sendable {
   private(set) var hardCounter: UInt64 = 0
   private(set) var commit: UInt64 = 0
   /// The first finding that a crash cannot explain; the scan stops there.
-  private(set) var corruption: JournalDamage?
+  private(set) var corruption: JournalCorruption?
 
   /// Starts an empty scan that ignores the entries of frames up to `voidFrames`.
   init(raftIncarnation: UInt64, voidFrames: UInt64) {
@@ -49,7 +49,7 @@ struct LogScan: Sendable {
   /// Reads the next segment.
   mutating func add(_ number: UInt64, _ bytes: [UInt8]) {
     guard corruption == nil else { return }
-    do throws(JournalDamage) {
+    do throws(JournalCorruption) {
       var segment = Segment(header: try header(number, bytes), byteCount: bytes.count)
       defer { segments.append(segment) }
       try readFrames(of: &segment, bytes)
@@ -58,39 +58,39 @@ struct LogScan: Sendable {
     }
   }
 
-  private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalDamage) -> SegmentHeader {
+  private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalCorruption) -> SegmentHeader {
     let file = SegmentHeader.file(number)
     guard let header = SegmentHeader.decode(in: bytes), header.number == number else {
-      throw JournalDamage(file, "the header fails its checksum")
+      throw JournalCorruption(file, "the header fails its checksum")
     }
     guard header.raftIncarnation == raftIncarnation else {
-      throw JournalDamage(file, "belongs to another incarnation of the log")
+      throw JournalCorruption(file, "belongs to another incarnation of the log")
     }
     guard let last = segments.last else { return header }
     guard last.header.number &+ 1 == number else {
-      throw JournalDamage(SegmentHeader.file(last.header.number &+ 1), "is missing before \(file)")
+      throw JournalCorruption(SegmentHeader.file(last.header.number &+ 1), "is missing before \(file)")
     }
     guard last.frames > 0 else {
-      throw JournalDamage(last.file, at: last.end, "no valid frame, but \(file) follows")
+      throw JournalCorruption(last.file, at: last.end, "no valid frame, but \(file) follows")
     }
     return header
   }
 
   private mutating func readFrames(
     of segment: inout Segment, _ bytes: [UInt8]
-  ) throws(JournalDamage) {
+  ) throws(JournalCorruption) {
     chain.move(to: segment.end, salt: segment.header.salt)
     while let frame = chain.peek(in: bytes) {
       if let torn {
         let finding = "no valid frame, but one follows in \(segment.file)"
         guard chain.isContinued(by: frame) else {
-          throw JournalDamage(torn.file, at: torn.end, finding)
+          throw JournalCorruption(torn.file, at: torn.end, finding)
         }
         // No frame is missing, so that was garbage in unused space.
         segments[segments.count - 1].isTorn = false
       }
       if let finding = discontinuity(of: frame, in: segment) {
-        throw JournalDamage(segment.file, at: segment.end, finding)
+        throw JournalCorruption(segment.file, at: segment.end, finding)
       }
       accept(frame, in: &segment)
     }

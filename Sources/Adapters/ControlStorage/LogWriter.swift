@@ -55,7 +55,7 @@ struct LogWriter: Sendable {
       segments = [Segment(number: 1, byteCount: segmentBytes, lastIndex: 0)]
       return
     }
-    for block in chain.flaws { try block.repair(in: directory) }
+    for block in chain.restorableBlocks { try block.repair(in: directory) }
     var sizes: [Int] = []
     for segment in scan.segments[active...] {
       sizes.append(try LogWriter.recover(segment, directory, to: segmentBytes, blocks))

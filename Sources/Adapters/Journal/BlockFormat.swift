@@ -79,7 +79,7 @@ package struct BlockFormat: Sendable {
     return Checksum.prepend(to: writer.bytes, byteCount: byteCount, tag, salt: salt).bytes
   }
 
-  /// Decodes the record at `offset`; `nil` if it is cut short, corrupt or of another format.
+  /// Decodes the record at `offset`; `nil` if it is truncated, corrupt or of another format.
   package func decode<Record>(
     _ file: [UInt8], at offset: Int = 0, byteCount: Int = DiskBlock.byteCount,
     salt: Identifier<HashSalt> = .none,

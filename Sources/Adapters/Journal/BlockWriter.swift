@@ -14,7 +14,7 @@ package struct SyncStatistics: Hashable, Sendable {
   package init() {}
 }
 
-/// The aligned memory through which one journal writes its files, and the meter of its syncs.
+/// The aligned memory through which one journal writes its files, and its sync statistics.
 ///
 /// Safe: the thread that opens a journal uses it until the writer thread starts, and from then on
 /// only the writer thread does.
@@ -69,7 +69,7 @@ package final class BlockWriter: @unchecked Sendable {
   package static func isZero(_ bytes: ArraySlice<UInt8>) -> Bool {
     bytes.withUnsafeBytes { bytes in
       guard let start = bytes.baseAddress, !bytes.isEmpty else { return true }
-      // Bytes that all equal their successors are all the first one.
+      // If every byte equals its successor, all equal the first.
       return unsafe bytes[0] == 0 && memcmp(start, start + 1, bytes.count - 1) == 0
     }
   }

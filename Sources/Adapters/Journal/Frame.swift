@@ -23,13 +23,13 @@ package enum FrameLimits {
   package static var headerBytes: Int { 48 }
   /// Bytes of the largest frame.
   package static var bytesMax: Int { 1_048_576 }
-  /// Bytes that it takes in an encrypted file, with its parity.
+  /// The stored size of the largest frame in an encrypted file, including parity.
   package static var storedBytesMax: Int {
     FrameSpacing.byteCount(usedBytes: bytesMax) + DiskBlock.byteCount
   }
 }
 
-/// A payload that is ready to be appended, so that its writer can first make room for it.
+/// A payload that is ready to be appended, so that its writer can first allocate space for it.
 package struct EncodedPayload<Payload: FramePayload> {
   let bytes: [UInt8]
   let itemCount: Int
@@ -47,7 +47,7 @@ package struct EncodedPayload<Payload: FramePayload> {
 
   var usedBytes: Int { FrameLimits.headerBytes + bytes.count }
 
-  /// Bytes that its frame takes in a file, with its parity.
+  /// Returns the stored size of its frame in a file, including parity.
   package func frameBytes(in file: JournalFile) -> Int {
     (file.encrypted == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes))
       + DiskBlock.byteCount
@@ -58,17 +58,16 @@ package struct EncodedPayload<Payload: FramePayload> {
 package struct Frame<Payload: FramePayload> {
   /// The position in its chain, from 1.
   package let number: UInt64
-  /// The content.
   package let payload: Payload
   let previous: Checksum
   let checksum: Checksum
   var byteCount: Int
-  /// The right content of its one bad block, if it has one.
+  /// The reconstructed content of its one corrupt block, if any.
   var restored: (offset: Int, block: [UInt8])?
 }
 
-/// A finding that a crash does not explain: durable data is gone or changed.
-package struct JournalDamage: Error, Hashable, Sendable, CustomStringConvertible {
+/// Lost or modified durable data, which a crash cannot explain.
+package struct JournalCorruption: Error, Hashable, Sendable, CustomStringConvertible {
   /// The file's name in its directory.
   package let file: String
   /// The position in the file, in bytes.

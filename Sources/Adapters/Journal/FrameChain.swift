@@ -16,7 +16,7 @@ internal import Wire
 /// - J1: a frame is one write of whole blocks, so no write touches a durable frame.
 /// - J2: one write is in flight at a time, so only the last frame can be torn.
 /// - J3: a checksum covers the padding, the file's random salt and the previous checksum, so bytes
-///   of a payload, another file or another position never pass for the next frame.
+///   of a payload, another file or another position are never mistaken for the next frame.
 /// - J4: a frame survives the loss of any one block (`Parity`). So a last frame that cannot be
 ///   restored was torn, unless the `JournalMark` covers it.
 package struct FrameChain<Payload: FramePayload>: Sendable {
@@ -24,10 +24,10 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   package private(set) var lastFrame: UInt64 = 0
   /// The offset of the next frame in the current file.
   package private(set) var end: Int
-  /// The bytes of the last frame that recovery has passed, in its file.
+  /// The byte range of the last recovered frame in its file.
   package private(set) var lastRange = 0..<0
   /// The blocks that recovery has restored, which a writer repairs first.
-  package private(set) var flaws: [JournalFlaw] = []
+  package private(set) var restorableBlocks: [RestorableBlock] = []
   private var lastChecksum = Checksum.zero
   private var salt: Identifier<HashSalt>
 
@@ -43,7 +43,7 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
     self.salt = salt
   }
 
-  /// Writes the next frame to a file in `durable` mode that has room for it.
+  /// Writes the next frame to a file in `durable` mode that has space for it.
   package mutating func append(
     _ payload: EncodedPayload<Payload>, to file: JournalFile, using blocks: BlockWriter
   ) throws(IOError) {
@@ -82,8 +82,8 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
     return found
   }
 
-  /// Moves to the next valid frame behind one that is lost; false if there is none.
-  package mutating func skipDamage(in file: [UInt8]) -> Bool {
+  /// Skips to the next valid frame after a lost one; returns false if there is none.
+  package mutating func skipCorruption(in file: [UInt8]) -> Bool {
     guard let offset = nextValidOffset(in: file) else { return false }
     end = offset
     return true
@@ -97,7 +97,7 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   /// Moves past the frame that `peek` returned.
   package mutating func advance(past frame: Frame<Payload>, in name: String) {
     if let (offset, block) = frame.restored {
-      flaws.append(JournalFlaw(frame: frame.number, file: name, offset: offset, block: block))
+      restorableBlocks.append(RestorableBlock(frame: frame.number, file: name, offset: offset, block: block))
     }
     lastRange = end..<end + frame.byteCount
     lastFrame = frame.number
@@ -108,11 +108,11 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   /// Checks the rest of a file once `peek` finds nothing: by J2, no valid frame may follow.
   ///
   /// - Returns: whether bytes other than zeros follow, which a torn write explains.
-  /// - Throws: `JournalDamage` if a valid frame follows.
-  package func checkTail(of file: [UInt8], named name: String) throws(JournalDamage) -> Bool {
+  /// - Throws: `JournalCorruption` if a valid frame follows.
+  package func checkTail(of file: [UInt8], named name: String) throws(JournalCorruption) -> Bool {
     guard !BlockWriter.isZero(file.dropFirst(end)) else { return false }
     if let offset = nextValidOffset(in: file) {
-      throw JournalDamage(name, at: end, "no valid frame, but one follows at byte \(offset)")
+      throw JournalCorruption(name, at: end, "no valid frame, but one follows at byte \(offset)")
     }
     return true
   }

@@ -1,4 +1,4 @@
-/// A store's files as the thread of a `GroupWriter` owns them. Any error stops the writer.
+/// A store's files, owned by the thread of a `GroupWriter`. Any error stops the writer.
 package protocol GroupLog: Sendable {
   /// The unit of submission and acknowledgement.
   associatedtype Step: Sendable
@@ -10,10 +10,10 @@ package protocol GroupLog: Sendable {
   /// The error for waiting on a writer that has stopped without a failure.
   static var closed: Failure { get }
 
-  /// Runs under the lock as a group is dequeued, to collect what `GroupWriter.request` has left.
+  /// Runs under the lock as a group is dequeued, to collect work added by `GroupWriter.request`.
   mutating func beginGroup(_ shared: inout Shared)
 
-  /// Makes steps durable in order, and calls `acknowledge` for each prefix that is.
+  /// Makes steps durable in order, and calls `acknowledge` for each durable prefix.
   mutating func write(_ steps: [Step], for writer: GroupWriter<Self>) throws(Failure)
 
   /// The time that background work should wait, in nanoseconds; `nil` when there is none.
@@ -35,11 +35,9 @@ extension GroupLog {
 
 /// The counters and backlog of a `GroupWriter`.
 package struct GroupStatistics: Hashable, Sendable {
-  /// Steps in the queue.
   package internal(set) var queuedSteps = 0
-  /// Their size.
   package internal(set) var queuedBytes = 0
-  /// Steps that a full queue refused.
+  /// Steps rejected because the queue was full.
   package internal(set) var refusals: UInt64 = 0
   /// Groups begun.
   package internal(set) var groups: UInt64 = 0

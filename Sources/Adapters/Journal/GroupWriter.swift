@@ -3,9 +3,9 @@ internal import Synchronization
 
 /// Group commit: a bounded queue, and a thread that writes all queued steps as one group.
 ///
-/// The first failure stops it for good. After a failed write the disk's content is unknown, and a
-/// retry can report success for data that the kernel has already dropped (Rebello and others, "Can
-/// applications recover from fsync failures?", 2020).
+/// The first failure stops it permanently. After a failed write the disk's content is unknown, and
+/// a retry can report success for data that the kernel has already dropped (Rebello and others,
+/// "Can applications recover from fsync failures?", 2020).
 ///
 /// The thread retains the writer, so its owner must call `finish` or `abort`.
 package final class GroupWriter<Log: GroupLog>: Sendable {
@@ -69,7 +69,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
 
   // MARK: For the owner
 
-  /// Queues a step behind all earlier ones, whose sequences are lower.
+  /// Enqueues a step. Sequences must increase.
   package func submit(_ step: Log.Step, sequence: UInt64, byteCount: Int) -> Admission {
     queue.update { queue in
       guard case .open = queue.phase else { return .stopped }
@@ -97,16 +97,16 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     }
   }
 
-  /// Whether the next step would be refused.
+  /// Whether the next step would be rejected.
   package var isFull: Bool { queue.read { isFull($0.statistics) } }
 
   /// The failure that stopped the writer, if any.
   package var failure: Log.Failure? { queue.read { $0.failure } }
 
-  /// Whether nothing is written any more, after a failure or otherwise.
+  /// Whether the writer has stopped, after a failure or otherwise.
   package var isStopped: Bool { queue.read { $0.phase == .stopped } }
 
-  /// Reads the shared state and the counters at one moment.
+  /// Reads the shared state and the counters atomically.
   package func read<Value: Sendable>(_ body: (Log.Shared, GroupStatistics) -> Value) -> Value {
     queue.read { body($0.shared, $0.statistics) }
   }

@@ -29,7 +29,7 @@ package struct JournalFile: Sendable {
     try DiskFile(updating: file.path).rewriteExclusively(range)
   }
 
-  /// Reads a whole file. A block that is not authentic reads as bytes that fail every checksum.
+  /// Reads a whole file. A block that fails authentication reads as bytes that fail every checksum.
   package static func read(_ name: String, in directory: Directory) throws(IOError) -> [UInt8] {
     let path = "\(directory.path)/\(name)"
     guard let keyring = try Keyring.covering(path) else { return try directory.read(name) }
@@ -49,8 +49,8 @@ package struct JournalFile: Sendable {
     return bytes
   }
 
-  /// Atomically encrypts a closed file whose directory has got keys, unless that is done. Its
-  /// frames follow `headerBlocks` blocks, and keep their checksums. `copy` is as for
+  /// Atomically encrypts a closed file in an encrypted directory, unless it is already encrypted.
+  /// Its frames follow `headerBlocks` blocks, and keep their checksums. `copy` is as for
   /// `StoredFile.encrypt`.
   package static func encrypt(_ path: String, headerBlocks: Int, through copy: String)
     throws(IOError)
@@ -79,8 +79,8 @@ package struct JournalFile: Sendable {
   }
 }
 
-/// The layout of a frame in encrypted blocks: it skips their trailers, and says so in the top bit
-/// of its length. The checksum is that of the frame without either.
+/// The layout of a frame in encrypted blocks: it skips their trailers, and flags this in the top
+/// bit of its length. The checksum is that of the frame without either.
 enum FrameSpacing {
   private static let lengthOffset = 40
   private static let flag: UInt8 = 0x80
@@ -90,7 +90,7 @@ enum FrameSpacing {
     (usedBytes + stride - 1) / stride * DiskBlock.byteCount
   }
 
-  /// The length that the frame at an offset states; `nil` if no frame has that length.
+  /// Returns the length field of the frame at an offset; `nil` if it is invalid.
   static func usedBytes(in file: [UInt8], at offset: Int) -> Int? {
     guard offset + FrameLimits.headerBytes <= file.count else { return nil }
     let used =
@@ -99,7 +99,7 @@ enum FrameSpacing {
     return used > FrameLimits.headerBytes && used <= FrameLimits.bytesMax ? used : nil
   }
 
-  /// The stored bytes before the parity that the frame at an offset states; `nil` without parity.
+  /// Returns the stored size of the frame at an offset, excluding its parity; `nil` without parity.
   static func protectedBytes(in file: [UInt8], at offset: Int) -> Int? {
     guard let used = usedBytes(in: file, at: offset),
       case let flags = file[offset + lengthOffset + 3], UInt32(flags) << 24 & Parity.flag != 0
@@ -118,7 +118,7 @@ enum FrameSpacing {
     return blocks
   }
 
-  /// Undoes `spread`; `nil` if no whole spread frame is at the offset.
+  /// Undoes `spread`; `nil` if no complete spread frame is at the offset.
   static func gather(_ file: [UInt8], at offset: Int) -> (frame: [UInt8], byteCount: Int)? {
     guard let used = usedBytes(in: file, at: offset), file[offset + lengthOffset + 3] & flag != 0
     else { return nil }
@@ -126,7 +126,7 @@ enum FrameSpacing {
     guard end <= file.count else { return nil }
     var frame: [UInt8] = []
     for start in Swift.stride(from: offset, to: end, by: DiskBlock.byteCount) {
-      // A block that is not authentic has no zeros in the place of its trailer.
+      // A block that failed authentication has a nonzero trailer.
       guard file[start + stride] == 0 else { return nil }
       frame += file[start...].prefix(min(stride, used - frame.count))
     }

@@ -4,14 +4,14 @@ package import Platform
 internal import Synchronization
 internal import Wire
 
-/// The record of how far a store was durable, beside the store's directory. A store that ends
-/// before its mark has lost acknowledged data, which no torn write explains.
+/// A store's durable high-water mark, kept beside its directory. A store that ends before its mark
+/// has lost acknowledged data, which no torn write explains.
 ///
-/// It is written between each sync and its acknowledgement, so every version is true. It need not
-/// be durable: a crash of the process keeps it, and a power loss leaves one that is a few seconds
-/// old at most.
+/// The mark is written between each sync and its acknowledgement, so every version is a valid lower
+/// bound. It need not be durable: it survives a process crash, and after a power loss it is at most
+/// a few seconds old.
 package final class JournalMark: Sendable {
-  /// The end of its name, after that of the directory.
+  /// The suffix appended to the directory's name.
   package static let suffix = ".mark"
 
   private static let syncDelay: UInt64 = 1_000_000_000
@@ -32,10 +32,10 @@ package final class JournalMark: Sendable {
     encrypted = try EncryptedFile(ifCovered: file)
   }
 
-  /// Reads the counters, padded with zeros to eight. Beside a writer, call this before reading the
-  /// store.
+  /// Reads the counters, padded with zeros to eight. With a concurrent writer, call this before
+  /// reading the store.
   package static func read(of directory: String) -> [UInt64]? {
-    // A missing or damaged mark claims nothing.
+    // A missing or corrupt mark gives no bound.
     let bytes = (try? StoredFile.read(directory + suffix)) ?? []
     return format.decode(bytes, byteCount: byteCount) { span, cursor in
       var counters: [UInt64] = []
@@ -44,7 +44,7 @@ package final class JournalMark: Sendable {
     }
   }
 
-  /// Withdraws the mark of a store that is recreated.
+  /// Removes the mark of a store that is recreated.
   package static func remove(of directory: String) throws(IOError) {
     try Files.removeIfPresent(directory + suffix)
   }
@@ -62,7 +62,7 @@ package final class JournalMark: Sendable {
       }
 
     } catch  where error.isDiskFull {
-      // The previous mark is still true.
+      // The previous mark is still a valid lower bound.
       return
     }
     let now = SystemClock.nanoseconds
@@ -74,7 +74,7 @@ package final class JournalMark: Sendable {
   /// The `idleDelay` after which the store calls `sync`.
   package var idleDelay: UInt64? { dirtySince.load(ordering: .relaxed) > 0 ? Self.syncDelay : nil }
 
-  /// Syncs a write that is a second old, or returns when it will be, on the monotonic clock.
+  /// Syncs a write that is a second old, or returns the monotonic time at which its sync is due.
   package func syncIfDue() throws(IOError) -> UInt64? {
     let since = dirtySince.load(ordering: .relaxed)
     guard since > 0 else { return nil }

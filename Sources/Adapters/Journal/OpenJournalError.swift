@@ -4,22 +4,22 @@ package import Platform
 package struct OpenJournalError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The kinds of failure.
   package enum Reason: Error, Hashable, Sendable {
-    /// Another process holds the directory; `nil` when it did not say which.
+    /// Another process holds the directory lock; `nil` if its PID is unknown.
     case locked(processIdentifier: Int32?)
-    /// Something that was durable is gone or changed.
-    case damaged([JournalDamage])
+    /// Durable data is missing or altered.
+    case corrupt([JournalCorruption])
     /// The journal was written for another owner.
     case foreign(owner: String)
-    /// The operating system refused an operation.
+    /// A system call failed.
     case system(IOError)
   }
 
-  /// The cause.
   package let reason: Reason
   private let directory: String
   private let recovery: String
 
-  /// Classifies an error of opening. `recovery` says what a node does without the directory.
+  /// Classifies an error thrown while opening. `recovery` describes how a node recovers without the
+  /// directory.
   package init(_ error: any Error, directory: String, recovery: String) {
     self.directory = directory
     self.recovery = recovery
@@ -27,7 +27,7 @@ package struct OpenJournalError: Error, Hashable, Sendable, CustomStringConverti
       switch error {
       case let reason as Reason: reason
       case let failure as IOError: .system(failure)
-      case let damage as JournalDamage: .damaged([damage])
+      case let corruption as JournalCorruption: .corrupt([corruption])
       case let held as DirectoryLock.Held: .locked(processIdentifier: held.processIdentifier)
       default: preconditionFailure("opening a journal threw \(error)")
       }
@@ -36,8 +36,8 @@ package struct OpenJournalError: Error, Hashable, Sendable, CustomStringConverti
   package var description: String {
     switch reason {
     case .locked(let holder): DirectoryLock.advice(directory, holder: holder)
-    case .damaged(let damages):
-      "\(directory) is corrupt (\(damages.map(\.description).joined(separator: "; "))); "
+    case .corrupt(let corruptions):
+      "\(directory) is corrupt (\(corruptions.map(\.description).joined(separator: "; "))); "
         + "move the directory away and start the node again: \(recovery)"
     case .foreign(let owner): "\(directory) belongs to \(owner); use a separate directory"
     case .system(let failure): "\(directory): \(failure)"

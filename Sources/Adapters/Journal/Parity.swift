@@ -1,8 +1,8 @@
 package import Platform
 
-/// The block behind a frame, which is the XOR of the frame's blocks and so can replace any one.
+/// The block after a frame: the XOR of the frame's blocks, which can restore any one of them.
 enum Parity {
-  /// The bit of a frame's length that says that it has one; frames up to format 9 do not.
+  /// The bit of a frame's length that marks it as having parity; frames up to format 9 have none.
   static let flag: UInt32 = 1 << 30
 
   /// The XOR of some blocks.
@@ -25,7 +25,7 @@ enum Parity {
 }
 
 /// A torn or corrupt block whose content parity has restored.
-package struct JournalFlaw: Hashable, Sendable, CustomStringConvertible {
+package struct RestorableBlock: Hashable, Sendable, CustomStringConvertible {
   /// The number of its frame.
   package let frame: UInt64
   let file: String

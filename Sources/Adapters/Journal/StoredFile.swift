@@ -3,7 +3,7 @@ internal import Encryption
 internal import Glibc
 
 /// A data file that is neither a database nor a journal, such as a snapshot or a marker. It is
-/// written front to back and read anywhere, and encrypted if its directory is.
+/// written sequentially, read at any offset, and encrypted if its directory is.
 package final class StoredFile: Sendable {
   private let file: DiskFile
   private let encrypted: EncryptedFile?
@@ -34,7 +34,7 @@ package final class StoredFile: Sendable {
     return encrypted?.layout.contentBytes(in: size) ?? size
   }
 
-  /// Reads exactly `count` bytes; `nil` if they are missing, unreadable or not authentic.
+  /// Reads exactly `count` bytes; `nil` if they are missing, are unreadable or fail authentication.
   package func read(at offset: Int, count: Int) -> [UInt8]? {
     guard let encrypted else { return file.read(at: offset, count: count) }
     var bytes: [UInt8] = []
@@ -50,8 +50,8 @@ package final class StoredFile: Sendable {
     return bytes
   }
 
-  /// Writes at an offset up to the end; whatever followed it becomes undefined. Until `sync`, a
-  /// crash can damage the block before the offset too.
+  /// Writes at an offset at or before the end; later content becomes undefined. Until `sync`, a
+  /// crash can also corrupt the block before the offset.
   package func append(_ bytes: [UInt8], at offset: Int) throws(IOError) {
     guard let encrypted else { return try file.write(bytes, at: offset) }
     var block = [UInt8](repeating: 0, count: encrypted.layout.contentBytes)
@@ -70,12 +70,12 @@ package final class StoredFile: Sendable {
   /// Makes the written bytes durable.
   package func sync() throws(IOError) { try file.sync() }
 
-  /// Makes a file durable that an earlier process has written, also if its sync failed.
+  /// Makes a file written by an earlier process durable, even if that process's sync failed.
   package static func rewrite(_ path: String) throws(IOError) {
     try DiskFile(updating: path).rewriteExclusively()
   }
 
-  /// Reads a whole file of at most `limit` bytes. Throws `EBADMSG` if its content is damaged.
+  /// Reads a whole file of at most `limit` bytes. Throws `EBADMSG` if its content is corrupt.
   package static func read(_ path: String, limit: Int = 1 << 20) throws(IOError) -> [UInt8] {
     let stored = try StoredFile(reading: path)
     let count = try stored.byteCount()
@@ -95,8 +95,8 @@ package final class StoredFile: Sendable {
     try Files.move(file.path, to: path)
   }
 
-  /// Atomically encrypts a closed file whose directory has got keys, unless that is done. `copy` is
-  /// a free path beside it, with the same name up to the first dot.
+  /// Atomically encrypts a closed file in an encrypted directory, unless it is already encrypted.
+  /// `copy` is a free path beside it, with the same name up to the first dot.
   package static func encrypt(_ path: String, through copy: String) throws(IOError) {
     try convert(path, through: copy) { (source, target) throws(IOError) in
       let (size, units) = (target.layout.contentBytes, EncryptedFile.batchUnits)

@@ -87,10 +87,10 @@ package struct TailJournal {
     /// The bundles of all valid frames, in order.
     var bundles: [SignedBundle] = []
     /// Corruption that no torn write explains.
-    var damage: JournalDamage?
+    var damage: JournalCorruption?
     /// The first bundle after all corruption, if there is one.
     var afterDamage: BundleHeader?
-    fileprivate(set) var flaws: [JournalFlaw] = []
+    fileprivate(set) var flaws: [RestorableBlock] = []
     fileprivate(set) var lastFrame: UInt64 = 0
 
     /// The last bundle of each lane.
@@ -113,26 +113,26 @@ package struct TailJournal {
       }
     }
     guard let salt = salts.first else {
-      return Scan(damage: JournalDamage(name, "no valid header"))
+      return Scan(damage: JournalCorruption(name, "no valid header"))
     }
     var (chain, scan) = (FrameChain<TailRecord>(at: framesStart, salt: salt), Scan())
     while let frame = chain.peek(in: file)
-      ?? (chain.skipDamage(in: file) ? chain.peek(in: file) : nil)
+      ?? (chain.skipCorruption(in: file) ? chain.peek(in: file) : nil)
     {
       if !chain.isContinued(by: frame) {
-        scan.damage = JournalDamage(name, at: chain.end, "the frame before is corrupt")
+        scan.damage = JournalCorruption(name, at: chain.end, "the frame before is corrupt")
         scan.afterDamage = frame.payload.bundles[0].header
       }
       scan.bundles += frame.payload.bundles
       chain.advance(past: frame, in: name)
     }
-    (scan.flaws, scan.lastFrame) = (chain.flaws, chain.lastFrame)
+    (scan.flaws, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)
     guard file.count < byteCountMin else { return scan }
-    return Scan(bundles: scan.bundles, damage: JournalDamage(name, at: file.count, "truncated"))
+    return Scan(bundles: scan.bundles, damage: JournalCorruption(name, at: file.count, "truncated"))
   }
 
   /// The restorable blocks of frames that were acknowledged.
-  package static func flaws(in directory: String) throws -> [JournalFlaw] {
+  package static func flaws(in directory: String) throws -> [RestorableBlock] {
     let (mark, scan) = (LaneMark(of: directory), try read(in: directory))
     return scan.flaws.filter {
       $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastWord

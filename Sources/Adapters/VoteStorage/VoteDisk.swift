@@ -59,7 +59,7 @@ struct VoteDisk: GroupLog {
   private mutating func settle(
     _ directory: Directory, _ found: VoteFiles
   ) throws(IOError) {
-    for flaw in chain.flaws { try flaw.repair(in: directory) }
+    for flaw in chain.restorableBlocks { try flaw.repair(in: directory) }
     sizes[current] = max(sizes[current], chain.lastRange.upperBound)
     for range in [chain.lastRange, 0..<DiskBlock.byteCount] { try files[current].rewrite(range) }
     for place in files.indices {

@@ -110,13 +110,13 @@ extension VoteJournal {
   }
 
   /// Checks a journal without changing it; returns its loss, if any, and its restorable blocks.
-  package static func inspect(_ path: String) throws -> (loss: String?, flaws: [JournalFlaw]) {
+  package static func inspect(_ path: String) throws -> (loss: String?, flaws: [RestorableBlock]) {
     let missing = JournalMark.read(of: path).map { _ in "the journal is missing" }
     guard Files.exists(path) else { return (missing, []) }
     do {
       let files = try VoteFiles(Directory(path))
       return (files.current == nil ? missing : nil, files.flaws)
-    } catch let damage as JournalDamage {
+    } catch let damage as JournalCorruption {
       return ("\(damage.file) at \(damage.offset): \(damage.finding)", [])
     }
   }

@@ -13,20 +13,20 @@ struct VoteScan: Sendable {
   let markedFrame: UInt64
 
   /// Reads every frame, and tells a torn write at the end from damage.
-  init(_ name: String, _ file: [UInt8], _ header: VoteFileHeader) throws(JournalDamage) {
+  init(_ name: String, _ file: [UInt8], _ header: VoteFileHeader) throws(JournalCorruption) {
     self.header = header
     markedFrame = VoteMark.lastFrame(in: file, salt: header.salt)
     chain = FrameChain(at: VoteScan.framesStart, salt: header.salt)
     while let frame = chain.peek(in: file) {
       guard chain.isContinued(by: frame) else {
-        throw JournalDamage(name, at: chain.end, "frame \(frame.number) follows \(chain.lastFrame)")
+        throw JournalCorruption(name, at: chain.end, "frame \(frame.number) follows \(chain.lastFrame)")
       }
       records += frame.payload.records
       chain.advance(past: frame, in: name)
     }
     let known = max(markedFrame, UInt64(header.checkpointFrames))
     guard chain.lastFrame >= known else {
-      throw JournalDamage(
+      throw JournalCorruption(
         name, at: chain.end, "frame \(chain.lastFrame + 1) of \(known) is missing or modified")
     }
     // Frames of earlier generations may remain, so bytes behind the end do not prove a torn write.
@@ -44,7 +44,7 @@ struct VoteFiles: Sendable {
   let current: (place: Int, scan: VoteScan)?
 
   /// The restored blocks of frames that were acknowledged.
-  private(set) var flaws: [JournalFlaw] = []
+  private(set) var flaws: [RestorableBlock] = []
 
   /// Reads a directory, and compares it with its mark.
   init(_ directory: Directory) throws {
@@ -53,11 +53,11 @@ struct VoteFiles: Sendable {
     guard let mark, let (place, scan) = current else { return }
     let reached = (scan.header.generation, scan.chain.lastFrame)
     guard reached >= (mark[0], mark[1]) else {
-      throw JournalDamage(
+      throw JournalCorruption(
         VoteFiles.names[place], at: scan.chain.end,
         "frame \(mark[1]) of generation \(mark[0]) was durable, but is missing")
     }
-    flaws = scan.chain.flaws.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
+    flaws = scan.chain.restorableBlocks.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
   }
 
   private static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
@@ -68,7 +68,7 @@ struct VoteFiles: Sendable {
   }
 
   /// Finds out which file counts and reads it.
-  init(_ bytes: [[UInt8]]) throws(JournalDamage) {
+  init(_ bytes: [[UInt8]]) throws(JournalCorruption) {
     self.bytes = bytes
     let headers = bytes.map { VoteFileHeader.found(in: $0) }
     let generations = headers.map { $0?.generation ?? 0 }
@@ -79,14 +79,14 @@ struct VoteFiles: Sendable {
       for (name, file) in zip(VoteFiles.names, bytes) {
         let rest = file.dropFirst(DiskBlock.byteCount)
         if let offset = rest.firstIndex(where: { $0 != 0 }) {
-          throw JournalDamage(name, at: offset, "records without a header")
+          throw JournalCorruption(name, at: offset, "records without a header")
         }
       }
       current = nil
       return
     }
     if headers[1 - place] != nil && generations[0] == generations[1] {
-      throw JournalDamage(VoteFiles.names[place], "both files have the same generation")
+      throw JournalCorruption(VoteFiles.names[place], "both files have the same generation")
     }
     current = (place, try VoteScan(VoteFiles.names[place], bytes[place], header))
   }
