@@ -12,8 +12,8 @@ import Testing
 struct BaseTests {
   private static let tree = MerkleTree(TaggedHasher(.rangeNode))
 
-  /// A directory made from a state in which the lane had `base` bundles, with those up to `count`
-  /// stored on top, and the hashes of the lane's tree after each bundle.
+  /// Imports a state in which the lane has `base` bundles, then appends bundles up to `count`.
+  /// Returns the directory, the author and the digest of every bundle.
   private func directory(
     base: Int, count: Int
   ) throws -> (directory: TemporaryDirectory, author: LaneAuthor, digests: [Digest]) {
@@ -25,13 +25,13 @@ struct BaseTests {
     for id in 0..<50 {
       model.put(TestTables.notes, [.bytes([UInt8(id)]), .text("n"), .null], to: &history)
     }
-    let made = try StorageImport(directory: directory.path + "/swarm", tables: TestTables.all)
-    try made.add(history.rows)
-    try made.finish(
+    let importer = try StorageImport(directory: directory.path + "/swarm", tables: TestTables.all)
+    try importer.add(history.rows)
+    try importer.finish(
       lanes: [try #require(author.head)], rowSet: model.hash.bytes, proofs: [],
       values: [("own", [7])])
     var digests = history.bundles.map(\.digest)
-    let (storage, recovery) = try Reports().open(directory.path + "/swarm")
+    let (storage, recovery) = try StorageObserver().open(directory.path + "/swarm")
     #expect(recovery.content.wasClosed && recovery.content.stateOrigin == .kept)
     #expect(try recovery.computedRowSet() == recovery.content.rowSet)
     #expect(try storage.meta("own") == [7])
@@ -54,7 +54,7 @@ struct BaseTests {
     let report = try Verification.run(directory: path, tables: TestTables.all)
     #expect(report.findings == [])
     #expect(report.bundles == UInt64(count - base))
-    let (storage, recovery) = try Reports().open(path)
+    let (storage, recovery) = try StorageObserver().open(path)
     let lane = try #require(recovery.content.lanes.first)
     #expect(lane.head == author.head)
     #expect(lane.base?.number == UInt64(base))
@@ -75,17 +75,17 @@ struct BaseTests {
   ) async throws {
     let (directory, author, digests) = try directory(base: base, count: count)
     let lane = author.lane
-    let (storage, _) = try Reports().open(directory.path + "/swarm")
+    let (storage, _) = try StorageObserver().open(directory.path + "/swarm")
     var range = MountainRange()
     let hashes = digests.map { digest in
       range.append(digest)
       return range.treeHash
     }
     var random = Xoshiro256(seed: UInt64(base), purpose: "places")
-    let borders = [base + 1, base + 2, 256, 257, 512, 513, 768, 1_024, count]
-    let heads = borders + (0..<6).map { _ in base + 1 + random.next(below: count - base) }
+    let boundaries = [base + 1, base + 2, 256, 257, 512, 513, 768, 1_024, count]
+    let heads = boundaries + (0..<6).map { _ in base + 1 + random.next(below: count - base) }
     for head in Set(heads) where head > base && head <= count {
-      for number in Set(borders + [base + 1 + random.next(below: head - base)])
+      for number in Set(boundaries + [base + 1 + random.next(below: head - base)])
       where number > base && number <= head {
         let place = OperationID(
           bundle: LanePosition(lane: lane, number: UInt64(number)), index: 1)
@@ -96,8 +96,8 @@ struct BaseTests {
         #expect(root == hashes[head - 1], "bundle \(number) at \(head)")
       }
     }
-    let refused = HistoryNotHeld.self
-    await #expect(throws: refused) {
+    let expectedError = HistoryNotHeld.self
+    await #expect(throws: expectedError) {
       try await storage.reading {
         try $0.operationProof(
           OperationID(bundle: LanePosition(lane: lane, number: UInt64(base)), index: 0),
@@ -114,12 +114,12 @@ struct BaseTests {
     "DELETE FROM bundles WHERE number = 301",
     "UPDATE bundles SET body = randomblob(20) WHERE number = 305",
   ])
-  func `damage to a lane with a base is found`(sql: String) throws {
+  func `corruption in a lane with a base is detected`(sql: String) throws {
     let (directory, _, _) = try directory(base: 300, count: 600)
     let path = directory.path + "/swarm"
     try RawDatabase.execute(sql, on: "\(path)/log.db")
     let report = try Verification.run(directory: path, tables: TestTables.all)
-    #expect(!report.isSound)
+    #expect(!report.isIntact)
   }
 
   @Test(arguments: [
@@ -128,11 +128,11 @@ struct BaseTests {
     "INSERT INTO bundles SELECT id + 9999, lane_index, 300, first_sequence, operation_count, "
       + "last_time, mark, header, signature, body FROM bundles WHERE number = 301",
   ])
-  func `a lane that does not fit its base refuses the directory`(sql: String) throws {
+  func `opening fails if a lane does not match its base`(sql: String) throws {
     let (directory, _, _) = try directory(base: 300, count: 310)
     try RawDatabase.execute(sql, on: "\(directory.path)/swarm/log.db")
     do throws(OpenStorageError) {
-      _ = try Reports().open(directory.path + "/swarm")
+      _ = try StorageObserver().open(directory.path + "/swarm")
       Issue.record("it was opened")
     } catch {
       guard case .logCorrupt = error.reason else {
@@ -142,11 +142,11 @@ struct BaseTests {
     }
   }
 
-  @Test func `rows that the lanes no longer lead to are not replaced by fewer`() throws {
+  @Test func `opening fails if corrupt rows cannot be rebuilt because a lane has a base`() throws {
     let (directory, author, _) = try directory(base: 30, count: 40)
     try TestFiles.write([1, 2, 3], to: "\(directory.path)/swarm/state.db")
     do throws(OpenStorageError) {
-      _ = try Reports().open(directory.path + "/swarm")
+      _ = try StorageObserver().open(directory.path + "/swarm")
       Issue.record("it was opened")
     } catch {
       #expect(error.reason == .rowsLost(lane: author.lane, base: 30))
@@ -154,26 +154,26 @@ struct BaseTests {
     }
   }
 
-  @Test func `a log of version 1 is brought forward and its lanes begin at 1`() throws {
+  @Test func `a version 1 log is migrated and its lanes begin at 1`() throws {
     let directory = try TemporaryDirectory()
-    var maker = StepMaker(seed: 9)
-    let (first, _) = try Reports().open(directory.path)
-    for _ in 0..<20 { #expect(first.submit(maker.next()) == .accepted) }
+    var generator = BatchGenerator(seed: 9)
+    let (first, _) = try StorageObserver().open(directory.path)
+    for _ in 0..<20 { #expect(first.submit(generator.next()) == .accepted) }
     try first.close()
     let path = "\(directory.path)/log.db"
-    // What later versions added, taken away again, is version 1.
+    // Dropping the tables that later versions added yields version 1.
     try RawDatabase.execute(
       "DROP TABLE lane_bases; DROP TABLE withheld; PRAGMA user_version = 1", on: path)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(try RawDatabase.integer("PRAGMA user_version", on: path) == 4)
-    #expect(recovery.content.heads == maker.frontiers.last)
+    #expect(recovery.content.heads == generator.frontiers.last)
     #expect(recovery.content.lanes.allSatisfy { $0.base == nil })
-    #expect(storage.submit(maker.next()) == .accepted)
+    #expect(storage.submit(generator.next()) == .accepted)
     try storage.close()
-    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isSound)
+    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
   }
 
-  @Test func `what set-aside lanes hold beyond others waits, and nothing else`() throws {
+  @Test func `only bundles that the new log lacks are rescued from a quarantined log`() throws {
     let (old, author, _) = try directory(base: 300, count: 320)
     let (new, _, _) = try directory(base: 310, count: 310)
     #expect(LaneBases.exist(in: old.path + "/swarm") == true)
@@ -186,12 +186,12 @@ struct BaseTests {
     var held = Frontier()
     held[author.lane] = 310
     #expect(try rescued.next(holding: held, limit: 100).count == 10)
-    let (storage, recovery) = try Reports().open(place)
+    let (storage, recovery) = try StorageObserver().open(place)
     #expect(recovery.content.heads[author.lane] == 310)
     try storage.close()
   }
 
-  @Test func `set-aside lanes that hold nothing more leave nothing behind`() throws {
+  @Test func `a quarantined log without extra bundles leaves no rescue file`() throws {
     let (old, _, _) = try directory(base: 300, count: 320)
     let (new, _, _) = try directory(base: 320, count: 320)
     let place = new.path + "/swarm"

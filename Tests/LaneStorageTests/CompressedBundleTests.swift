@@ -16,7 +16,7 @@ struct CompressedBundleTests {
         (0..<100).map { _ in (0..<300).map { _ in UInt8(random.next() % symbols) } }, to: &batch)
     }
     author.append([[0xb5, 0x2f, 0xfd] + [UInt8](repeating: 0, count: 0x28 - 3)], to: &batch)
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     #expect(storage.submit(batch) == .accepted)
     try storage.close()
     return batch.bundles
@@ -31,14 +31,14 @@ struct CompressedBundleTests {
     let read = try Reader(reading: directory.path).bundles(
       of: bundles[0].header.lane, from: 1, to: 3, bytesMax: 1 << 20)
     #expect(read == bundles.map(\.encoded))
-    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isSound)
+    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
   }
 
   @Test(arguments: [
     "substr(body, 2)", "substr(body, 1, 9000)",
     "CAST(substr(body, 1, 9000) || x'01020304' || substr(body, 9005) AS BLOB)",
   ])
-  func `a corrupt frame is damage`(body: String) throws {
+  func `a bad Zstandard frame is reported as corruption`(body: String) throws {
     let directory = try TemporaryDirectory()
     let position = LanePosition(lane: try store(in: directory)[0].header.lane, number: 1)
     try RawDatabase.execute(
@@ -46,6 +46,6 @@ struct CompressedBundleTests {
     #expect(throws: StoredValueError.self) {
       try Reader(reading: directory.path).bundle(at: position)
     }
-    #expect(try !Verification.run(directory: directory.path, tables: TestTables.all).isSound)
+    #expect(try !Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
   }
 }

@@ -11,23 +11,23 @@ import Testing
 import Wire
 
 extension TestFiles {
-  /// Copies the databases and their write-ahead logs as a crash at this moment would leave them.
-  /// The write-ahead log is taken first and the database after it would be unsound while a
-  /// checkpoint runs, so the tests that copy a living directory keep checkpoints away.
+  /// Copies the databases and their write-ahead logs as a crash at this moment would leave them. A
+  /// copy made during a checkpoint could be inconsistent, so tests that copy a live directory avoid
+  /// checkpoints.
   static func copyImage(from source: String, to target: String) throws {
     mkdir(target, 0o700)
-    // The rows first: an image whose lanes are older than its rows could not have existed.
+    // Copy the rows first: no crash can leave the lanes older than the rows.
     for name in ["state.db", "state.db-wal", "log.tail", "log.db", "log.db-wal"] {
       guard exists("\(source)/\(name)") else { continue }
       var bytes = read("\(source)/\(name)")
-      // The tail is written in place, so that one read may span two moments.
+      // The tail is overwritten in place, so a single read may be torn.
       while name == "log.tail", exchange(&bytes, with: read("\(source)/\(name)")) != bytes {}
       try write(bytes, to: "\(target)/\(name)")
     }
   }
 }
 
-/// The tables of the tests: every type of column, a key of two columns, an index, only a key.
+/// Test tables that cover every column type, a composite key, an index and a key-only table.
 enum TestTables {
   static let notes = TableSchema(
     number: 1, name: "notes",
@@ -42,7 +42,7 @@ enum TestTables {
   static let all = [notes, links, marks]
 }
 
-/// A model of a node: signs bundles into lanes and knows what storage should hold.
+/// A model of a node that signs bundles into a lane and tracks the expected head.
 struct LaneAuthor {
   let key: SigningKey
   let epoch: Identifier<LaneEpoch>
@@ -86,7 +86,7 @@ struct LaneAuthor {
   }
 }
 
-/// The rows as they should be, with the hash over them.
+/// The expected rows and their digest.
 struct RowModel {
   private(set) var rows: [[ColumnValue]: Row] = [:]
   private(set) var hash = LatticeHash()
@@ -103,15 +103,15 @@ struct RowModel {
   }
 }
 
-/// Makes steps from a seed: a few lanes, a few rows that are often overwritten.
-struct StepMaker {
+/// A seeded generator of batches over a few lanes and a few frequently overwritten rows.
+struct BatchGenerator {
   var random: Xoshiro256
   var authors: [LaneAuthor]
   var model = RowModel()
   private(set) var sequence: UInt64 = 0
-  /// The frontier after step 1, 2, 3 and so on.
+  /// The frontier after each batch.
   private(set) var frontiers: [Frontier] = []
-  /// The hash over the rows after step 1, 2, 3 and so on.
+  /// The rows digest after each batch.
   private(set) var rowSets: [[UInt8]] = []
 
   init(seed: UInt64, lanes: Int = 3) {
@@ -153,8 +153,8 @@ struct StepMaker {
   }
 }
 
-/// Collects what storage reports.
-final class Reports: Sendable {
+/// A recorder of storage's durability and failure callbacks.
+final class StorageObserver: Sendable {
   private let durable = Mutex<UInt64>(0)
   private let failures = Mutex<[StorageFailure]>([])
 
@@ -173,7 +173,7 @@ final class Reports: Sendable {
 }
 
 extension Recovery {
-  /// The hash over all rows of the test's tables, computed from the rows themselves.
+  /// Recomputes the rows digest from all rows of the test tables.
   func computedRowSet() throws -> [UInt8] {
     var hash = LatticeHash()
     for table in TestTables.all {

@@ -6,10 +6,10 @@ import StorageTestKit
 import Synchronization
 import Testing
 
-/// Storage on a small file system of its own, which only root can make.
+/// Storage on a small dedicated file system, which only root can mount.
 struct FullDiskTests {
   @Test(.enabled(if: geteuid() == 0))
-  func `a full disk holds writes up until there is room`() throws {
+  func `a full disk stalls writes until space is freed`() throws {
     let directory = try TemporaryDirectory()
     let path = directory.path
     // Not every container lets root do this.
@@ -22,24 +22,24 @@ struct FullDiskTests {
     #expect(!reserve.isReleased)
     var options = StorageOptions()
     options.reserve = reserve
-    let reports = Reports()
+    let reports = StorageObserver()
     let (storage, _) = try reports.open("\(path)/main", options: options)
-    var maker = StepMaker(seed: 5)
+    var generator = BatchGenerator(seed: 5)
     while !reserve.isReleased {
-      try #require(storage.submit(maker.next()) == .accepted)
+      try #require(storage.submit(generator.next()) == .accepted)
       try storage.flush()
     }
     #expect(changes.withLock { $0 } == [true])
-    // What the reserve has given is taken by somebody else, so that nothing more can be written.
+    // Another process fills the space that the reserve released, so nothing more can be written.
     _ = system("dd if=/dev/zero of='\(path)/filler' bs=4k 2>/dev/null")
-    for _ in 0..<20 { try #require(storage.submit(maker.next()) == .accepted) }
+    for _ in 0..<20 { try #require(storage.submit(generator.next()) == .accepted) }
     #expect(unlink("\(path)/filler") == 0)
     try storage.flush()
     #expect(reports.allFailures.isEmpty)
     reserve.end()
     try storage.close()
-    let (again, recovery) = try Reports().open("\(path)/main")
-    #expect(recovery.content.heads == maker.frontiers.last)
-    try again.close()
+    let (reopened, recovery) = try StorageObserver().open("\(path)/main")
+    #expect(recovery.content.heads == generator.frontiers.last)
+    try reopened.close()
   }
 }

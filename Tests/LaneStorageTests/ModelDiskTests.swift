@@ -9,9 +9,9 @@ import Testing
 
 struct ModelDiskTests {
   private func trial(_ isEncrypted: Bool) -> DiskTrial {
-    var (maker, options) = (StepMaker(seed: 1), StorageOptions())
-    let batches = (1...6).map { _ in maker.next() }
-    options.owner = (NodeID(key: maker.authors[0].key.publicKey), "lane")
+    var (generator, options) = (BatchGenerator(seed: 1), StorageOptions())
+    let batches = (1...6).map { _ in generator.next() }
+    options.owner = (NodeID(key: generator.authors[0].key.publicKey), "lane")
     options.rowDelayNanoseconds = { _ in 1 << 50 }
     return DiskTrial(isEncrypted: isEncrypted) { root, acknowledge in
       let durable = Monitor<UInt64>(0)
@@ -29,11 +29,11 @@ struct ModelDiskTests {
         acknowledge()
       }
     } recover: { root in
-      let (storage, found) = try Reports().open("\(root)/main", options: options)
+      let (storage, found) = try StorageObserver().open("\(root)/main", options: options)
       try storage.close()
       #expect(
         try Verification.run(directory: "\(root)/main", tables: TestTables.all).findings == [])
-      return maker.frontiers.firstIndex(of: found.content.heads).map { $0 + 1 } ?? 0
+      return generator.frontiers.firstIndex(of: found.content.heads).map { $0 + 1 } ?? 0
     }
   }
 
@@ -49,7 +49,7 @@ struct ModelDiskTests {
   {
     for name in ["main/log.tail", "main/state.db-wal", "main/log.db-wal"] {
       let failures = try trial(isEncrypted).flips(in: name, from: 0, keepingPercent: 100)
-      // A flip in the number of a key is reported as corruption, which a repair handles.
+      // A flip in a key number is reported as corruption, which a repair handles.
       #expect(
         failures.count > 5 && failures.allSatisfy { $0?.contains("is corrupt") ?? true },
         "\(name): \(failures)")

@@ -8,7 +8,7 @@ import StorageTestKit
 import Testing
 import Wire
 
-/// Proofs made from tiles and headers, checked with the functions of the trees alone.
+/// Proofs built from tiles and headers, verified with the Merkle tree functions alone.
 struct ProofTests {
   private static let tree = MerkleTree(TaggedHasher(.rangeNode))
 
@@ -17,7 +17,7 @@ struct ProofTests {
     _ count: Int
   ) throws -> (directory: TemporaryDirectory, storage: SwarmStorage, author: LaneAuthor) {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     var author = LaneAuthor(4)
     var written = 0
     var sequence: UInt64 = 0
@@ -35,7 +35,7 @@ struct ProofTests {
   }
 
   /// Checks a proof from the operation up to the lane's root.
-  private func expectSound(_ proof: OperationProofParts, root: Digest) throws {
+  private func expectValid(_ proof: OperationProofParts, root: Digest) throws {
     let header = try BundleHeader(decoding: proof.header)
     let operationRoot = MerkleTree(TaggedHasher(.operationNode)).root(
       from: SignedBundle.leaf(of: proof.operation), at: UInt64(proof.id.index),
@@ -56,30 +56,30 @@ struct ProofTests {
     let (directory, storage, author) = try lane(count)
     let lane = author.lane
     var random = Xoshiro256(seed: UInt64(count), purpose: "places")
-    let borders: [UInt64] = [1, 2, 255, 256, 257, 511, 512, 513, 768, UInt64(count)]
-    for head in Set(borders + [1 + random.next(below: UInt64(count))]) where head <= count {
-      let numbers = borders + (0..<4).map { _ in 1 + random.next(below: head) }
+    let boundaries: [UInt64] = [1, 2, 255, 256, 257, 511, 512, 513, 768, UInt64(count)]
+    for head in Set(boundaries + [1 + random.next(below: UInt64(count))]) where head <= count {
+      let numbers = boundaries + (0..<4).map { _ in 1 + random.next(below: head) }
       for number in Set(numbers) where number <= head {
-        let place = OperationID(
+        let id = OperationID(
           bundle: LanePosition(lane: lane, number: number),
           index: random.next(below: Int(number) % 5 + 1))
-        let proof = try await storage.reading { try $0.operationProof(place, at: head) }
-        try expectSound(try #require(proof), root: author.roots[Int(head) - 1])
+        let proof = try await storage.reading { try $0.operationProof(id, at: head) }
+        try expectValid(try #require(proof), root: author.roots[Int(head) - 1])
       }
     }
     try storage.close()
     withExtendedLifetime(directory) {}
   }
 
-  @Test func `what is not held is not proven`() async throws {
+  @Test func `there is no proof for an operation or head that is not stored`() async throws {
     let (directory, storage, author) = try lane(3)
     let lane = author.lane
     let cases: [(number: UInt64, index: Int, head: UInt64)] = [
       (4, 0, 4), (3, 0, 4), (3, 0, 2), (1, 2, 3), (1, 900, 3),
     ]
     for (number, index, head) in cases {
-      let place = OperationID(bundle: LanePosition(lane: lane, number: number), index: index)
-      #expect(try await storage.reading { try $0.operationProof(place, at: head) } == nil)
+      let id = OperationID(bundle: LanePosition(lane: lane, number: number), index: index)
+      #expect(try await storage.reading { try $0.operationProof(id, at: head) } == nil)
     }
     try storage.close()
     withExtendedLifetime(directory) {}

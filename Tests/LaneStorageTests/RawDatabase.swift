@@ -1,7 +1,7 @@
 import CSQLite
 import Testing
 
-/// SQLite without storage in between: how the tests plant what storage should find.
+/// Direct SQLite access that bypasses storage, for tests to inject and inspect data.
 enum RawDatabase {
   /// Runs statements on a file.
   static func execute(_ sql: String, on path: String) throws {
@@ -13,8 +13,7 @@ enum RawDatabase {
     try #require(status == SQLITE_OK, "\(message) in \(sql)")
   }
 
-  /// Every value of every table of `names` as SQLite reads it, in order of the tables' trees; `nil`
-  /// when something cannot be read.
+  /// Returns every value of the tables in `names`, in B-tree order, or `nil` if a read fails.
   static func content(of names: [String], in path: String) -> [String]? {
     var handle: OpaquePointer?
     guard sqlite3_open(path, &handle) == SQLITE_OK else { return nil }

@@ -11,11 +11,11 @@ import Telemetry
 import Testing
 import Wire
 
-/// Reads beside the writer: rows, bundles and the limits of the queue.
+/// Reads concurrent with the writer: rows, bundles and queue limits.
 struct ReaderTests {
-  @Test func `rows come with their types, in order and up to the limit`() async throws {
+  @Test func `a query returns typed rows in order, up to the limit`() async throws {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     var model = RowModel()
     var batch = StorageBatch(sequence: 1)
     for id in 0..<10 {
@@ -46,26 +46,26 @@ struct ReaderTests {
     "DELETE FROM notes", "INSERT INTO marks VALUES ('a')", "SELECT nothing FROM notes",
     "SELECT 1; SELECT 2", "", "PRAGMA query_only=OFF; DELETE FROM notes",
   ])
-  func `a reader refuses what is no single query`(sql: String) async throws {
+  func `a reader rejects anything but a single valid query`(sql: String) async throws {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     await #expect(throws: SQLiteError.self) {
       try await storage.reading { try $0.rows(sql, limit: 1) }
     }
     try storage.close()
   }
 
-  @Test func `a reader goes on after a failed read`() async throws {
+  @Test func `a reader stays usable after a failed read`() async throws {
     let directory = try TemporaryDirectory()
     var options = StorageOptions()
     options.readerCount = 1
-    let (storage, _) = try Reports().open(directory.path, options: options)
+    let (storage, _) = try StorageObserver().open(directory.path, options: options)
     for _ in 0..<3 {
       await #expect(throws: SQLiteError.self) {
         try await storage.reading { try $0.rows("SELECT wrong", limit: 1) }
       }
     }
-    // More distinct texts than statements are kept.
+    // More distinct queries than the statement cache holds.
     for number in 0..<200 {
       let rows = try await storage.reading { try $0.rows("SELECT \(number)", limit: 1) }
       #expect(rows == [[.integer(Int64(number))]])
@@ -73,9 +73,9 @@ struct ReaderTests {
     try storage.close()
   }
 
-  @Test func `a work sees the rows of one moment`() async throws {
+  @Test func `a read sees a consistent snapshot`() async throws {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     let counts = try await storage.reading { reader in
       let before = try reader.rows("SELECT count(*) FROM marks", limit: 1)
       var batch = StorageBatch(sequence: 1)
@@ -91,23 +91,23 @@ struct ReaderTests {
     try storage.close()
   }
 
-  @Test func `a full queue of reads answers busy and a closed one stopped`() throws {
+  @Test func `a full read queue returns busy and a closed one returns stopped`() throws {
     let directory = try TemporaryDirectory()
     var options = StorageOptions()
     options.readerCount = 1
     options.queuedReadsMax = 3
-    let (storage, _) = try Reports().open(directory.path, options: options)
-    let gate = Mutex(true)
-    let entered = Answers<Void>()
+    let (storage, _) = try StorageObserver().open(directory.path, options: options)
+    let lock = Mutex(true)
+    let entered = Collector<Void>()
     let done = Atomic<Int>(0)
     let count: @Sendable (Result<Int, any Error>) -> Void = { _ in
       done.add(1, ordering: .sequentiallyConsistent)
     }
-    gate.withLock { _ in
+    lock.withLock { _ in
       let blocked = storage.read(
         { _ in
           entered.add(())
-          return gate.withLock { $0 ? 1 : 0 }
+          return lock.withLock { $0 ? 1 : 0 }
         }, completion: count)
       #expect(blocked == .accepted)
       _ = entered.wait(for: 1)
@@ -121,99 +121,99 @@ struct ReaderTests {
     #expect(storage.read({ _ in 5 }, completion: count) == .stopped)
   }
 
-  @Test func `a work never waits for those of another kind`() throws {
+  @Test func `a read never waits for reads of another kind`() throws {
     let directory = try TemporaryDirectory()
     var options = StorageOptions()
     options.readerCount = 1
-    let (storage, _) = try Reports().open(directory.path, options: options)
-    let gate = Mutex(1)
-    let entered = Answers<Void>()
-    let answers = Answers<Int>()
-    gate.withLock { _ in
+    let (storage, _) = try StorageObserver().open(directory.path, options: options)
+    let lock = Mutex(1)
+    let entered = Collector<Void>()
+    let results = Collector<Int>()
+    lock.withLock { _ in
       for kind in [ReadKind.short, .long] {
         let blocked = storage.read(
           as: kind,
           { _ in
             entered.add(())
-            return gate.withLock { $0 }
-          }, completion: { answers.add((try? $0.get()) ?? -1) })
+            return lock.withLock { $0 }
+          }, completion: { results.add((try? $0.get()) ?? -1) })
         #expect(blocked == .accepted)
       }
       _ = entered.wait(for: 2)
-      let urgent = storage.read(as: .urgent, { _ in 2 }) { answers.add((try? $0.get()) ?? -1) }
+      let urgent = storage.read(as: .urgent, { _ in 2 }) { results.add((try? $0.get()) ?? -1) }
       #expect(urgent == .accepted)
-      #expect(answers.wait(for: 1) == [2])
+      #expect(results.wait(for: 1) == [2])
     }
     try storage.close()
-    #expect(answers.all == [2, 1, 1])
+    #expect(results.all == [2, 1, 1])
   }
 
-  @Test func `what waits to be read when storage closes is answered, and not read`() throws {
+  @Test func `closing storage fails queued reads without running them`() throws {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
-    let gate = Mutex(1)
-    let entered = Answers<Void>()
-    let answers = Answers<Int>()
-    let closing = gate.withLock { _ in
+    let (storage, _) = try StorageObserver().open(directory.path)
+    let lock = Mutex(1)
+    let entered = Collector<Void>()
+    let results = Collector<Int>()
+    let closing = lock.withLock { _ in
       let blocked = storage.read(
         as: .long,
         { _ in
           entered.add(())
-          return gate.withLock { $0 }
-        }, completion: { answers.add((try? $0.get()) ?? -1) })
+          return lock.withLock { $0 }
+        }, completion: { results.add((try? $0.get()) ?? -1) })
       #expect(blocked == .accepted)
       _ = entered.wait(for: 1)
       for _ in 0..<2 {
-        let waiting = storage.read(as: .long, { _ in 2 }) { answers.add((try? $0.get()) ?? -1) }
+        let waiting = storage.read(as: .long, { _ in 2 }) { results.add((try? $0.get()) ?? -1) }
         #expect(waiting == .accepted)
       }
       let closing = WorkerThread {
         do { try storage.close() } catch { Issue.record(error) }
       }
-      #expect(answers.wait(for: 2) == [-1, -1])
+      #expect(results.wait(for: 2) == [-1, -1])
       return closing
     }
     closing.join()
-    #expect(answers.all == [-1, -1, 1])
+    #expect(results.all == [-1, -1, 1])
   }
 
-  @Test func `a full queue of steps answers busy and takes nothing`() throws {
+  @Test func `a full write queue returns busy and does not accept the batch`() throws {
     let directory = try TemporaryDirectory()
     var options = StorageOptions()
     options.queuedBatchesMax = 2
-    let gate = Mutex(true)
-    let entered = Answers<Void>()
+    let lock = Mutex(true)
+    let entered = Collector<Void>()
     let (storage, _) = try SwarmStorage.open(
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { _ in
         entered.add(())
-        gate.withLock { _ in }
+        lock.withLock { _ in }
       }, onFailure: { Issue.record($0) })
-    var maker = StepMaker(seed: 1)
-    gate.withLock { _ in
-      #expect(storage.submit(maker.next()) == .accepted)
+    var generator = BatchGenerator(seed: 1)
+    lock.withLock { _ in
+      #expect(storage.submit(generator.next()) == .accepted)
       _ = entered.wait(for: 1)
       #expect(!storage.isFull)
-      #expect(storage.submit(maker.next()) == .accepted)
-      #expect(storage.submit(maker.next()) == .accepted)
+      #expect(storage.submit(generator.next()) == .accepted)
+      #expect(storage.submit(generator.next()) == .accepted)
       #expect(storage.isFull)
       #expect(storage.statistics.pendingBatches == 2)
-      var late = maker
+      var late = generator
       #expect(storage.submit(late.next()) == .busy)
     }
     try storage.flush()
-    #expect(storage.submit(maker.next()) == .accepted)
+    #expect(storage.submit(generator.next()) == .accepted)
     try storage.close()
     #expect(storage.statistics.batches == 4)
     #expect(storage.statistics.groups <= 3)
-    let (again, recovery) = try Reports().open(directory.path)
-    #expect(recovery.content.heads == maker.frontiers[3])
-    try again.close()
+    let (reopened, recovery) = try StorageObserver().open(directory.path)
+    #expect(recovery.content.heads == generator.frontiers[3])
+    try reopened.close()
   }
 
-  @Test func `bundles come in their wire form within the byte limit`() async throws {
+  @Test func `bundles are returned in wire format within the byte limit`() async throws {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     var author = LaneAuthor(1)
     var batch = StorageBatch(sequence: 1)
     for number in 0..<20 {
@@ -241,14 +241,14 @@ struct ReaderTests {
     try storage.close()
   }
 
-  @Test func `a bundle that is missing within its lane is damage, and one beyond it is none`()
+  @Test func `a missing bundle is corruption only within the range of its lane`()
     async throws
   {
     let directory = try TemporaryDirectory()
-    let damages = Damages()
+    let corruptions = CorruptionRecorder()
     let (storage, _) = try SwarmStorage.open(
       directory: directory.path, tables: TestTables.all, logger: .silent, onDurable: { _ in },
-      onFailure: { Issue.record($0) }, onDamage: { damages.add($0) })
+      onFailure: { Issue.record($0) }, onCorruption: { corruptions.add($0) })
     var author = LaneAuthor(1)
     var batch = StorageBatch(sequence: 1)
     for number in 1...9 { author.append([[UInt8(number)]], to: &batch) }
@@ -261,11 +261,11 @@ struct ReaderTests {
       let position = LanePosition(lane: lane, number: number)
       #expect(try await storage.reading { try $0.bundle(at: position) } == nil)
     }
-    #expect(damages.all.isEmpty)
+    #expect(corruptions.all.isEmpty)
     await #expect(throws: StoredValueError.self) {
       try await storage.reading { try $0.bundle(at: LanePosition(lane: lane, number: 3)) }
     }
-    #expect(damages.all.map(\.file) == [.log])
+    #expect(corruptions.all.map(\.file) == [.log])
     try storage.close()
   }
 }
@@ -276,13 +276,13 @@ extension SwarmStorage {
     _ work: @escaping @Sendable (Reader) throws -> Value
   ) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
-      let answer = read(work) { continuation.resume(with: $0) }
-      if answer != .accepted { continuation.resume(throwing: StorageRefusal(answer: answer)) }
+      let admission = read(work) { continuation.resume(with: $0) }
+      if admission != .accepted { continuation.resume(throwing: StorageRefusal(admission: admission)) }
     }
   }
 }
 
-/// A read that was not taken.
+/// The error for a read that storage did not accept.
 struct StorageRefusal: Error {
-  let answer: Admission
+  let admission: Admission
 }

@@ -6,13 +6,13 @@ import Records
 import StorageTestKit
 import Testing
 
-/// Collects answers of other threads.
-final class Answers<Value: Sendable>: Sendable {
+/// A thread-safe collector of values from callbacks.
+final class Collector<Value: Sendable>: Sendable {
   private let values = Monitor<[Value]>([])
 
   func add(_ value: Value) { values.update { $0.append(value) } }
 
-  /// The answers, once there are this many.
+  /// Waits for at least `count` values and returns them.
   func wait(for count: Int) -> [Value] {
     values.wait { $0.count >= count ? $0 : nil }
   }
@@ -20,17 +20,17 @@ final class Answers<Value: Sendable>: Sendable {
   var all: [Value] { values.read { $0 } }
 }
 
-/// Collects what storage tells of damage.
-final class Damages: Sendable {
-  private let damages = Answers<StorageDamage>()
+/// A recorder of storage's corruption reports.
+final class CorruptionRecorder: Sendable {
+  private let reports = Collector<StorageCorruption>()
 
-  func add(_ damage: StorageDamage) { damages.add(damage) }
+  func add(_ corruption: StorageCorruption) { reports.add(corruption) }
 
-  var all: [StorageDamage] { damages.all }
+  var all: [StorageCorruption] { reports.all }
 
-  /// Has everything read now and waits for the end.
+  /// Runs a scrub and waits for its outcome.
   func scrub(_ storage: SwarmStorage) -> ScrubOutcome {
-    let outcomes = Answers<ScrubOutcome>()
+    let outcomes = Collector<ScrubOutcome>()
     storage.scrub { outcomes.add($0) }
     return outcomes.wait(for: 1)[0]
   }
@@ -50,11 +50,11 @@ extension TestFiles {
 }
 
 extension [UInt8] {
-  /// Where these bytes stand, in ascending order.
-  func places(of needle: [UInt8]) -> [Int] {
+  /// Returns every offset of `needle`, in ascending order.
+  func offsets(of needle: [UInt8]) -> [Int] {
     guard count >= needle.count else { return [] }
-    return (0...(count - needle.count)).filter { place in
-      self[place..<(place + needle.count)].elementsEqual(needle)
+    return (0...(count - needle.count)).filter { offset in
+      self[offset..<(offset + needle.count)].elementsEqual(needle)
     }
   }
 }

@@ -8,12 +8,12 @@ import StorageTestKit
 import Telemetry
 import Testing
 
-/// What a repair keeps, and that it can be interrupted anywhere.
+/// Directory repair: the data that it salvages, and resumption after a crash at any step.
 struct RepairTests {
-  /// A closed directory of one lane of 40 bundles and another one of 12, with rows.
+  /// Creates a closed directory with rows and two lanes, of 40 and 12 bundles.
   private func directory() throws -> (TemporaryDirectory, [LaneAuthor]) {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     try storage.setMeta("node.cluster", [1, 2, 3])
     try storage.setMeta("node.epoch", [UInt8](repeating: 7, count: 16))
     var authors = [LaneAuthor(1), LaneAuthor(2)]
@@ -29,9 +29,9 @@ struct RepairTests {
     return (directory, authors)
   }
 
-  private func note(_ file: DatabaseFile, in directory: TemporaryDirectory) throws {
-    try RepairLog(directory: directory.path).note(
-      StorageDamage(file, ["a test says so\nover two lines"]), atMilliseconds: 1_000)
+  private func markCorrupt(_ file: DatabaseFile, in directory: TemporaryDirectory) throws {
+    try RepairLog(directory: directory.path).record(
+      StorageCorruption(file, ["a test says so\nover two lines"]), atMilliseconds: 1_000)
   }
 
   private func repair(
@@ -50,16 +50,16 @@ struct RepairTests {
     #expect(TestFiles.names(in: directory.path) == before)
   }
 
-  @Test func `damaged rows are set aside and replayed from the lanes`() throws {
+  @Test func `corrupt rows are quarantined and replayed from the lanes`() throws {
     let (directory, authors) = try directory()
     let image = TestFiles.read("\(directory.path)/state.db")
-    try note(.state, in: directory)
+    try markCorrupt(.state, in: directory)
     let report = try #require(try repair(directory))
-    #expect(report.damage.findings == ["a test says so over two lines"])
+    #expect(report.corruption.findings == ["a test says so over two lines"])
     #expect(report.salvage == nil)
     #expect(report.setAside.count == 1)
     #expect(TestFiles.read(report.setAside[0]) == image)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.applied == Frontier())
     #expect(recovery.content.heads[authors[0].lane] == 40)
     #expect(try storage.meta("node.epoch") != nil)
@@ -67,19 +67,19 @@ struct RepairTests {
     #expect(try repair(directory) == nil)
   }
 
-  @Test func `of damaged lanes everything sound is kept, and what follows a gap waits`() throws {
+  @Test func `repair keeps the valid prefix of a lane and rescues the bundles after a gap`() throws {
     let (directory, authors) = try directory()
     try RawDatabase.execute(
       "UPDATE bundles SET body = x'0401ff0102' WHERE lane_index = 1 AND number = 17",
       on: "\(directory.path)/log.db")
-    try note(.log, in: directory)
+    try markCorrupt(.log, in: directory)
     let report = try #require(try repair(directory))
     // A bare sum is compared as `AnyHashable`, for which Swift 6.3 emits an out-of-bounds read.
     #expect(report.salvage?.kept == UInt64(16 + 12))
     #expect(report.salvage?.rescued == 23)
     #expect(report.salvage?.rejected == 1)
     #expect(report.setAside.count == 2)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.heads[authors[0].lane] == 16)
     #expect(recovery.content.heads[authors[1].lane] == 12)
     #expect(try storage.meta("node.cluster") == [1, 2, 3])
@@ -100,47 +100,48 @@ struct RepairTests {
     #expect(!TestFiles.exists("\(directory.path)/rescued.db"))
   }
 
-  @Test func `the end of a lane of which another version is final is taken out`() throws {
+  @Test func `a lane suffix that conflicts with a finalized fork is withdrawn`() throws {
     let (directory, authors) = try directory()
-    let books = RepairLog(directory: directory.path)
-    let place = LanePosition(lane: authors[0].lane, number: 30)
-    try note(.state, in: directory)
-    let damage = try books.note(withdrawalAfter: place)
-    #expect(damage.file == .log)
-    #expect(try books.marker()?.withdrawal == place)
-    #expect(try books.marker()?.damage == damage)
-    // Told again, it stays.
-    #expect(try books.note(withdrawalAfter: place) == damage)
+    let repairLog = RepairLog(directory: directory.path)
+    let position = LanePosition(lane: authors[0].lane, number: 30)
+    try markCorrupt(.state, in: directory)
+    let corruption = try repairLog.record(withdrawalAfter: position)
+    #expect(corruption.file == .log)
+    #expect(try repairLog.marker()?.withdrawal == position)
+    #expect(try repairLog.marker()?.corruption == corruption)
+    // Recording it again changes nothing.
+    #expect(try repairLog.record(withdrawalAfter: position) == corruption)
     let report = try #require(try repair(directory))
     #expect(report.salvage?.kept == UInt64(30 + 12))
     #expect(report.salvage?.withdrawn == 10)
     #expect(report.salvage?.rescued == 0)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.heads[authors[0].lane] == 30)
     #expect(recovery.content.heads[authors[1].lane] == 12)
     #expect(recovery.content.applied == Frontier())
     try storage.close()
     let verified = try Verification.run(directory: directory.path, tables: TestTables.all)
     #expect(verified.findings == [])
-    // Only the damage that a test noted counts: the host is not at fault for what others sign.
-    #expect(try books.history().map(\.name) == ["state.db"])
-    #expect(try books.marker() == nil)
+    // Only the corruption counts in the history: a fork that another node signed is not this host's
+    // fault.
+    #expect(try repairLog.history().map(\.name) == ["state.db"])
+    #expect(try repairLog.marker() == nil)
   }
 
-  @Test func `a lane can be taken out as a whole, and with it what was rescued of it`() throws {
+  @Test func `withdrawing an entire lane also drops its rescued bundles`() throws {
     let (directory, authors) = try directory()
     try RawDatabase.execute(
       "UPDATE bundles SET body = x'0401ff0102' WHERE lane_index = 1 AND number = 17",
       on: "\(directory.path)/log.db")
-    try note(.log, in: directory)
+    try markCorrupt(.log, in: directory)
     #expect(try repair(directory)?.salvage?.rescued == 23)
-    let books = RepairLog(directory: directory.path)
-    _ = try books.note(withdrawalAfter: LanePosition(lane: authors[0].lane, number: 0))
+    let repairLog = RepairLog(directory: directory.path)
+    _ = try repairLog.record(withdrawalAfter: LanePosition(lane: authors[0].lane, number: 0))
     let report = try #require(try repair(directory))
     #expect(report.salvage?.kept == 12)
     #expect(report.salvage?.withdrawn == 16)
     #expect(report.salvage?.rescued == 0)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.heads[authors[0].lane] == 0)
     try storage.close()
   }
@@ -153,9 +154,9 @@ struct RepairTests {
     let pages = TestFiles.read(path).count / 4_096
     let page = random.next(below: pages)
     for offset in 0..<64 { try TestFiles.flip(path, at: page * 4_096 + offset * 64, by: 0x5a) }
-    try note(.log, in: directory)
+    try markCorrupt(.log, in: directory)
     let report = try #require(try repair(directory)?.salvage)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.lanes.reduce(0) { $0 + $1.head.number } == report.kept)
     try storage.close()
     let verified = try Verification.run(directory: directory.path, tables: TestTables.all)
@@ -164,19 +165,19 @@ struct RepairTests {
   }
 
   @Test(arguments: ["the first page", "the root of the tree of bundles"])
-  func `rows outlive the pages that lead to them`(what: String) throws {
+  func `bundles are salvaged even if the pages that point to them are corrupt`(target: String) throws {
     let (directory, authors) = try directory()
     let path = "\(directory.path)/log.db"
     let root = try RawDatabase.integer(
       "SELECT rootpage FROM sqlite_schema WHERE name = 'bundles'", on: path)
-    let page = what == "the first page" ? 0 : Int(root) - 1
+    let page = target == "the first page" ? 0 : Int(root) - 1
     for offset in 0..<4_096 { try TestFiles.flip(path, at: page * 4_096 + offset, by: 0x5a) }
-    try note(.log, in: directory)
+    try markCorrupt(.log, in: directory)
     let report = try #require(try repair(directory)?.salvage)
     #expect(report.kept == 52)
     #expect(report.rescued == 0)
     #expect(report.rejected == 0)
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.heads[authors[0].lane] == 40)
     #expect(recovery.content.heads[authors[1].lane] == 12)
     try storage.close()
@@ -184,24 +185,24 @@ struct RepairTests {
     #expect(verified.findings == [])
   }
 
-  @Test func `lanes that are no database at all are begun anew`() throws {
+  @Test func `a log file that is not a database is replaced with an empty one`() throws {
     let (directory, _) = try directory()
     let bytes = [UInt8](repeating: 0x41, count: 20_000)
     try TestFiles.write(bytes, to: "\(directory.path)/log.db")
-    try note(.log, in: directory)
+    try markCorrupt(.log, in: directory)
     let report = try #require(try repair(directory))
     #expect(report.salvage?.kept == 0)
     #expect(report.setAside.contains { TestFiles.read($0) == bytes })
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.lanes.isEmpty)
     try storage.close()
   }
 
-  /// A crash of the test's.
+  /// An injected crash.
   private struct Crash: Error {}
 
   @Test(arguments: [DatabaseFile.log, .state])
-  func `a crash after any step is carried on from`(file: DatabaseFile) throws {
+  func `repair resumes after a crash at any step`(file: DatabaseFile) throws {
     var stop = 0
     while true {
       let (directory, authors) = try directory()
@@ -210,7 +211,7 @@ struct RepairTests {
           "UPDATE bundles SET signature = zeroblob(64) WHERE lane_index = 2 AND number = 7",
           on: "\(directory.path)/log.db")
       }
-      try note(file, in: directory)
+      try markCorrupt(file, in: directory)
       var steps = 0
       do {
         _ = try repair(directory) { _ in
@@ -221,7 +222,7 @@ struct RepairTests {
       let wasInterrupted = steps > stop
       _ = try repair(directory)
       #expect(try RepairLog(directory: directory.path).marker() == nil)
-      let (storage, recovery) = try Reports().open(directory.path)
+      let (storage, recovery) = try StorageObserver().open(directory.path)
       #expect(recovery.content.heads[authors[0].lane] == 40)
       #expect(recovery.content.heads[authors[1].lane] == (file == .log ? 6 : 12))
       #expect(recovery.content.applied == Frontier())
@@ -238,39 +239,39 @@ struct RepairTests {
     #expect(stop >= (file == .log ? 8 : 3))
   }
 
-  @Test func `damage of lanes takes the place of damage of rows, not the other way round`() throws {
+  @Test func `log corruption overrides state corruption in the marker, but not vice versa`() throws {
     let (directory, _) = try directory()
-    let books = RepairLog(directory: directory.path)
-    try note(.state, in: directory)
-    try note(.log, in: directory)
-    #expect(try books.marker()?.damage.file == .log)
-    try note(.state, in: directory)
-    #expect(try books.marker()?.damage.file == .log)
-    #expect(try books.history().map(\.name) == ["state.db", "log.db"])
+    let repairLog = RepairLog(directory: directory.path)
+    try markCorrupt(.state, in: directory)
+    try markCorrupt(.log, in: directory)
+    #expect(try repairLog.marker()?.corruption.file == .log)
+    try markCorrupt(.state, in: directory)
+    #expect(try repairLog.marker()?.corruption.file == .log)
+    #expect(try repairLog.history().map(\.name) == ["state.db", "log.db"])
   }
 
-  @Test func `repairs are counted within an hour`() throws {
+  @Test func `the repair limit applies to a one-hour window`() throws {
     let directory = try TemporaryDirectory()
-    let books = RepairLog(directory: directory.path)
+    let repairLog = RepairLog(directory: directory.path)
     for number in 1...4 as ClosedRange<UInt64> {
-      #expect(try books.isExhausted(atMilliseconds: number * 1_000) == false)
-      try books.note(StorageDamage(.state, []), atMilliseconds: number * 1_000)
+      #expect(try repairLog.isExhausted(atMilliseconds: number * 1_000) == false)
+      try repairLog.record(StorageCorruption(.state, []), atMilliseconds: number * 1_000)
       unlink("\(directory.path)/damage")
     }
-    #expect(try books.isExhausted(atMilliseconds: 5_000))
-    #expect(try books.isExhausted(atMilliseconds: 3_602_000) == false)
+    #expect(try repairLog.isExhausted(atMilliseconds: 5_000))
+    #expect(try repairLog.isExhausted(atMilliseconds: 3_602_000) == false)
   }
 
-  @Test func `a book with a flipped byte is refused with advice`() throws {
+  @Test func `a corruption marker with a flipped byte is rejected`() throws {
     let directory = try TemporaryDirectory()
-    let books = RepairLog(directory: directory.path)
-    try books.note(StorageDamage(.log, ["found"]), atMilliseconds: 9)
+    let repairLog = RepairLog(directory: directory.path)
+    try repairLog.record(StorageCorruption(.log, ["found"]), atMilliseconds: 9)
     let path = "\(directory.path)/damage"
     for offset in TestFiles.read(path).indices {
       try TestFiles.flip(path, at: offset, by: 1)
-      #expect(throws: RepairLog.Failure.self) { try books.marker() }
+      #expect(throws: RepairLog.Failure.self) { try repairLog.marker() }
       try TestFiles.flip(path, at: offset, by: 1)
     }
-    #expect(try books.marker()?.damage.file == .log)
+    #expect(try repairLog.marker()?.corruption.file == .log)
   }
 }

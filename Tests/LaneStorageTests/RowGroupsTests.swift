@@ -24,15 +24,15 @@ struct RowGroupsTests {
   @Test(arguments: [false, true])
   func `a file keeps its layout and its rows, and passes verification`(wasGrouped: Bool) throws {
     let directory = try TemporaryDirectory()
-    var maker = StepMaker(seed: 3)
+    var generator = BatchGenerator(seed: 3)
     for isGrouped in [wasGrouped, true] {
       let tables = [TestTables.notes, Self.links(isGrouped: isGrouped), TestTables.marks]
-      let (storage, _) = try Reports().open(directory.path, tables: tables)
-      for _ in 0..<100 { #expect(storage.submit(maker.next()) == .accepted) }
+      let (storage, _) = try StorageObserver().open(directory.path, tables: tables)
+      for _ in 0..<100 { #expect(storage.submit(generator.next()) == .accepted) }
       try storage.flush()
       var rows = Set<Row>()
       for table in tables { try storage.makeReader().forEachRow(of: table) { rows.insert($0) } }
-      #expect(rows == Set(maker.model.rows.values))
+      #expect(rows == Set(generator.model.rows.values))
       let kind = try storage.makeReader().rows(
         "SELECT type FROM sqlite_schema WHERE name = 'links'", limit: 1)
       #expect(kind == [[.text(wasGrouped ? "view" : "table")]])
@@ -43,7 +43,7 @@ struct RowGroupsTests {
 
   @Test func `a group has a number exactly while it has rows`() throws {
     let (directory, table) = (try TemporaryDirectory(), Self.links(isGrouped: true))
-    let (storage, _) = try Reports().open(directory.path, tables: [table])
+    let (storage, _) = try StorageObserver().open(directory.path, tables: [table])
     var (random, model) = (Xoshiro256(seed: 1), [[ColumnValue]: Row]())
     for step in 1...100 {
       let rows = (0..<6).map { _ -> Row in
@@ -64,7 +64,7 @@ struct RowGroupsTests {
 
   @Test func `rows of new groups dirty a few pages, however many groups there are`() throws {
     let (directory, table) = (try TemporaryDirectory(), Self.links(isGrouped: true))
-    let (storage, _) = try Reports().open(directory.path, tables: [table])
+    let (storage, _) = try StorageObserver().open(directory.path, tables: [table])
     func rows(_ groups: Range<UInt64>, _ targets: Range<Int64>) -> [Row] {
       groups.flatMap { group in
         var random = Xoshiro256(seed: group)

@@ -6,10 +6,11 @@ import StorageTestKit
 import Telemetry
 import Testing
 
-/// The image of a crash after ten groups that only the tail has, one block and its parity each.
+/// Recovery from a crash image with ten groups that exist only in the tail journal, each one block
+/// plus its parity.
 struct TailJournalTests {
   private let image: TemporaryDirectory
-  private var maker = StepMaker(seed: 1)
+  private var generator = BatchGenerator(seed: 1)
   private var bundles: [[SignedBundle]] = []
 
   init() throws {
@@ -21,7 +22,7 @@ struct TailJournalTests {
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
     for _ in 1...10 {
-      let batch = maker.next()
+      let batch = generator.next()
       bundles.append(batch.bundles)
       #expect(storage.submit(batch) == .accepted)
       durable.wait { $0 == batch.sequence ? () : nil }
@@ -40,7 +41,7 @@ struct TailJournalTests {
     try TestFiles.write(bytes, to: "\(image.path)/log.tail")
   }
 
-  @Test func `verification covers its bundles`() throws {
+  @Test func `verification covers the bundles in the tail journal`() throws {
     let report = try Verification.run(directory: image.path, tables: TestTables.all)
     let all = Array(bundles.joined())
     #expect(report.findings == [] && report.lanes == Set(all.map(\.header.lane)).count)
@@ -48,7 +49,7 @@ struct TailJournalTests {
     #expect(Int(report.operations) == all.flatMap(\.operations).count)
   }
 
-  @Test func `a reader in another process finds its bundles`() throws {
+  @Test func `a reader in another process finds the bundles in the tail journal`() throws {
     let reader = try Reader(reading: image.path)
     for bundle in bundles.joined() {
       #expect(
@@ -62,8 +63,8 @@ struct TailJournalTests {
     blocks: [Int], groups: Int
   ) throws {
     try corrupt(blocks)
-    let (storage, recovery) = try Reports().open(image.path)
-    #expect(recovery.content.heads == maker.frontiers[groups - 1])
+    let (storage, recovery) = try StorageObserver().open(image.path)
+    #expect(recovery.content.heads == generator.frontiers[groups - 1])
     try storage.close()
     #expect(try Verification.run(directory: image.path, tables: TestTables.all).findings == [])
   }
@@ -72,21 +73,21 @@ struct TailJournalTests {
   func `other corruption is reported, and a repair keeps the valid frames`(blocks: [Int]) throws {
     try corrupt(blocks)
     #expect(try Verification.run(directory: image.path, tables: TestTables.all).findings.count == 1)
-    let error = #expect(throws: OpenStorageError.self) { try Reports().open(image.path) }
-    try RepairLog(directory: image.path).note(#require(error?.damage), atMilliseconds: 1)
+    let error = #expect(throws: OpenStorageError.self) { try StorageObserver().open(image.path) }
+    try RepairLog(directory: image.path).record(#require(error?.corruption), atMilliseconds: 1)
     let salvage = try #require(
       try DirectoryRepair(directory: image.path, droppedMeta: []).run()?.salvage)
     #expect(
       Int(salvage.kept + salvage.rescued)
         == (blocks == [8, 9] ? bundles.joined().count - bundles[3].count : 0))
-    try Reports().open(image.path).0.close()
+    try StorageObserver().open(image.path).0.close()
   }
 
-  @Test func `a corrupt frame that the log has already is ignored`() throws {
+  @Test func `a corrupt frame that is already in the log is ignored`() throws {
     let tail = TestFiles.read("\(image.path)/log.tail")
-    try Reports().open(image.path).0.close()
+    try StorageObserver().open(image.path).0.close()
     try TestFiles.write(tail, to: "\(image.path)/log.tail")
     try corrupt([8, 9])
-    #expect(try Reports().open(image.path).1.content.heads == maker.frontiers[9])
+    #expect(try StorageObserver().open(image.path).1.content.heads == generator.frontiers[9])
   }
 }

@@ -6,59 +6,59 @@ import Records
 import StorageTestKit
 import Testing
 
-/// Operations that a node keeps to itself until it writes them into its lane.
+/// Operations that a node stores locally until it writes them into its lane.
 struct WithheldTests {
-  private static let kept = [[1, 2, 3], [4, 5]].map { WithheldOperation($0) }
+  private static let operations = [[1, 2, 3], [4, 5]].map { WithheldOperation($0) }
 
   /// A directory that was closed with two operations withheld.
   private func closedDirectory() throws -> TemporaryDirectory {
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path)
+    let (storage, _) = try StorageObserver().open(directory.path)
     var author = LaneAuthor(1)
     var batch = StorageBatch(sequence: 1)
     author.append([[9]], to: &batch)
-    batch.withheld = WithheldTests.kept
+    batch.withheld = WithheldTests.operations
     #expect(storage.submit(batch) == .accepted)
     try storage.close()
     return directory
   }
 
-  @Test func `what is withheld is found again until a later step releases it`() throws {
+  @Test func `a withheld operation is recovered until a later batch releases it`() throws {
     let directory = try closedDirectory()
-    let (storage, recovery) = try Reports().open(directory.path)
-    #expect(recovery.content.withheld == WithheldTests.kept)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
+    #expect(recovery.content.withheld == WithheldTests.operations)
     var batch = StorageBatch(sequence: 1)
-    // Also without a bundle: it may be too late for one.
-    batch.released = [WithheldTests.kept[0].digest]
+    // A release needs no bundle: it may be too late to write one.
+    batch.released = [WithheldTests.operations[0].digest]
     #expect(!batch.isEmpty && storage.submit(batch) == .accepted)
     try storage.flush()
-    // As a crash leaves it.
+    // Simulate a crash.
     let image = try TemporaryDirectory()
     try TestFiles.copyImage(from: directory.path, to: image.path)
     try storage.close()
-    let (again, found) = try Reports().open(image.path)
-    #expect(found.content.withheld == [WithheldTests.kept[1]])
-    try again.close()
+    let (reopened, recovered) = try StorageObserver().open(image.path)
+    #expect(recovered.content.withheld == [WithheldTests.operations[1]])
+    try reopened.close()
   }
 
-  @Test func `a file of before gets the table`() throws {
+  @Test func `migrating a version 3 log adds the withheld table`() throws {
     let directory = try TemporaryDirectory()
-    let (old, _) = try Reports().open(directory.path)
+    let (old, _) = try StorageObserver().open(directory.path)
     try old.close()
     try RawDatabase.execute(
       "DROP TABLE withheld; PRAGMA user_version = 3", on: "\(directory.path)/log.db")
-    let (storage, recovery) = try Reports().open(directory.path)
+    let (storage, recovery) = try StorageObserver().open(directory.path)
     #expect(recovery.content.withheld.isEmpty)
     try storage.close()
-    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isSound)
+    #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
   }
 
-  @Test func `a changed operation is damage`() throws {
+  @Test func `a modified operation is reported as corruption`() throws {
     let directory = try closedDirectory()
     try RawDatabase.execute(
       "UPDATE withheld SET operation = x'0102' WHERE id = 1", on: "\(directory.path)/log.db")
     let report = try Verification.run(directory: directory.path, tables: TestTables.all)
     #expect(report.findings.map(\.kind) == [.meta])
-    #expect(throws: OpenStorageError.self) { try Reports().open(directory.path) }
+    #expect(throws: OpenStorageError.self) { try StorageObserver().open(directory.path) }
   }
 }

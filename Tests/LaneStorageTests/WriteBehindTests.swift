@@ -5,7 +5,7 @@ import StorageTestKit
 import Telemetry
 import Testing
 
-/// Rows that wait in memory, and rows that are archived.
+/// Write-behind buffering and archiving of rows.
 struct WriteBehindTests {
   @Test func `a thousand writes commit no rows until they are read`() throws {
     let directory = try TemporaryDirectory()
@@ -15,9 +15,9 @@ struct WriteBehindTests {
     let (storage, _) = try SwarmStorage.open(
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
-    var maker = StepMaker(seed: 1)
+    var generator = BatchGenerator(seed: 1)
     for sequence in UInt64(1)...1_000 {
-      #expect(storage.submit(maker.next()) == .accepted)
+      #expect(storage.submit(generator.next()) == .accepted)
       durable.wait { $0 == sequence ? () : nil }
     }
     // The log is committed only when its tail is full.
@@ -25,15 +25,15 @@ struct WriteBehindTests {
 
     let image = try TemporaryDirectory()
     try TestFiles.copyImage(from: directory.path, to: image.path)
-    let crashed = try Reports().open(image.path)
+    let crashed = try StorageObserver().open(image.path)
     #expect(
-      crashed.1.content.heads == maker.frontiers.last && crashed.1.content.applied == Frontier())
+      crashed.1.content.heads == generator.frontiers.last && crashed.1.content.applied == Frontier())
 
     var rows = Set<Row>()
     for table in TestTables.all {
       try storage.makeReader().forEachRow(of: table) { rows.insert($0) }
     }
-    #expect(rows == Set(maker.model.rows.values) && storage.statistics.rowCommits == 1)
+    #expect(rows == Set(generator.model.rows.values) && storage.statistics.rowCommits == 1)
   }
 
   @Test func `a snapshot flushes only for the tables that it names`() throws {
@@ -62,17 +62,17 @@ struct WriteBehindTests {
     }
   }
 
-  @Test func `prompt rows may reflect bundles that only the tail has`() throws {
+  @Test func `promptly committed rows may reflect bundles that are only in the tail journal`() throws {
     let (directory, durable) = (try TemporaryDirectory(), Monitor<UInt64>(0))
     var options = StorageOptions()
     options.rowDelayNanoseconds = { _ in 1 << 50 }
-    options.promptTables = TestTables.all.map(\.number)
+    options.writeThroughTables = TestTables.all.map(\.number)
     let (storage, _) = try SwarmStorage.open(
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
-    var maker = StepMaker(seed: 1)
+    var generator = BatchGenerator(seed: 1)
     for sequence in UInt64(1)...20 {
-      #expect(storage.submit(maker.next()) == .accepted)
+      #expect(storage.submit(generator.next()) == .accepted)
       durable.wait { $0 == sequence ? () : nil }
     }
     #expect(storage.statistics.rowCommits > 10 && storage.statistics.logCommits == 0)
@@ -81,12 +81,12 @@ struct WriteBehindTests {
       try TestFiles.copyImage(from: directory.path, to: image.path)
       if !hasTail { try Files.removeIfPresent("\(image.path)/log.tail") }
       #expect(
-        try Verification.run(directory: image.path, tables: TestTables.all).isSound == hasTail)
+        try Verification.run(directory: image.path, tables: TestTables.all).isIntact == hasTail)
       if hasTail {
-        #expect(try Reports().open(image.path).1.content.heads == maker.frontiers.last)
+        #expect(try StorageObserver().open(image.path).1.content.heads == generator.frontiers.last)
       } else {
-        let error = #expect(throws: OpenStorageError.self) { try Reports().open(image.path) }
-        #expect(error?.damage?.file == .log)
+        let error = #expect(throws: OpenStorageError.self) { try StorageObserver().open(image.path) }
+        #expect(error?.corruption?.file == .log)
       }
     }
   }
@@ -104,7 +104,7 @@ struct WriteBehindTests {
     var notes = TestTables.notes
     notes.archive = archive.number
     let directory = try TemporaryDirectory()
-    let (storage, _) = try Reports().open(directory.path, tables: [notes, archive])
+    let (storage, _) = try StorageObserver().open(directory.path, tables: [notes, archive])
     let versions = ["first", "second", "never stored"].map {
       Row(notes, [.bytes([1]), .text($0), .integer(1)])
     }

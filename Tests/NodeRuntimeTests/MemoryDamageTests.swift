@@ -105,7 +105,7 @@ struct MemoryDamageTests {
     node.send(SIGTERM)
     #expect(node.waitForEnd() == 0)
     try RepairLog(directory: path(swarm, 1, ""))
-      .note(StorageDamage(.log, ["a page"]), atMilliseconds: 1)
+      .record(StorageCorruption(.log, ["a page"]), atMilliseconds: 1)
     let again = try swarm.start(1)
     defer { again.crash() }
     #expect(again.line(containing: "joined by a snapshot") != nil, "\(again.log)")

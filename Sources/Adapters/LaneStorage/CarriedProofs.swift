@@ -1,15 +1,15 @@
 package import Database
 
-/// Proofs of equivocation that a node keeps when its lanes are set aside.
+/// Equivocation proofs that a node retains when its lanes are set aside.
 ///
-/// Without them it could take the same side of a fork again, and find out again that the other one
-/// is final.
+/// Without them it could adopt the same branch of a fork again, only to rediscover that the other
+/// one is final.
 package enum CarriedProofs {
-  /// Adds the proofs of a `log.db` that was set aside to those of a closed directory.
+  /// Copies the proofs of a `log.db` that was set aside into a closed directory.
   ///
-  /// - Returns: how many there are.
-  /// - Throws: what SQLite says of the directory. What cannot be read of the other file is left
-  ///   out: peers have proofs, too.
+  /// - Returns: the number of proofs copied.
+  /// - Throws: SQLite errors of the destination. An unreadable source is skipped: peers have the
+  ///   proofs too.
   package static func copy(from path: String, into directory: String) throws(SQLiteError) -> Int {
     // Peers have the proofs that cannot be read here.
     let proofs = (try? LogReader.proofs(DatabaseFile.log.file(at: path).open(.reader))) ?? []

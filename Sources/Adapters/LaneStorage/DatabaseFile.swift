@@ -4,22 +4,21 @@ package import Database
 package enum DatabaseFile: CaseIterable, Hashable, Sendable {
   /// The lanes.
   case log
-  /// The rows that follow from them.
+  /// The rows derived from the lanes.
   case state
 
-  /// The database with a file name.
   package init?(name: String) {
     guard let file = DatabaseFile.allCases.first(where: { $0.name == name }) else { return nil }
     self = file
   }
 
-  /// The file's name.
   package var name: String { self == .log ? LogSchema.file : StateSchema.file }
 
   /// The database in a swarm's directory.
   package func file(in directory: String) -> SQLiteFile { file(at: "\(directory)/\(name)") }
 
-  /// A database of this kind under any path. The rows are not synced: the lanes lead to them.
+  /// Returns a database of this kind at any path. Row commits are not synced, since the lanes can
+  /// rebuild them.
   package func file(at path: String) -> SQLiteFile {
     switch self {
     case .log: SQLiteFile(path: path, migrations: LogSchema.migrations)

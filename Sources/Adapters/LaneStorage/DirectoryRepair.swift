@@ -2,40 +2,39 @@ internal import Database
 internal import Platform
 internal import Records
 
-/// What a repair did.
+/// The result of a repair.
 package struct RepairReport: Hashable, Sendable {
-  /// What was repaired.
-  package let damage: StorageDamage
-  /// What was brought over from the lanes, when they were damaged and this run copied them.
+  package let corruption: StorageCorruption
+  /// The salvage counters, if the lanes were corrupt and this run copied them.
   package internal(set) var salvage: SalvageReport?
-  /// Where the damaged files are now.
+  /// The new paths of the corrupt files.
   package internal(set) var setAside: [String] = []
 }
 
-/// Repairs a closed directory whose marker names a damaged database.
+/// Repairs a closed directory whose marker names a corrupt database.
 ///
-/// - `state.db` is set aside; opening makes a new one and the owner replays the lanes.
-/// - `log.db` is copied as far as it is sound, then set aside and replaced by the copy; the rest
-///   comes from peers. The rows may reflect more than the copy holds, so `state.db` is set aside
-///   too. Values of the owner that must not survive, above all the epoch of its lane, are dropped:
-///   a lane that may have lost its end is not continued.
+/// - `state.db` is set aside; opening creates a new one and the owner replays the lanes.
+/// - The intact part of `log.db` is copied, then the file is set aside and replaced by the copy;
+///   the rest comes from peers. The rows may be ahead of the copy, so `state.db` is set aside too.
+///   Owner metadata that must not survive, above all the lane epoch, is dropped: a lane that may
+///   have lost its tail is never continued.
 ///
-/// Every step is durable before the next, and may be the last before a crash: the marker goes when
-/// all is done, and a repair that was interrupted is carried on from what stands in the directory.
+/// Every step is durable before the next, so a crash may follow any of them. The marker is removed
+/// last, and an interrupted repair resumes from the directory's contents.
 ///
 /// | In the directory | Next |
 /// |---|---|
-/// | `log.db`, nothing set aside | copy anew, set `log.db` aside |
-/// | `log.db` set aside, none there | its write-ahead log follows; the copy takes its name |
-/// | both | the rows |
+/// | `log.db`, nothing set aside | copy again, set `log.db` aside |
+/// | `log.db` set aside, no new one | set its write-ahead log aside, rename the copy |
+/// | both | set `state.db` aside |
 package struct DirectoryRepair {
-  /// The steps after which a crash can leave the directory.
+  /// The crash points of a repair.
   package enum Step: Hashable, Sendable {
     /// The copy of the lanes is complete and synced.
     case copied
-    /// A file has its new name.
+    /// A file was renamed.
     case moved(String)
-    /// The copy has the name of the lanes.
+    /// The copy was renamed to `log.db`.
     case replaced
   }
 
@@ -50,8 +49,8 @@ package struct DirectoryRepair {
   /// Describes a repair.
   ///
   /// - Parameters:
-  ///   - directory: the path of one swarm's directory, which nobody has open.
-  ///   - droppedMeta: named values that the new lanes must not inherit.
+  ///   - directory: the path of one swarm's directory, which must not be open.
+  ///   - droppedMeta: metadata keys that the new lanes must not inherit.
   ///   - didAdvance: called whenever a part of the lanes is copied.
   ///   - didReach: called after each step; an error ends the repair as a crash would.
   package init(
@@ -64,8 +63,8 @@ package struct DirectoryRepair {
     self.didReach = didReach
   }
 
-  /// Refuses a directory that a process has open.
-  package static func checkIsFree(_ directory: String) throws(OpenStorageError) {
+  /// Throws if a process has the directory open.
+  package static func checkIsUnlocked(_ directory: String) throws(OpenStorageError) {
     do {
       try DirectoryLock(directory: directory).release()
     } catch {
@@ -73,26 +72,26 @@ package struct DirectoryRepair {
     }
   }
 
-  /// Does what the marker asks for; `nil` without a marker.
+  /// Performs the repair that the marker requests; `nil` without a marker.
   package func run() throws -> RepairReport? {
-    let books = RepairLog(directory: directory)
-    guard let marker = try books.marker() else { return nil }
+    let repairLog = RepairLog(directory: directory)
+    guard let marker = try repairLog.marker() else { return nil }
     let lock = try DirectoryLock(directory: directory)
     defer { lock.release() }
     let aside = Quarantine(directory: directory, timestamp: marker.mark)
-    var report = RepairReport(damage: marker.damage)
-    if marker.damage.file == .log { report.salvage = try replaceLog(aside, marker) }
-    // With the lanes replaced the rows may reflect what the lanes do not hold.
+    var report = RepairReport(corruption: marker.corruption)
+    if marker.corruption.file == .log { report.salvage = try replaceLog(aside, marker) }
+    // After the lanes are replaced, the rows may be ahead of them.
     if !Files.exists(aside.path(of: StateSchema.file)) || isLeftover(StateSchema.file) {
       try move(StateSchema.file, aside)
     }
     report.setAside = DatabaseFile.allCases.map { aside.path(of: $0.name) }
       .filter(Files.exists)
-    try books.settle()
+    try repairLog.removeMarker()
     return report
   }
 
-  /// Whether the database is gone but something that belongs to it is still there.
+  /// Whether the database is missing but one of its auxiliary files remains.
   private func isLeftover(_ file: String) -> Bool {
     !Files.exists("\(directory)/\(file)")
       && SQLiteFile.suffixes.contains { Files.exists("\(directory)/\(file)\($0)") }
@@ -112,7 +111,7 @@ package struct DirectoryRepair {
       try move(LogSchema.file, aside)
     }
     if !Files.exists(path) {
-      // The copy has what was sound of it.
+      // The copy already contains the tail's valid bundles.
       try TailJournal.remove(from: directory)
       try Files.moveIfPresent("\(directory)/\(DirectoryRepair.copy)", to: path)
       try didReach(.replaced)
@@ -131,10 +130,10 @@ package struct DirectoryRepair {
     // The write-ahead log and the tail of a missing file may still have bundles.
     if !Files.exists(path) { try Files.create(path, [], mode: 0o600) }
     var salvage = try LogSalvage(
-      damaged: path, target: copy, rescued: rescued, withdrawal: withdrawal)
+      corrupt: path, target: copy, rescued: rescued, withdrawal: withdrawal)
     salvage.didCommit = didAdvance
     let report = try salvage.run(droppingMeta: droppedMeta)
-    // Both were moved into their databases and synced.
+    // Both write-ahead logs were checkpointed and synced.
     try SQLiteFile(path: copy).removeLog()
     _ = try RescuedBundles(directory: directory)?.removeIfEmpty()
     return report

@@ -1,8 +1,8 @@
 internal import Database
 internal import Records
 
-/// Checks one database as a file: that it is the kind of file this program writes, with the tables
-/// it makes, and that its pages and indexes are whole.
+/// A file-level check of one database: its format, its schema, and the integrity of its pages and
+/// indexes.
 struct FileCheck {
   let connection: SQLiteConnection
   let file: DatabaseFile
@@ -11,7 +11,7 @@ struct FileCheck {
   private typealias Entry = [String]
   private var description: SQLiteFile { file.file(at: connection.path) }
 
-  /// Adds what is wrong to `report`; false when nothing more can be read.
+  /// Adds the findings to `report`; returns false if the file is unreadable.
   func run(_ report: inout VerificationReport) -> Bool {
     do throws(SQLiteError) {
       for finding in try findings() {
@@ -43,7 +43,7 @@ struct FileCheck {
     return findings + (try connection.integrityCheck())
   }
 
-  /// The schema that this program makes, as SQLite keeps it.
+  /// Returns the expected contents of `sqlite_schema`.
   private func expected() throws(SQLiteError) -> [Entry] {
     let fresh = try description.open(.memory)
     if file == .state {

@@ -5,33 +5,33 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Checks a stretch of one lane: every hash, link and signature.
+/// A check of every hash, link and signature in one segment of a lane.
 ///
-/// A node may let go of its beginning meanwhile. So a stretch is read as of one moment, with where
-/// the lane began then.
+/// The node may prune the lane concurrently, so the segment and the lane's base are read from one
+/// snapshot.
 struct LaneCheck: Sendable {
-  /// The most bundles in one stretch.
+  /// The maximum number of bundles in a segment.
   static let bundlesMax: UInt64 = 512
 
   let laneIndex: Int64
   let lane: LaneID
   let numbers: ClosedRange<UInt64>
 
-  /// What a stretch gave.
+  /// The result of checking a segment.
   struct Outcome: Sendable {
     var report = VerificationReport()
-    /// The first bundle that was held of the stretch.
+    /// The segment's first stored bundle.
     var first: UInt64 = 1
-    /// Where the lane began, when that lies in the stretch or behind it.
+    /// The lane's base, if the lane starts in or after the segment.
     var base: LogReader.Base?
-    /// The digests of the headers from there on, `nil` where a bundle is missing.
+    /// The header digests from `first` on; `nil` where a bundle is missing.
     var digests: [Digest?] = []
   }
 
-  /// Cuts what is held of a lane into stretches that threads can check independently. A head far
-  /// beyond the `held` bundles is damaged, and what it claims is not worth looking for.
-  static func stretches(of lane: LogReader.Lane, held: UInt64) -> [LaneCheck] {
-    let last = min(lane.head.number, lane.baseNumber + held + bundlesMax)
+  /// Splits the stored part of a lane into segments that threads can check independently. A head
+  /// far beyond `storedCount` bundles is corrupt, so the excess is not searched.
+  static func segments(of lane: LogReader.Lane, storedCount: UInt64) -> [LaneCheck] {
+    let last = min(lane.head.number, lane.baseNumber + storedCount + bundlesMax)
     return stride(from: lane.baseNumber + 1, through: last, by: Int(bundlesMax)).map { first in
       LaneCheck(
         laneIndex: lane.index, lane: lane.head.lane,
@@ -39,7 +39,6 @@ struct LaneCheck: Sendable {
     }
   }
 
-  /// Reads and checks the stretch.
   func run(_ connection: SQLiteConnection) -> Outcome {
     var outcome = Outcome()
     outcome.first = numbers.lowerBound
@@ -58,7 +57,7 @@ struct LaneCheck: Sendable {
     return outcome
   }
 
-  /// Where the lane begins now, if that is not before the stretch.
+  /// Returns the lane's current base, unless the lane starts before the segment.
   private func base(
     _ connection: SQLiteConnection, _ outcome: inout Outcome
   ) throws(SQLiteError) -> LogReader.Base? {
@@ -91,7 +90,7 @@ struct LaneCheck: Sendable {
       while try statement.step() {
         let number = statement.unsigned(0)
         while expected < number {
-          missing(expected, &outcome)
+          reportMissing(expected, &outcome)
           previous = nil
           expected += 1
         }
@@ -106,25 +105,25 @@ struct LaneCheck: Sendable {
         expected += 1
       }
       while expected <= numbers.upperBound {
-        missing(expected, &outcome)
+        reportMissing(expected, &outcome)
         expected += 1
       }
     }
   }
 
-  private func missing(_ number: UInt64, _ outcome: inout Outcome) {
+  private func reportMissing(_ number: UInt64, _ outcome: inout Outcome) {
     outcome.report.add(.init(.gap, lane: lane, number: number, "is missing"))
     outcome.digests.append(nil)
   }
 
-  /// What a bundle has to follow.
+  /// The fields of a header that the next bundle must continue.
   private struct Previous {
     let lastSequence: UInt64
     let lastTime: HybridTime
     let digest: Digest
   }
 
-  /// The header before the stretch.
+  /// Returns the header before the segment.
   private func previousHeader(
     _ connection: SQLiteConnection, after base: LogReader.Base?
   ) throws(SQLiteError) -> Previous? {
@@ -134,14 +133,14 @@ struct LaneCheck: Sendable {
     }
     guard numbers.lowerBound > 1 else { return nil }
     let bytes = try LogReader.header(ofRow: laneIndex, number: numbers.lowerBound - 1, connection)
-    // A header that cannot be read is a finding of the stretch it belongs to.
+    // An undecodable header is reported by its own segment.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return nil }
     return Previous(
       lastSequence: header.lastSequence, lastTime: header.lastTime,
       digest: Blake2b.hash(bytes, .bundleHeader))
   }
 
-  /// Checks one bundle; its header, when it can be read.
+  /// Checks one bundle and returns its header, if that decodes.
   private func check(
     _ stored: StoredBundle, _ number: UInt64, _ previous: Previous?,
     _ outcome: inout Outcome
@@ -149,7 +148,7 @@ struct LaneCheck: Sendable {
     outcome.report.bundles += 1
     outcome.report.bytes += UInt64(
       stored.header.count + stored.signature.count + stored.body.count)
-    // The finding is what matters, not at which byte the decoder stopped.
+    // The decoder's error would add nothing to the finding.
     guard let header = try? BundleHeader(decoding: stored.header) else {
       outcome.report.add(.init(.header, lane: lane, number: number, "cannot be read"))
       return nil
@@ -185,7 +184,7 @@ struct LaneCheck: Sendable {
       outcome.report.add(.init(.signature, lane: lane, number: number, "has the wrong length"))
       return
     }
-    // As for the header: that the lengths do not add up is all there is to say.
+    // The decoder's error would add nothing to the finding.
     guard let operations = try? SignedBundle.operations(inBody: stored.body) else {
       outcome.report.add(.init(.operations, lane: lane, number: number, "cannot be read"))
       return

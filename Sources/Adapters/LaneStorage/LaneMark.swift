@@ -10,12 +10,12 @@ package struct LaneMark: Sendable {
   private(set) var bundleCount: UInt64 = 0
   /// The first word of the last bundle's digest.
   private(set) var lastWord: UInt64 = 0
-  /// The head of the node's latest lane, of which no peer need have a copy.
+  /// The head of the node's latest lane, which may not be replicated to any peer.
   private var own = (lane: Digest.zero, number: UInt64(0), time: UInt64(0))
 
   init(_ heads: [LaneHead], owner: NodeID?) {
     bundleCount = heads.reduce(0) { $0 + $1.number }
-    follow(heads, owner: owner)
+    trackOwnHead(heads, owner: owner)
   }
 
   init?(of directory: String) {
@@ -32,17 +32,17 @@ package struct LaneMark: Sendable {
   mutating func add(_ batch: StorageBatch, owner: NodeID?) {
     bundleCount += UInt64(batch.bundles.count)
     lastWord = batch.bundles.last?.digest.words.0 ?? lastWord
-    follow(batch.heads, owner: owner)
+    trackOwnHead(batch.heads, owner: owner)
   }
 
-  /// Describes the loss of lanes that end with these heads, if there is one.
+  /// Describes the data loss, if any, given the lanes' actual heads.
   func loss(given heads: some Sequence<LaneHead>) -> String? {
-    let held = heads.reduce(0) { $0 &+ $1.number }
-    return held < bundleCount
-      ? "log.db and log.tail lack \(bundleCount - held) bundles that were durable" : nil
+    let storedCount = heads.reduce(0) { $0 &+ $1.number }
+    return storedCount < bundleCount
+      ? "log.db and log.tail lack \(bundleCount - storedCount) bundles that were durable" : nil
   }
 
-  /// Withdraws the mark of lanes that are replaced, and records what must come back.
+  /// Removes the mark of lanes that are being replaced, and records the own head to recover.
   package static func retire(of directory: String) throws(IOError) {
     if let own = LaneMark(of: directory)?.own, own.number > 0 {
       try LossLog(in: Files.parent(of: directory)).add(
@@ -51,7 +51,7 @@ package struct LaneMark: Sendable {
     try JournalMark.remove(of: directory)
   }
 
-  private mutating func follow(_ heads: [LaneHead], owner: NodeID?) {
+  private mutating func trackOwnHead(_ heads: [LaneHead], owner: NodeID?) {
     for head in heads where head.node == owner && head.lastTime.raw >= own.time {
       own = (head.lane.digest, head.number, head.lastTime.raw)
     }

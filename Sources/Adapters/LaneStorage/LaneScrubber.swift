@@ -28,42 +28,42 @@ extension ScrubStatistics: MetricSource {
 
 /// The result of a requested scrub round.
 package enum ScrubOutcome: Hashable, Sendable {
-  /// Everything was read and is sound: so many bytes.
-  case sound(bytes: UInt64)
-  /// Something is damaged; the owner has been told.
-  case damaged(StorageDamage)
-  /// The round did not come to its end.
+  /// The round read `bytes` bytes and found no corruption.
+  case intact(bytes: UInt64)
+  /// The round found corruption and notified the owner.
+  case corrupt(StorageCorruption)
+  /// The round did not finish.
   case interrupted(String)
 }
 
-/// The background scrub of `log.db` and `state.db`, which reports damage to the owner.
+/// The background scrub of `log.db` and `state.db`, which reports corruption to the owner.
 ///
-/// The first round begins soon when the files were not closed: opening has read only what it needs.
-/// A round spends at most half of its time reading while it holds a snapshot, and spreads the lanes
+/// The first round starts soon after an unclean shutdown, since opening reads only what it needs. A
+/// round spends at most half of its time reading while it holds a snapshot, and spreads the lanes
 /// over half of the interval.
 final class LaneScrubber: Sendable {
   static let closing = ScrubOutcome.interrupted("storage is closing")
   /// The delay after startup that keeps scrubbing off the disk and CPU.
-  private static let soonNanoseconds: UInt64 = 10_000_000_000
+  private static let startupDelayNanoseconds: UInt64 = 10_000_000_000
 
   let schedule: Scrubber<ScrubOutcome>
   let statistics = Mutex(ScrubStatistics())
-  let onDamage: @Sendable (StorageDamage) -> Void
+  let onCorruption: @Sendable (StorageCorruption) -> Void
   private let directory: String
   private let tables: [TableSchema]
   private let logger: Logger
 
-  /// Schedules a round every so many `seconds`; 0 means only on request.
+  /// Schedules a round at an interval of `seconds`; 0 means only on request.
   init(
     directory: String, tables: [TableSchema], seconds: Int, wasClosed: Bool, logger: Logger,
-    onDamage: @escaping @Sendable (StorageDamage) -> Void
+    onCorruption: @escaping @Sendable (StorageCorruption) -> Void
   ) {
     let interval = seconds > 0 ? UInt64(seconds) * 1_000_000_000 : .max
     schedule = Scrubber(
-      firstNanoseconds: wasClosed ? interval : LaneScrubber.soonNanoseconds,
+      firstNanoseconds: wasClosed ? interval : LaneScrubber.startupDelayNanoseconds,
       intervalNanoseconds: interval)
-    (self.directory, self.tables, self.logger, self.onDamage) = (
-      directory, tables, logger, onDamage
+    (self.directory, self.tables, self.logger, self.onCorruption) = (
+      directory, tables, logger, onCorruption
     )
   }
 
@@ -72,16 +72,16 @@ final class LaneScrubber: Sendable {
 
   private func scrub(_ round: Scrubber<ScrubOutcome>.Round) -> ScrubOutcome {
     var last = round.start
-    let outcome = ScrubRound(directory: directory, tables: tables) { share, isHolding in
+    let outcome = ScrubRound(directory: directory, tables: tables) { progress, holdsSnapshot in
       let now = SystemClock.nanoseconds
-      let due = isHolding ? 0 : round.start + UInt64(share * Double(round.intervalNanoseconds / 2))
+      let due = holdsSnapshot ? 0 : round.start + UInt64(progress * Double(round.intervalNanoseconds / 2))
       defer { last = SystemClock.nanoseconds }
       return round.pause(nanoseconds: max(now - last, due > now ? due - now : 0))
     }.run()
-    if let damage = outcome.damage {
-      statistics.withLock { $0.findings += UInt64(damage.findings.count) }
-      onDamage(damage)
-      return .damaged(damage)
+    if let corruption = outcome.corruption {
+      statistics.withLock { $0.findings += UInt64(corruption.findings.count) }
+      onCorruption(corruption)
+      return .corrupt(corruption)
     }
     guard outcome.isComplete else {
       let reason = outcome.interruption ?? "storage is closing"
@@ -94,6 +94,6 @@ final class LaneScrubber: Sendable {
       statistics.bytes += outcome.bytes
       statistics.lastNanoseconds = SystemClock.nanoseconds - round.start
     }
-    return .sound(bytes: outcome.bytes)
+    return .intact(bytes: outcome.bytes)
   }
 }

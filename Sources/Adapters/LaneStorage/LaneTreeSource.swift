@@ -9,18 +9,18 @@ internal import Records
 /// Heights that are multiples of `LaneTile.levelStep` are stored. Between two of them a hash is
 /// computed from at most 256 stored ones, which are read once and kept for the rest of the proof.
 ///
-/// Of what lies below the lane's base only the peaks are held, and they are all that a path needs:
-/// a complete subtree below the base whose sibling reaches beyond it is a peak of the base.
+/// Below the lane's base only the peaks are stored, which suffices for a path: a complete subtree
+/// below the base whose sibling reaches beyond it is a peak of the base.
 final class LaneTreeSource {
   private let log: SQLiteConnection
   private let laneIndex: Int64
   private let base: MountainRange
   private let position: LanePosition
-  /// The stored hashes below one subtree, by that subtree.
+  /// A cache of the stored hashes under each subtree.
   private var groups: [SubtreeReference: [Digest]] = [:]
 
   /// Reads the tree of the lane with row `laneIndex`, of which `position` is the last leaf used.
-  /// `base` is the tree over what is not held.
+  /// `base` is the tree over the pruned prefix.
   init(
     log: SQLiteConnection, laneIndex: Int64, base: MountainRange, position: LanePosition
   ) {
@@ -30,7 +30,7 @@ final class LaneTreeSource {
     self.position = position
   }
 
-  /// The hash of a subtree all of whose leaves are held.
+  /// Returns the hash of a complete subtree.
   func hash(of subtree: SubtreeReference) throws -> Digest {
     let first = subtree.index << UInt64(subtree.level)
     if first + (1 << UInt64(subtree.level)) <= base.count { return try peak(subtree) }
@@ -40,8 +40,7 @@ final class LaneTreeSource {
       return try tiles(level: subtree.level, range)[0]
     }
     if first < base.count {
-      // It reaches across the base and is not stored: its halves lie on both sides, or one does
-      // again.
+      // The subtree straddles the base and is not stored, so recurse into its halves.
       let left = SubtreeReference(level: subtree.level - 1, index: subtree.index << 1)
       let right = SubtreeReference(level: subtree.level - 1, index: subtree.index << 1 | 1)
       return TaggedHasher(.rangeNode).node(try hash(of: left), try hash(of: right))
@@ -52,7 +51,7 @@ final class LaneTreeSource {
     let group = SubtreeReference(level: floor + step, index: subtree.index >> UInt64(step - height))
     let hashes = try storedHashes(under: group)
     let width = 1 << height
-    let start = Int(subtree.index << UInt64(height) & 0xff) - missing(in: group)
+    let start = Int(subtree.index << UInt64(height) & 0xff) - prunedCount(in: group)
     guard start + width <= hashes.count else {
       throw StoredValueError("the proof requires headers that are not stored here", at: position)
     }
@@ -69,20 +68,20 @@ final class LaneTreeSource {
     return base.peaks[before.nonzeroBitCount]
   }
 
-  /// How many of a group's stored hashes begin below the base: those are not read. A stored subtree
-  /// that reaches across the base is held, but only as a whole.
-  private func missing(in group: SubtreeReference) -> Int {
+  /// Returns how many of a group's hashes start below the base; those are not read. A stored
+  /// subtree that straddles the base is available only as a whole.
+  private func prunedCount(in group: SubtreeReference) -> Int {
     let level = UInt64(group.level - LaneTile.levelStep)
     let start = group.index << UInt64(LaneTile.levelStep)
-    let held = (base.count + (1 << level) - 1) >> level
-    return held > start ? Int(min(held - start, 256)) : 0
+    let firstStored = (base.count + (1 << level) - 1) >> level
+    return firstStored > start ? Int(min(firstStored - start, 256)) : 0
   }
 
   private func storedHashes(under group: SubtreeReference) throws -> [Digest] {
-    if let known = groups[group] { return known }
+    if let cached = groups[group] { return cached }
     let level = group.level - LaneTile.levelStep
     let groupStart = group.index << UInt64(LaneTile.levelStep)
-    let start = groupStart + UInt64(missing(in: group))
+    let start = groupStart + UInt64(prunedCount(in: group))
     let end = min(groupStart + 256, position.number >> UInt64(level))
     let range = start..<max(start, end)
     let hashes = try level == 0 ? leaves(range) : tiles(level: level, range)
@@ -97,7 +96,7 @@ final class LaneTreeSource {
       WHERE lane_index = ? AND number > ? AND number <= ? ORDER BY number
       """, [.integer(laneIndex), integer(range.lowerBound), integer(range.upperBound)]
     ) { Blake2b.hash($0.bytes(0), .bundleHeader) }
-    return try complete(digests, count: range.count)
+    return try checkComplete(digests, count: range.count)
   }
 
   private func tiles(level: Int, _ range: Range<UInt64>) throws -> [Digest] {
@@ -111,10 +110,10 @@ final class LaneTreeSource {
         integer(range.upperBound),
       ]
     ) { Digest($0.bytes(0)) }
-    return try complete(digests.compactMap(\.self), count: range.count)
+    return try checkComplete(digests.compactMap(\.self), count: range.count)
   }
 
-  private func complete(_ digests: [Digest], count: Int) throws -> [Digest] {
+  private func checkComplete(_ digests: [Digest], count: Int) throws -> [Digest] {
     guard digests.count == count else {
       throw StoredValueError("the proof requires hashes that are missing", at: position)
     }

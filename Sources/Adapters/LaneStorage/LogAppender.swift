@@ -2,14 +2,14 @@ internal import Merkle
 internal import Primitives
 internal import Records
 
-/// Derives the heads and tiles that go with recovered bundles.
+/// Derives the heads and tiles for recovered bundles.
 struct LogAppender {
   private(set) var heads: [LaneID: LaneHead] = [:]
   private(set) var batch = StorageBatch(sequence: 1)
 
   init(after heads: [LaneHead] = []) { for head in heads { self.heads[head.lane] = head } }
 
-  func holds(_ header: BundleHeader) -> Bool { header.number <= heads[header.lane]?.number ?? 0 }
+  func contains(_ header: BundleHeader) -> Bool { header.number <= heads[header.lane]?.number ?? 0 }
 
   func isContinued(by header: BundleHeader) -> Bool {
     guard let head = heads[header.lane] else { return header.number == 1 }

@@ -4,14 +4,13 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Checks what `log.db` holds besides single bundles: lanes' rows, trees, proofs and named values.
+/// Checks everything in `log.db` but individual bundles: lane rows, trees, proofs and metadata.
 struct LogCheck {
   let connection: SQLiteConnection
-  /// Whether a node may be appending meanwhile: what lies beyond a head that was read is no finding
-  /// then.
+  /// Whether a node may be appending concurrently, in which case data beyond a head is expected.
   let isGrowing: Bool
 
-  /// The lanes; a finding when their rows cannot be read.
+  /// Reads the lanes, or reports a finding if their rows are unreadable.
   func lanes(_ report: inout VerificationReport) -> [LogReader.Lane] {
     do throws(SQLiteError) {
       return try LogReader.lanes(connection)
@@ -21,7 +20,7 @@ struct LogCheck {
     }
   }
 
-  /// The number of bundles that are held of a lane.
+  /// Counts the stored bundles of a lane.
   func countBundles(_ lane: LogReader.Lane, _ report: inout VerificationReport) -> UInt64 {
     let count = Verification.check(.gap, lane: lane.head.lane, in: &report) {
       () throws(SQLiteError) in
@@ -31,7 +30,7 @@ struct LogCheck {
     return UInt64(max(0, count ?? 0))
   }
 
-  /// Checks proofs, named values, what is withheld, and that nothing belongs to no lane.
+  /// Checks proofs, metadata and withheld operations, and looks for orphaned rows.
   func checkTables(_ report: inout VerificationReport) {
     for table in ["bundles", "tiles"] {
       let orphans = Verification.check(.gap, in: &report) { () throws(SQLiteError) in
@@ -58,12 +57,12 @@ struct LogCheck {
     if let finding { report.add(.init(.meta, finding)) }
   }
 
-  /// Compares the end of a lane and its stored subtrees with what its headers lead to.
+  /// Compares a lane's head and stored subtrees with those computed from its headers.
   ///
-  /// The lane may begin later than when the headers were read, or than when its row was: what lies
-  /// below either place cannot be compared.
+  /// The lane may have been pruned since its headers or its row were read; nothing below either
+  /// base can be compared.
   func checkTree(
-    _ lane: LogReader.Lane, _ tree: LaneGrowth, _ report: inout VerificationReport
+    _ lane: LogReader.Lane, _ tree: LaneTreeBuilder, _ report: inout VerificationReport
   ) {
     guard tree.start <= lane.head.number else { return }
     checkHead(lane, tree.range, last: tree.last, &report)
@@ -85,7 +84,7 @@ struct LogCheck {
     let bytes = Verification.check(.head, lane: head.lane, in: &report) { () throws(SQLiteError) in
       try LogReader.header(ofRow: lane.index, number: head.number, connection)
     }
-    // A header that is missing or cannot be read is a finding of its bundle.
+    // A missing or undecodable header is reported by the bundle check.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return }
     let isEqual =
       header.lane == head.lane && header.node == head.node && header.epoch == head.epoch
@@ -95,22 +94,22 @@ struct LogCheck {
     }
   }
 
-  /// Compares stored subtrees with those that the headers lead to.
+  /// Compares stored subtrees with those computed from the headers.
   private func compareTiles(
-    _ lane: LogReader.Lane, _ tree: LaneGrowth, _ report: inout VerificationReport
+    _ lane: LogReader.Lane, _ tree: LaneTreeBuilder, _ report: inout VerificationReport
   ) {
     let (stored, base) = storedTiles(lane, &report)
     let start = max(base, tree.start)
     var missing = tree.tiles.filter { !isBelow($0.key, start) }
     for tile in stored where isBelow(tile.subtree, base) || !isBelow(tile.subtree, start) {
-      let place = "height \(tile.subtree.level) position \(tile.subtree.index)"
+      let location = "height \(tile.subtree.level) position \(tile.subtree.index)"
       guard let hash = missing.removeValue(forKey: tile.subtree) else {
         if isGrowing, isBeyond(tile.subtree, lane.head.number) { continue }
-        report.add(.init(.tile, lane: lane.head.lane, "\(place) should not exist"))
+        report.add(.init(.tile, lane: lane.head.lane, "\(location) should not exist"))
         continue
       }
       if tile.hash != hash {
-        report.add(.init(.tile, lane: lane.head.lane, "\(place) is wrong"))
+        report.add(.init(.tile, lane: lane.head.lane, "\(location) is wrong"))
       }
     }
     for subtree in missing.keys.sorted(by: { ($0.level, $0.index) < ($1.level, $1.index) }) {
@@ -122,7 +121,7 @@ struct LogCheck {
     }
   }
 
-  /// The subtrees that are stored of a lane, and the number after which it begins at that moment.
+  /// Reads a lane's stored subtrees and base number from one snapshot.
   private func storedTiles(
     _ lane: LogReader.Lane, _ report: inout VerificationReport
   ) -> (tiles: [(subtree: SubtreeReference, hash: Digest?)], base: UInt64) {

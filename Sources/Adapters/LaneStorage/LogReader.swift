@@ -5,20 +5,20 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Reads what `log.db` says of its lanes when it is opened or verified.
+/// Reads lane metadata from `log.db` when it is opened or verified.
 enum LogReader {
-  /// A lane as its row says it ends.
+  /// A row of the `lanes` table.
   struct Lane {
     let index: Int64
     let head: LaneHead
-    /// The end of what is not held; `nil` when the lane is held from its beginning.
+    /// The head of the pruned prefix; `nil` if the lane is stored from its first bundle.
     let base: LaneHead?
 
-    /// The number of the last bundle that is not held.
+    /// The number of the last pruned bundle.
     var baseNumber: UInt64 { base?.number ?? 0 }
   }
 
-  /// All lanes in ascending order of name.
+  /// Returns all lanes, sorted by identifier.
   static func lanes(_ connection: SQLiteConnection) throws(SQLiteError) -> [Lane] {
     let statement = try connection.prepare(
       """
@@ -69,7 +69,7 @@ enum LogReader {
     let range: MountainRange
   }
 
-  /// The bases of the lanes that have one. There are as many as lanes at most: few.
+  /// Returns the bases of the pruned lanes, at most one per lane.
   private static func bases(_ connection: SQLiteConnection) throws(SQLiteError) -> [Base] {
     let stored = try connection.rows("\(selectBases) ORDER BY lane_index", decode: base)
     return try stored.map { (base) throws(SQLiteError) in
@@ -77,8 +77,7 @@ enum LogReader {
     }
   }
 
-  /// The base of the lane with this row as it is now; `nil` when the lane is held from its
-  /// beginning.
+  /// Returns the current base of the lane with this row; `nil` if the lane is not pruned.
   static func base(ofRow row: Int64, _ connection: SQLiteConnection) throws -> Base? {
     try connection.first("\(selectBases) WHERE lane_index = ?", [.integer(row)], decode: base)?
       .get()
@@ -100,8 +99,8 @@ enum LogReader {
       Base(index: index, lastSequence: sequence, lastTime: time, digest: digest, range: range))
   }
 
-  /// The outline of a lane. Only its first bundle is looked for and those are read that stay in the
-  /// outline: the latest ones, which must have no gap, and a few of those before.
+  /// Builds a lane's outline. Reads only the first bundle's number and the bundles that the outline
+  /// retains: the latest ones, which must be contiguous, and a sample of earlier ones.
   static func outline(
     of lane: Lane, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> LaneOutline {
@@ -116,11 +115,11 @@ enum LogReader {
         "lane \(name) begins with bundle \(first) after \(lane.baseNumber)")
     }
     var outline = try LaneOutline(base: lane.baseNumber, sampledThrough: end - recent) {
-      (place) throws(SQLiteError) in
+      (number) throws(SQLiteError) in
       let time = try connection.integer(
         "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
-        [.integer(lane.index), .integer(Int64(bitPattern: place))])
-      guard let time else { throw connection.corruption("lane \(name) is missing bundle \(place)") }
+        [.integer(lane.index), .integer(Int64(bitPattern: number))])
+      guard let time else { throw connection.corruption("lane \(name) is missing bundle \(number)") }
       return HybridTime(raw: UInt64(bitPattern: time))
     }
     let latest = try connection.rows(
@@ -144,7 +143,7 @@ enum LogReader {
     return outline
   }
 
-  /// Checks that each lane's row names its last header.
+  /// Checks that each lane's row matches its last header.
   static func checkHeads(_ connection: SQLiteConnection, lanes: [Lane]) throws(SQLiteError) {
     for lane in lanes {
       if lane.baseNumber == lane.head.number {

@@ -6,70 +6,70 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// What a salvage brought over from damaged lanes.
+/// The counters of a salvage of corrupt lanes.
 package struct SalvageReport: Hashable, Sendable {
-  /// Bundles of the new `log.db`.
+  /// Bundles copied into the new `log.db`.
   package internal(set) var kept: UInt64 = 0
-  /// Sound bundles that wait in `rescued.db` for one that they build on.
+  /// Valid bundles that wait in `rescued.db` for a dependency.
   package internal(set) var rescued: UInt64 = 0
-  /// Bundles whose bytes are no longer those that were signed.
+  /// Bundles that failed verification.
   package internal(set) var rejected: UInt64 = 0
-  /// Bundles that were left out since another version of them is final.
+  /// Bundles dropped because another branch of their fork is final.
   package internal(set) var withdrawn: UInt64 = 0
-  /// Times that reading stopped at a page that is no longer one.
+  /// The number of times that reading stopped at a corrupt page.
   package internal(set) var gaps: UInt64 = 0
 }
 
-/// Copies every sound bundle of a damaged `log.db` into new files; the damaged one stays as it is.
+/// Copies every valid bundle of a corrupt `log.db` into new files, leaving the original unchanged.
 ///
-/// Rows are read in the order of arrival, in which causes come before effects. A bundle that
-/// continues its lane and whose context is there already goes into the new lanes; so these are
-/// complete up to some place each, and closed under causality. A sound bundle that does not fit
-/// goes into `rescued.db`, from where the node feeds it to itself once the missing one came from a
-/// peer: nothing that was acknowledged is lost but what the disk itself has destroyed.
+/// Rows are read in arrival order, which is a causal order. A bundle that continues its lane and
+/// whose context is already present goes into the new lanes, so these are gap-free and causally
+/// closed. Any other valid bundle goes into `rescued.db`, and the node replays it once a peer has
+/// supplied the missing dependency. Thus the only acknowledged data lost is what the disk
+/// destroyed.
 struct LogSalvage {
-  /// Bundles that are committed at once.
+  /// Bundles per transaction.
   private static let groupCount = 256
-  /// Row identifiers after which reading is given up.
+  /// The row ID skip distance at which reading gives up.
   private static let skipMax: Int64 = 1 << 40
 
   private let path: String
-  /// Absent when SQLite cannot make anything of the file.
+  /// `nil` if SQLite cannot open the file.
   private let source: SQLiteConnection?
   private let rescued: SQLiteConnection
-  /// Absent when everything sound goes into `rescued.db`.
+  /// `nil` if all valid bundles go into `rescued.db`.
   private var target: LogWriter?
-  /// What is held elsewhere, and so of no use here.
+  /// The bundles already stored elsewhere, which are skipped.
   private let held: Frontier?
-  /// The place after which a lane is left out.
+  /// The position after which a lane's bundles are dropped.
   private let withdrawal: LanePosition?
-  /// Lanes that are proven to fork: what builds on them need not wait for the version it builds on.
+  /// Lanes with a proven fork. Dependencies on them count as satisfied.
   private var forked: Set<LaneID> = []
   private var appender = LogAppender()
   private(set) var report = SalvageReport()
-  /// Called after each group of bundles that was brought over.
+  /// Called after each group of bundles is committed.
   var didCommit: () -> Void = {}
 
-  /// Opens the damaged file and makes the new ones.
+  /// Opens the corrupt file and creates the new ones.
   init(
-    damaged: String, target: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil
+    corrupt: String, target: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil
   ) throws(SQLiteError) {
-    try self.init(damaged: damaged, rescued: rescued, withdrawal: withdrawal, held: nil)
+    try self.init(corrupt: corrupt, rescued: rescued, withdrawal: withdrawal, held: nil)
     self.target = try LogWriter(connection: DatabaseFile.log.file(at: target).open(.writer))
   }
 
-  /// Opens the damaged file and makes `rescued.db` for everything sound beyond what is held.
+  /// Opens the corrupt file and creates `rescued.db` for all valid bundles beyond `held`.
   init(
-    damaged: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil, held: Frontier?
+    corrupt: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil, held: Frontier?
   ) throws(SQLiteError) {
-    path = damaged
+    path = corrupt
     self.withdrawal = withdrawal
     self.held = held
     do throws(SQLiteError) {
       // SQLite would delete the write-ahead log of an empty file.
       source =
-        Files.byteCount(of: damaged) == 0
-        ? nil : try DatabaseFile.log.file(at: damaged).open(.reader)
+        Files.byteCount(of: corrupt) == 0
+        ? nil : try DatabaseFile.log.file(at: corrupt).open(.reader)
     } catch {
       guard error.isCorruptOrMismatched else { throw error }
       source = nil
@@ -77,11 +77,11 @@ struct LogSalvage {
     self.rescued = try rescued.open(.writer)
   }
 
-  /// Copies what is sound and leaves complete, synced files without write-ahead logs.
+  /// Copies the valid data, leaving complete, synced files with empty write-ahead logs.
   mutating func run(droppingMeta names: [String]) throws(SQLiteError) -> SalvageReport {
     if let withdrawal {
       forked.insert(withdrawal.lane)
-      // What an earlier repair found of it.
+      // Drop withdrawn bundles that an earlier repair rescued.
       try rescued.run(
         "DELETE FROM rescued WHERE lane = ? AND number > ?",
         [
@@ -95,7 +95,7 @@ struct LogSalvage {
       report.gaps += 1
     }
     if SQLiteFile(path: path).hasInvalidFrame { report.gaps += 1 }
-    // Where the tree leads nowhere its pages still hold rows.
+    // Pages that the B-tree no longer reaches may still contain rows.
     if report.gaps > 0 {
       let rejected = report.rejected
       report.rejected = 0
@@ -105,27 +105,27 @@ struct LogSalvage {
         (record) throws(SQLiteError) in
         guard let stored = StoredBundle(record: record), exchange(&previous, with: record) != record
         else { return }
-        try take(stored)
+        try salvage(stored)
       }
       report.rejected = max(rejected, report.rejected)
     }
     let tail = try TailJournal.read(in: Files.parent(of: path))
-    if tail.damage != nil { report.gaps += 1 }
+    if tail.corruption != nil { report.gaps += 1 }
     for bundle in tail.bundles {
-      try take(StoredBundle(bundle))
+      try salvage(StoredBundle(bundle))
     }
     try commit()
     if let source, let target {
       try copyProofs(source)
       try copyMeta(source, to: target.connection, dropping: names)
     }
-    try settleRescued()
+    try pruneRescued()
     try target?.connection.checkpointAndTruncate()
     try rescued.checkpointAndTruncate()
     return report
   }
 
-  /// Reads rows one by one; where a page cannot be read, those behind it are looked for.
+  /// Reads rows in order, skipping ahead exponentially past unreadable pages.
   private mutating func copyBundles(_ source: SQLiteConnection) throws(SQLiteError) {
     var last: Int64 = 0
     var skip: Int64 = 1
@@ -136,7 +136,7 @@ struct LogSalvage {
         while try statement.step() {
           last = max(last, statement.integer(0))
           skip = 1
-          try take(StoredBundle(statement, from: 1))
+          try salvage(StoredBundle(statement, from: 1))
         }
         return
       } catch {
@@ -149,8 +149,8 @@ struct LogSalvage {
     }
   }
 
-  private mutating func take(_ stored: StoredBundle) throws(SQLiteError) {
-    // Whatever is wrong with it: these are not the bytes that were signed.
+  private mutating func salvage(_ stored: StoredBundle) throws(SQLiteError) {
+    // Any error means that these are not the signed bytes.
     guard let header = try? BundleHeader(decoding: stored.header),
       let bundle = try? stored.decoded(
         at: LanePosition(lane: header.lane, number: header.number)),
@@ -159,7 +159,7 @@ struct LogSalvage {
       report.rejected += 1
       return
     }
-    guard !appender.holds(header) else { return }
+    guard !appender.contains(header) else { return }
     if let withdrawal, withdrawal.lane == header.lane, header.number > withdrawal.number {
       report.withdrawn += 1
       return
@@ -170,7 +170,7 @@ struct LogSalvage {
       }
       return
     }
-    guard appender.isContinued(by: header), isCaused(header) else {
+    guard appender.isContinued(by: header), hasDependencies(header) else {
       try RescuedBundles.insert(stored, of: header, into: rescued)
       return
     }
@@ -179,7 +179,7 @@ struct LogSalvage {
     if appender.batch.bundles.count >= LogSalvage.groupCount { try commit() }
   }
 
-  private func isCaused(_ header: BundleHeader) -> Bool {
+  private func hasDependencies(_ header: BundleHeader) -> Bool {
     header.context.allSatisfy { position in
       appender.heads[position.lane]?.number ?? 0 >= position.number
         || forked.contains(position.lane)
@@ -192,8 +192,8 @@ struct LogSalvage {
     didCommit()
   }
 
-  /// Forgets of what waits what has found its place since, and counts the rest.
-  private mutating func settleRescued() throws(SQLiteError) {
+  /// Deletes rescued bundles that have since been appended, and counts the rest.
+  private mutating func pruneRescued() throws(SQLiteError) {
     for head in appender.heads.values {
       try rescued.run(
         "DELETE FROM rescued WHERE lane = ? AND number <= ?",
@@ -203,13 +203,13 @@ struct LogSalvage {
     report.rescued = UInt64(clamping: count)
   }
 
-  /// Proofs that still prove something.
+  /// Returns the proofs that still verify.
   private func proofs(in source: SQLiteConnection) throws(SQLiteError) -> [EquivocationProof] {
     var proofs: [EquivocationProof] = []
     do throws(SQLiteError) {
       let statement = try source.prepare("SELECT proof FROM proofs ORDER BY lane, number")
       while try statement.step() {
-        // A proof that cannot be read is found again by whoever meets the fork again.
+        // An undecodable proof is recreated when the fork is next detected.
         guard let proof = try? EquivocationProof.decode(statement.bytes(0)) else { continue }
         proofs.append(proof)
       }
@@ -225,7 +225,7 @@ struct LogSalvage {
     try target?.commit([batch])
   }
 
-  /// The owner's named values, when they are still those that were stored.
+  /// Copies the owner's metadata if its checksum matches.
   private func copyMeta(
     _ source: SQLiteConnection, to connection: SQLiteConnection, dropping names: [String]
   ) throws(SQLiteError) {

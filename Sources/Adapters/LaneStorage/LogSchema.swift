@@ -1,21 +1,20 @@
 internal import Database
 internal import Records
 
-/// The tables of `log.db` and what is said about them in one place.
+/// The schema of `log.db`, and access to its metadata table.
 enum LogSchema {
-  /// The file's name.
   static let file = "log.db"
 
-  /// Named values with this prefix belong to storage itself.
+  /// The prefix of storage's own metadata keys.
   static let reservedPrefix = "storage."
-  /// Present while no program has the directory open and nothing is left to recover.
+  /// The clean-shutdown flag: present while the directory is closed and needs no recovery.
   static let cleanKey = "storage.clean"
-  /// The digest over the values that are not storage's own.
-  static let sealKey = "storage.seal"
+  /// The key of the checksum over the owner's metadata.
+  static let checksumKey = "storage.seal"
 
-  /// Bundles keep the order of arrival as their row identifier, which appends at the end of the
-  /// tree; their place in the lane is a second, small index. Wide values come last, so that a scan
-  /// of the narrow ones does not read them.
+  /// A bundle's row ID is its arrival order, so inserts append to the B-tree; its lane position is
+  /// a small secondary index. Wide columns come last, so that a scan of the narrow ones does not
+  /// read them.
   static let migrations = [
     Migration(
       version: 1,
@@ -48,7 +47,7 @@ enum LogSchema {
           key TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID
         """,
       ]),
-    // Lanes that are not held from their beginning, and the head that each had where it begins.
+    // The head of each pruned lane's removed prefix.
     Migration(
       version: 2,
       statements: [
@@ -61,7 +60,7 @@ enum LogSchema {
     Migration(version: 3, statements: []) { (connection) throws(SQLiteError) in
       try MetadataChecksum.storeMeta(connection)
     },
-    // What the node has yet to write into its lane, and nobody may see before.
+    // Operations that must stay secret until the node appends them to its lane.
     Migration(
       version: 4,
       statements: [
@@ -72,19 +71,19 @@ enum LogSchema {
       ]),
   ]
 
-  /// A named value.
+  /// Reads a metadata value.
   static func meta(_ key: String, in log: SQLiteConnection) throws(SQLiteError) -> [UInt8]? {
     try log.bytes("SELECT value FROM meta WHERE key = ?", [.text(key)])
   }
 
-  /// All named values, in the order of their keys.
+  /// Reads all metadata in key order.
   static func allMeta(
     in log: SQLiteConnection
   ) throws(SQLiteError) -> [(key: String, value: [UInt8])] {
     try log.rows("SELECT key, value FROM meta ORDER BY key") { ($0.text(0), $0.bytes(1)) }
   }
 
-  /// Stores a named value, or removes it; the caller updates the checksum over the owner's values.
+  /// Stores or removes a metadata value; the caller updates the checksum over the owner's values.
   static func setMeta(_ key: String, _ value: [UInt8]?, in log: SQLiteConnection)
     throws(SQLiteError)
   {

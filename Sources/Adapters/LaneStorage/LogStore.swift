@@ -3,12 +3,13 @@ internal import Platform
 internal import Records
 internal import Synchronization
 
-/// The writer of `log.db` and its tail, for any thread.
+/// The thread-safe writer of `log.db` and its tail.
 ///
-/// A small group is durable in `TailJournal` with one write, and moves to the database with the
-/// next flush, or when a reader needs it.
+/// A small group becomes durable in `TailJournal` with one write, and moves to the database with
+/// the next flush, or when a reader needs it.
 final class LogStore: Sendable {
-  /// The time after such a read for which groups bypass the tail, since more reads tend to follow.
+  /// The time for which groups bypass the tail after a reader forces a flush, since more reads tend
+  /// to follow.
   private static let bypassNanoseconds: UInt64 = 1_000_000_000
 
   /// Safe: the connection is used only under the lock, and no result refers to it.
@@ -42,15 +43,15 @@ final class LogStore: Sendable {
   /// Closes the files.
   func release() { state.withLock { $0 = State() } }
 
-  /// Makes a group durable, in the tail if it `mayWait` there.
-  func commit(_ group: [StorageBatch], mayWait: Bool) throws(StorageFailure) {
-    guard group.contains(where: \.concernsLanes) else { return }
+  /// Makes a group durable, in the tail if it is small and `mayUseTail` is set.
+  func commit(_ group: [StorageBatch], mayUseTail: Bool) throws(StorageFailure) {
+    guard group.contains(where: \.affectsLog) else { return }
     let bundles = group.flatMap(\.bundles)
     let isSmall =
       group.allSatisfy { $0.proofs.isEmpty && $0.withheld.isEmpty && $0.released.isEmpty }
       && bundles.reduce(0) { $0 + $1.header.bodyByteCount + 256 + 48 * $1.header.context.count }
         <= TailJournal.groupBytesMax
-    guard mayWait, isSmall, SystemClock.nanoseconds >= bypassUntil.load(ordering: .relaxed) else {
+    guard mayUseTail, isSmall, SystemClock.nanoseconds >= bypassUntil.load(ordering: .relaxed) else {
       return try write(.log) { state throws(SQLiteError) in try store(group, &state) }
     }
     try write(.log) { state throws(SQLiteError) in

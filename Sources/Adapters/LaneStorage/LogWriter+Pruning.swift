@@ -5,16 +5,15 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// How much of the log goes in one transaction, so that what else is to be written waits for
-/// milliseconds only.
-struct PruningStep {
-  /// Bundles that may still go.
+/// The limit on pruning in one transaction, which delays other writes by milliseconds only.
+struct PruningBudget {
+  /// Remaining bundles.
   private var bundles = 1_024
-  /// Bytes of them; a step that has begun a bundle ends it.
+  /// Remaining bytes; the last bundle may exceed them.
   private var bytes = 16 * 1_048_576
 
-  /// Whether another bundle of this size goes.
-  mutating func takes(_ byteCount: Int) -> Bool {
+  /// Charges one bundle to the budget; returns false if it is exhausted.
+  mutating func charge(_ byteCount: Int) -> Bool {
     guard bundles > 0, bytes > 0 else { return false }
     bundles -= 1
     bytes -= byteCount
@@ -23,14 +22,13 @@ struct PruningStep {
 }
 
 extension LogWriter {
-  /// Lets go of bundles up to the positions given, or a part of them, in one transaction: each lane
-  /// begins later from then on.
+  /// Deletes bundles up to `positions` in one transaction, as far as the budget allows.
   ///
-  /// - Returns: the ends of what is gone, for the lanes that changed.
-  /// - Throws: `SQLiteError`, or `StoredValueError` when what is to go is not what was stored;
-  ///   nothing is gone then.
+  /// - Returns: the new bases of the lanes that changed.
+  /// - Throws: `SQLiteError`, or `StoredValueError` if a header to prune is corrupt; nothing is
+  ///   deleted then.
   func prune(to positions: [LanePosition]) throws -> [LaneHead] {
-    var step = PruningStep()
+    var budget = PruningBudget()
     var ends: [(row: Int64, head: LaneHead)] = []
     for position in positions {
       guard let row = row(of: position.lane), position.number <= head(of: position.lane) else {
@@ -38,7 +36,7 @@ extension LogWriter {
           "lane \(position.lane.digest.short) of \(head(of: position.lane)) bundles is to begin "
             + "after \(position.number)")
       }
-      if let head = try end(of: position, inRow: row, &step) { ends.append((row, head)) }
+      if let head = try end(of: position, inRow: row, &budget) { ends.append((row, head)) }
     }
     guard !ends.isEmpty else { return [] }
     try connection.transaction { () throws(SQLiteError) in
@@ -47,24 +45,24 @@ extension LogWriter {
     return ends.map(\.head)
   }
 
-  /// The head that a lane had after the last bundle that goes in this step; `nil` when none does.
+  /// Returns the lane's new base after this step; `nil` if nothing is pruned.
   ///
-  /// Once a bundle is gone nobody finds out any more that it was damaged, so what is kept of it is
-  /// compared with what follows from the base.
+  /// Corruption cannot be detected after deletion, so each header is first verified against the
+  /// hash chain from the old base.
   private func end(
-    of position: LanePosition, inRow row: Int64, _ step: inout PruningStep
+    of position: LanePosition, inRow row: Int64, _ budget: inout PruningBudget
   ) throws -> LaneHead? {
     let base = try LogReader.base(ofRow: row, connection)
     var range = base?.range ?? MountainRange()
     var previous = base?.digest ?? .zero
     var last: BundleHeader?
-    for leaf in try leaves(ofRow: row, after: range.count, upTo: position.number, &step) {
-      let place = LanePosition(lane: position.lane, number: range.count + 1)
+    for leaf in try leaves(ofRow: row, after: range.count, upTo: position.number, &budget) {
+      let expected = LanePosition(lane: position.lane, number: range.count + 1)
       let digest = Blake2b.hash(leaf.header, .bundleHeader)
-      // Where decoding stopped says nothing that the finding does not.
-      guard let header = try? BundleHeader(decoding: leaf.header), header.lane == place.lane,
-        header.number == place.number, header.previous == previous, digest.words.0 == leaf.mark
-      else { throw StoredValueError("the header differs from the stored one", at: place) }
+      // The decoder's error would add nothing to the finding.
+      guard let header = try? BundleHeader(decoding: leaf.header), header.lane == expected.lane,
+        header.number == expected.number, header.previous == previous, digest.words.0 == leaf.mark
+      else { throw StoredValueError("the header differs from the stored one", at: expected) }
       range.append(digest) { _, _ in }
       previous = digest
       last = header
@@ -77,9 +75,9 @@ extension LogWriter {
     }
   }
 
-  /// The headers that go, with the marks that were stored beside them.
+  /// Returns the headers to prune, with their stored marks.
   private func leaves(
-    ofRow row: Int64, after first: UInt64, upTo last: UInt64, _ step: inout PruningStep
+    ofRow row: Int64, after first: UInt64, upTo last: UInt64, _ budget: inout PruningBudget
   ) throws(SQLiteError) -> [(header: [UInt8], mark: UInt64)] {
     let statement = try connection.cached(
       """
@@ -90,7 +88,7 @@ extension LogWriter {
       .integer(row), .integer(Int64(bitPattern: first)), .integer(Int64(bitPattern: last)),
     ]) { () throws(SQLiteError) in
       var leaves: [(header: [UInt8], mark: UInt64)] = []
-      while try statement.step(), step.takes(Int(statement.integer(2))) {
+      while try statement.step(), budget.charge(Int(statement.integer(2))) {
         leaves.append((statement.bytes(0), statement.unsigned(1)))
       }
       return leaves
@@ -103,12 +101,12 @@ extension LogWriter {
     try connection.run(
       "DELETE FROM bundles WHERE lane_index = ? AND number <= ?", [.integer(row), number])
     // A subtree that reaches beyond the base stays: its hash cannot be computed any more.
-    let forget = try connection.cached(
+    let deleteTiles = try connection.cached(
       "DELETE FROM tiles WHERE lane_index = ? AND level = ? AND position < ?")
     for level in stride(from: LaneTile.levelStep, to: 64, by: LaneTile.levelStep) {
       let count = head.number >> UInt64(level)
       guard count > 0 else { break }
-      try forget.run([
+      try deleteTiles.run([
         .integer(row), .integer(Int64(level)), .integer(Int64(bitPattern: count)),
       ])
     }

@@ -5,50 +5,50 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Appends to `log.db`: the one connection that changes it.
+/// The only connection that writes `log.db`.
 ///
 /// Invariants:
 /// - L1: the bundles of a lane are numbered without gaps from 1, or from the one after the lane's
-///   base, in the order of their rows.
-/// - L2: a lane's head names its last bundle.
+///   base, in row order.
+/// - L2: a lane's head refers to its last bundle.
 struct LogWriter {
   let connection: SQLiteConnection
-  private var lanes: [LaneID: Place]
+  private var lanes: [LaneID: LaneEntry]
 
-  struct Place {
+  struct LaneEntry {
     let index: Int64
     var number: UInt64
   }
 
-  /// Takes over an opened file whose lanes end as given.
+  /// Takes ownership of an open connection and loads the lane heads.
   init(connection: SQLiteConnection) throws(SQLiteError) {
     self.connection = connection
-    lanes = try LogWriter.places(in: connection)
+    lanes = try LogWriter.entries(in: connection)
   }
 
-  static func places(
+  static func entries(
     in connection: SQLiteConnection
-  ) throws(SQLiteError) -> [LaneID: Place] {
-    var lanes: [LaneID: Place] = [:]
+  ) throws(SQLiteError) -> [LaneID: LaneEntry] {
+    var lanes: [LaneID: LaneEntry] = [:]
     let statement = try connection.prepare("SELECT lane_index, lane, number FROM lanes")
     while try statement.step() {
       guard let digest = Digest(statement.bytes(1)) else { continue }
-      lanes[LaneID(digest: digest)] = Place(
+      lanes[LaneID(digest: digest)] = LaneEntry(
         index: statement.integer(0), number: statement.unsigned(2))
     }
     return lanes
   }
 
-  /// The number of the last bundle held of `lane`.
+  /// The number of the last stored bundle of `lane`.
   func head(of lane: LaneID) -> UInt64 { lanes[lane]?.number ?? 0 }
 
-  /// The row of `lane`; `nil` when nothing is held of it.
+  /// The row of `lane`; `nil` if the lane is unknown.
   func row(of lane: LaneID) -> Int64? { lanes[lane]?.index }
 
   /// Appends every step of `group` in one transaction, which is synced when this returns. When the
   /// disk is full nothing has changed.
   mutating func commit(_ group: [StorageBatch]) throws(SQLiteError) {
-    guard group.contains(where: \.concernsLanes) else { return }
+    guard group.contains(where: \.affectsLog) else { return }
     let connection = connection
     do throws(SQLiteError) {
       try connection.transaction { () throws(SQLiteError) in
@@ -60,7 +60,7 @@ struct LogWriter {
         for head in heads.values { try store(head) }
       }
     } catch {
-      if error.isDiskFull { lanes = try LogWriter.places(in: connection) }
+      if error.isDiskFull { lanes = try LogWriter.entries(in: connection) }
       throw error
     }
   }
@@ -83,11 +83,11 @@ struct LogWriter {
     for tile in batch.tiles {
       let level = tile.subtree.level
       precondition(level > 0 && level.isMultiple(of: LaneTile.levelStep), "tile of level \(level)")
-      guard let place = lanes[tile.lane] else {
+      guard let entry = lanes[tile.lane] else {
         preconditionFailure("tile of an unknown lane \(tile.lane.digest)")
       }
       try insertTile.run([
-        .integer(place.index), .integer(Int64(level)),
+        .integer(entry.index), .integer(Int64(level)),
         .integer(Int64(bitPattern: tile.subtree.index)), .bytes(tile.hash.bytes),
       ])
     }
@@ -95,7 +95,7 @@ struct LogWriter {
     try WithheldTable.store(batch, in: connection)
   }
 
-  /// Stores a proof of equivocation, unless there is one for its place.
+  /// Stores a proof of equivocation, unless there is one for its position.
   static func store(
     _ proof: EquivocationProof, in connection: SQLiteConnection
   ) throws(SQLiteError) {
@@ -109,19 +109,19 @@ struct LogWriter {
 
   private mutating func append(_ bundle: SignedBundle) throws(SQLiteError) {
     let header = bundle.header
-    var place = lanes[header.lane] ?? Place(index: Int64(lanes.count + 1), number: 0)
+    var entry = lanes[header.lane] ?? LaneEntry(index: Int64(lanes.count + 1), number: 0)
     precondition(
-      header.number == place.number + 1,
-      "L1: bundle \(header.number) follows \(place.number) of lane \(header.lane.digest)")
-    place.number = header.number
-    lanes[header.lane] = place
+      header.number == entry.number + 1,
+      "L1: bundle \(header.number) follows \(entry.number) of lane \(header.lane.digest)")
+    entry.number = header.number
+    lanes[header.lane] = entry
     let insert = try connection.cached(
       """
       INSERT INTO bundles (lane_index, number, first_sequence, operation_count, last_time, mark,
         header, signature, body) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
       """)
     try insert.run([
-      .integer(place.index), .integer(Int64(bitPattern: header.number)),
+      .integer(entry.index), .integer(Int64(bitPattern: header.number)),
       .integer(Int64(bitPattern: header.firstSequence)), .integer(Int64(header.operationCount)),
       .integer(Int64(bitPattern: header.lastTime.raw)),
       .integer(Int64(bitPattern: bundle.digest.words.0)), .bytes(header.encoded),
@@ -130,13 +130,13 @@ struct LogWriter {
   }
 
   private func store(_ head: LaneHead) throws(SQLiteError) {
-    guard let place = lanes[head.lane] else {
+    guard let entry = lanes[head.lane] else {
       preconditionFailure("head of an unknown lane \(head.lane.digest)")
     }
-    try LogWriter.store(head, row: place.index, in: connection)
+    try LogWriter.store(head, row: entry.index, in: connection)
   }
 
-  /// Stores where a lane ends.
+  /// Stores a lane's head.
   static func store(_ head: LaneHead, row: Int64, in log: SQLiteConnection) throws(SQLiteError) {
     try log.run(
       """
@@ -174,8 +174,8 @@ struct LogWriter {
 }
 
 extension StorageBatch {
-  /// Whether the step has something for `log.db`.
-  var concernsLanes: Bool {
+  /// Whether the step writes to `log.db`.
+  var affectsLog: Bool {
     !bundles.isEmpty || !proofs.isEmpty || !withheld.isEmpty || !released.isEmpty
   }
 }

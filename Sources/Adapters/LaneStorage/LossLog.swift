@@ -3,13 +3,13 @@ package import Platform
 internal import Primitives
 package import Records
 
-/// The acknowledged writes that repairs may have lost, until the operator acknowledges that.
+/// A record of acknowledged writes that repairs may have lost, kept until the operator clears it.
 package struct LossLog: Sendable {
   /// One line of the file.
   package enum Loss: Hashable, Sendable {
-    /// An own lane went this far. Nothing is lost once it does again.
+    /// One of this node's lanes had reached this position. The loss is resolved once it does again.
     case bundles(LanePosition)
-    /// The ledger reached this height. Nothing is lost once it does again.
+    /// The ledger had reached this height. The loss is resolved once it does again.
     case blocks(through: UInt64)
     /// A loss that no peer can undo.
     case permanent(String)
@@ -36,7 +36,7 @@ package struct LossLog: Sendable {
     }
   }
 
-  /// Adds a loss durably, once.
+  /// Records a loss durably, without duplicates.
   package func add(_ loss: Loss) throws(IOError) {
     let line =
       switch loss {
@@ -48,7 +48,7 @@ package struct LossLog: Sendable {
     try StoredFile.replace(path, with: all.flatMap { "\($0)\n".utf8 })
   }
 
-  /// Forgets all losses.
+  /// Removes all losses.
   package func clear() throws(IOError) { try Files.removeIfPresent(path) }
 
   private var lines: [String] {

@@ -3,10 +3,10 @@ internal import Database
 internal import Primitives
 internal import Records
 
-/// Digests that storage keeps over values which nothing else protects: how far the rows reflect the
-/// lanes, and the named values. A byte that changes on the disk is found by them.
+/// Checksums that detect corruption of values that nothing else protects: the applied frontier and
+/// the metadata.
 enum MetadataChecksum {
-  /// The digest over the hash over all rows and how far they reflect the lanes.
+  /// Returns the checksum of the rows digest and the applied frontier.
   static func rows(_ rowSet: [UInt8], applied: Frontier) -> Digest {
     var hasher = Blake2b(.storedValues)
     hasher.update(UInt64(rowSet.count))
@@ -18,12 +18,12 @@ enum MetadataChecksum {
     return hasher.finalize()
   }
 
-  /// The value of `row_set` that goes with these rows.
+  /// Encodes the value of `row_set`, with its checksum.
   static func stored(_ rowSet: [UInt8], applied: Frontier) -> [UInt8] {
     rowSet + rows(rowSet, applied: applied).bytes
   }
 
-  /// Takes the value of `row_set` apart; `nil` when it does not belong to `applied`.
+  /// Decodes the value of `row_set`; `nil` if its checksum does not match `applied`.
   static func open(_ stored: [UInt8]?, applied: Frontier) -> [UInt8]? {
     guard let stored else { return applied.count == 0 ? [] : nil }
     let rowSet = Array(stored.dropLast(Digest.byteCount))
@@ -31,7 +31,7 @@ enum MetadataChecksum {
     return MetadataChecksum.stored(rowSet, applied: applied) == stored ? rowSet : nil
   }
 
-  /// The digest over all named values of the owner.
+  /// Returns the checksum of the owner's metadata.
   static func meta(_ connection: SQLiteConnection) throws(SQLiteError) -> Digest {
     var hasher = Blake2b(.storedValues)
     for (key, value) in try LogSchema.allMeta(in: connection)
@@ -44,18 +44,18 @@ enum MetadataChecksum {
     return hasher.finalize()
   }
 
-  /// Stores the digest over the named values, in the transaction that changed them.
+  /// Stores the metadata checksum. Call it in the transaction that changed the metadata.
   static func storeMeta(_ connection: SQLiteConnection) throws(SQLiteError) {
-    try LogSchema.setMeta(LogSchema.sealKey, meta(connection).bytes, in: connection)
+    try LogSchema.setMeta(LogSchema.checksumKey, meta(connection).bytes, in: connection)
   }
 
-  /// What is wrong with the named values; `nil` when nothing is.
+  /// Describes any corruption of the metadata; `nil` if it is intact.
   static func metaFinding(_ connection: SQLiteConnection) throws(SQLiteError) -> String? {
     var stored: [UInt8]?
     for (key, value) in try LogSchema.allMeta(in: connection)
     where key.hasPrefix(LogSchema.reservedPrefix) {
       switch key {
-      case LogSchema.sealKey: stored = value
+      case LogSchema.checksumKey: stored = value
       case LogSchema.cleanKey where value == [1]: break
       default: return "the named value \(key) does not belong to storage"
       }

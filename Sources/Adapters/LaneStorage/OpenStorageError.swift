@@ -3,30 +3,27 @@ internal import Platform
 internal import Primitives
 package import Records
 
-/// Why a swarm's directory could not be opened; no bundle, row or named value was changed in it.
+/// A failure to open a swarm's directory; no bundle, row or metadata was changed.
 package struct OpenStorageError: Error, Sendable {
-  /// What is wrong.
+  /// The kinds of failure.
   package enum Reason: Hashable, Sendable {
-    /// Another process holds the directory; `nil` when it did not say which.
+    /// Another process holds the directory lock; `nil` if its PID is unknown.
     case locked(processIdentifier: Int32?)
-    /// A file was written by a newer program.
+    /// A file was written by a newer release.
     case newerVersion(file: String, found: Int64, known: Int64)
-    /// The lanes are damaged: what SQLite or the checks found.
+    /// SQLite or the checks found the lanes corrupt.
     case logCorrupt(findings: [String])
-    /// The rows reflect a bundle that the lanes have lost, which an honest disk does not do.
+    /// The rows reflect a bundle that the lanes lack, so the disk lost synced data.
     case logBehindState(lane: LaneID, held: UInt64, applied: UInt64)
-    /// The rows are gone or damaged, and the lanes are not held from their beginning: nothing here
-    /// leads to the rows again.
+    /// The rows are missing or corrupt, and cannot be rebuilt because a lane is pruned.
     case rowsLost(lane: LaneID, base: UInt64)
-    /// The operating system refused an operation.
+    /// A system call failed.
     case system(code: Int32, operation: String)
-    /// SQLite failed for a reason other than damage.
+    /// SQLite failed for a reason other than corruption.
     case database
   }
 
-  /// What is wrong.
   package let reason: Reason
-  /// The directory.
   package let directory: String
   /// SQLite's error, when there is one.
   package let underlying: SQLiteError?
@@ -59,7 +56,7 @@ package struct OpenStorageError: Error, Sendable {
 }
 
 extension OpenStorageError: CustomStringConvertible {
-  /// What is wrong and what to do about it, without the underlying error.
+  /// The problem and its remedy, without the underlying error.
   package var description: String {
     let freshStart =
       """
@@ -98,23 +95,22 @@ extension OpenStorageError: CustomStringConvertible {
   }
 }
 
-/// Why storage stopped: the owner must stop too and open the directory anew.
+/// A fatal storage error: the owner must stop too and reopen the directory.
 package struct StorageFailure: Error, Hashable, Sendable {
-  /// Where it happened.
+  /// The operation that failed.
   package enum Step: Hashable, Sendable {
     /// Appending to the lanes, the sync included.
     case log
     /// Changing the rows.
     case state
-    /// Moving a write-ahead log into its database.
+    /// Checkpointing a write-ahead log.
     case checkpoint
-    /// Storing or reading a named value.
+    /// Storing or reading metadata.
     case meta
-    /// Storage was closed before.
+    /// Storage was already closed.
     case closed
   }
 
-  /// Where it happened.
   package let step: Step
   /// SQLite's error; `nil` when storage was closed.
   package let underlying: SQLiteError?

@@ -18,7 +18,7 @@ struct OpenedLog {
     }
   }
 
-  /// Opens the file, brings its tables to the newest version and checks its content.
+  /// Opens, migrates and checks the file.
   init(directory: String, _ options: StorageOptions) throws(SQLiteError) {
     let connection = try DatabaseFile.log.file(in: directory).open(
       .writer, cacheBytes: options.logCacheBytes)
@@ -36,7 +36,7 @@ struct OpenedLog {
         try MetadataChecksum.storeMeta(connection)
       }
     }
-    try OpenedState.settle(connection)
+    try OpenedState.makeDurable(connection)
     var writer = try LogWriter(connection: connection)
     try writer.commit([tail])
     do throws(IOError) { try TailJournal.remove(from: directory) } catch {
@@ -54,7 +54,7 @@ struct OpenedLog {
   }
 }
 
-/// `state.db` after it was opened and checked, or made anew.
+/// `state.db` after it was opened and checked, or recreated.
 struct OpenedState {
   let connection: SQLiteConnection
   let applied: Frontier
@@ -63,7 +63,7 @@ struct OpenedState {
   /// The tables as the file stores them.
   let layout: [TableSchema]
 
-  /// Opens the file; what is damaged is set aside and what fits other tables is dropped.
+  /// Opens the file. A corrupt one is set aside, and one with a different schema is deleted.
   static func open(directory: String, tables: [TableSchema], cacheBytes: Int) throws -> OpenedState
   {
     let file = DatabaseFile.state.file(in: directory)
@@ -74,7 +74,7 @@ struct OpenedState {
       if let opened = try existing(file, tables, cacheBytes: cacheBytes) { return opened }
       try file.remove()
     } catch let error as SQLiteError where error.isCorruptOrMismatched {
-      origin = .damaged(findings: [error.message])
+      origin = .corrupt(findings: [error.message])
       try Quarantine(directory: directory).move(StateSchema.file)
     }
     guard let opened = try existing(file, tables, cacheBytes: cacheBytes, origin: origin) else {
@@ -84,14 +84,14 @@ struct OpenedState {
     return opened
   }
 
-  /// Opens the file and adds the tables that it lacks; `nil` when it was made with other tables.
+  /// Opens the file and adds missing tables; `nil` if it has a different schema.
   private static func existing(
     _ file: SQLiteFile, _ tables: [TableSchema], cacheBytes: Int, origin: StateOrigin = .kept
   ) throws(SQLiteError) -> OpenedState? {
     let connection = try file.open(.writer, cacheBytes: cacheBytes)
     var (layout, missing) = (tables, StateSchema.definition(of: tables))
     if !connection.isNew {
-      try settle(connection)
+      try makeDurable(connection)
       guard let content = try StateSchema.Content(connection, of: tables) else { return nil }
       (layout, missing) = (content.layout, content.missing)
     }
@@ -109,15 +109,15 @@ struct OpenedState {
       origin: origin == .kept && connection.isNew ? .created : origin, layout: layout)
   }
 
-  /// Makes what a file's write-ahead log holds durable.
+  /// Makes the content of a file's write-ahead log durable.
   ///
-  /// A commit that a killed run had written but not synced is seen again after the kill, and so is
-  /// one whose sync failed: moving the log writes those pages anew and syncs them.
-  static func settle(_ connection: SQLiteConnection) throws(SQLiteError) {
+  /// A commit stays visible if the process was killed before its sync, or if the sync failed. A
+  /// checkpoint rewrites those pages and syncs them.
+  static func makeDurable(_ connection: SQLiteConnection) throws(SQLiteError) {
     try connection.checkpointAndTruncate()
   }
 
-  /// How far the rows reflect the lanes.
+  /// Reads the frontier of applied bundles.
   static func applied(_ connection: SQLiteConnection) throws(SQLiteError) -> Frontier {
     let entries = try connection.rows("SELECT lane, number FROM applied") {
       (Digest($0.bytes(0)), $0.unsigned(1))
@@ -130,7 +130,7 @@ struct OpenedState {
     return frontier
   }
 
-  /// The state of the hash over all rows; `nil` when it does not belong to `applied`.
+  /// Reads the state of the rows digest; `nil` if its checksum does not match `applied`.
   static func rowSet(
     _ connection: SQLiteConnection, applied: Frontier
   ) throws(SQLiteError) -> [UInt8]? {

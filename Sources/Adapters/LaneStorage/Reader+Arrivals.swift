@@ -2,29 +2,28 @@ internal import Database
 internal import Primitives
 package import Records
 
-/// Bundles in the order in which they came.
+/// Bundles in arrival order.
 extension Reader {
-  /// The bundles that a position lacks, in the order in which they came to this disk, until one of
-  /// the limits is reached; at least one when there is one. Throws `HistoryNotHeld` when some of
-  /// what follows the position was let go of, or never held. What the position has behind it is not
-  /// looked at, however much of it lies in between.
+  /// Returns the bundles after a position in local arrival order, up to the limits, but at least
+  /// one if any exists. Throws `HistoryNotHeld` if some of them were pruned or never stored.
+  /// Bundles that the position covers are not scanned, however many are interleaved.
   package func bundles(
     after seen: SwarmPosition, countMax: Int, bytesMax: Int
   ) throws -> [SignedBundle] {
-    try withLanesOfOneMoment {
-      var places: [(row: Int64, position: LanePosition)] = []
+    try inLogSnapshot {
+      var locations: [(row: Int64, position: LanePosition)] = []
       for lane in try extents() where seen[lane.name] < lane.last {
         let number = seen[lane.name]
         guard number >= lane.base else {
           throw HistoryNotHeld(lane: lane.name, base: lane.base)
         }
-        places += try rows(of: lane.name, at: lane.index, after: number, countMax: countMax)
+        locations += try rows(of: lane.name, at: lane.index, after: number, countMax: countMax)
       }
-      places.sort { $0.row < $1.row }
+      locations.sort { $0.row < $1.row }
       var bundles: [SignedBundle] = []
       var byteCount = 0
-      for place in places.prefix(countMax) where byteCount < bytesMax {
-        let bundle = try stored(inRow: place.row).decoded(at: place.position)
+      for location in locations.prefix(countMax) where byteCount < bytesMax {
+        let bundle = try stored(inRow: location.row).decoded(at: location.position)
         byteCount += bundle.header.bodyByteCount
         bundles.append(bundle)
       }
@@ -32,7 +31,7 @@ extension Reader {
     }
   }
 
-  /// Every lane with its row and the part of it that is held.
+  /// Returns every lane's row and stored range.
   private func extents() throws -> [(index: Int64, name: LaneID, base: UInt64, last: UInt64)] {
     let rows = try log.rows(
       """
@@ -48,7 +47,7 @@ extension Reader {
     }
   }
 
-  /// The rows of the next bundles of a lane; the index over lanes and numbers has all of that.
+  /// Returns the row IDs of a lane's next bundles, with an index-only scan.
   private func rows(
     of lane: LaneID, at index: Int64, after number: UInt64, countMax: Int
   ) throws(SQLiteError) -> [(row: Int64, position: LanePosition)] {

@@ -3,12 +3,11 @@ internal import Merkle
 internal import Primitives
 package import Records
 
-/// A proof would need bundles that are final and not held here any more, or never were: nodes that
-/// hold the lane further back can give it.
+/// The error for a read of final bundles that this node has pruned or never stored. A node with
+/// more history can serve it.
 package struct HistoryNotHeld: Error, Hashable, Sendable {
-  /// The lane.
   package let lane: LaneID
-  /// The number up to which it is not held.
+  /// The number of the last unavailable bundle.
   package let base: UInt64
 }
 
@@ -22,19 +21,19 @@ extension HistoryNotHeld: CustomStringConvertible {
 }
 
 extension Reader {
-  /// The parts of a proof that an operation is in the tree over the first `headCount` bundles of
-  /// its lane, or `nil` when operation or head is not held. Throws `HistoryNotHeld` when either
-  /// lies below the lane's base.
+  /// Returns the parts of an operation's inclusion proof in the tree over the first `headCount`
+  /// bundles of its lane; `nil` if the operation or head is not stored. Throws `HistoryNotHeld` if
+  /// either is below the lane's base.
   package func operationProof(
-    _ place: OperationID, at headCount: UInt64
+    _ operationID: OperationID, at headCount: UInt64
   ) throws -> OperationProofParts? {
-    try withLanesOfOneMoment { try proof(of: place, at: headCount) }
+    try inLogSnapshot { try proof(of: operationID, at: headCount) }
   }
 
   private func proof(
-    of place: OperationID, at headCount: UInt64
+    of operationID: OperationID, at headCount: UInt64
   ) throws -> OperationProofParts? {
-    let position = place.bundle
+    let position = operationID.bundle
     guard position.number > 0, position.number <= headCount,
       headCount <= (try head(of: position.lane)), let index = try laneIndex(of: position.lane)
     else { return nil }
@@ -45,11 +44,11 @@ extension Reader {
     guard let stored = try stored(at: position)
     else { return nil }
     let operations = try stored.decoded(at: position).operations
-    guard operations.indices.contains(place.index) else { return nil }
+    guard operations.indices.contains(operationID.index) else { return nil }
     let leaves = operations.map(SignedBundle.leaf(of:))
     let operationTree = MerkleTree(TaggedHasher(.operationNode))
     let operationPath = try operationTree.inclusionPath(
-      of: UInt64(place.index), in: UInt64(leaves.count)
+      of: UInt64(operationID.index), in: UInt64(leaves.count)
     ) { subtree in
       let start = Int(subtree.index) << subtree.level
       return operationTree.root(of: Array(leaves[start..<(start + (1 << subtree.level))]))
@@ -60,7 +59,7 @@ extension Reader {
     let lanePath = try MerkleTree(TaggedHasher(.rangeNode)).inclusionPath(
       of: position.number - 1, in: headCount, from: source.hash(of:))
     return OperationProofParts(
-      operation: operations[place.index], id: place, operationCount: operations.count,
+      operation: operations[operationID.index], id: operationID, operationCount: operations.count,
       operationPath: operationPath, header: stored.header, signature: stored.signature,
       headCount: headCount, lanePath: lanePath)
   }

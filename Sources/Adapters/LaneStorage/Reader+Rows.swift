@@ -4,15 +4,14 @@ package import Records
 
 /// Rows of the live state, table by table.
 extension Reader {
-  /// Calls `body` with every row of a table in the order in which they are stored, which is how
-  /// they are read fastest.
+  /// Calls `body` with every row of a table in storage order, which is the fastest.
   package func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws {
     let statement = try state.prepare(StateSchema.selectAll(from: table, ordered: false))
     while try statement.step() { try body(Reader.row(statement, of: table)) }
   }
 
-  /// Calls `body`, which must not do the same, with the rows of a table whose first column has a
-  /// value. Only one of them is in memory at a time.
+  /// Calls `body` with each row whose first column equals `first`, holding one row in memory at a
+  /// time. Not reentrant.
   package func forEachRow(
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void
   ) throws {
@@ -27,7 +26,7 @@ extension Reader {
     try outcome.get()
   }
 
-  /// Whether a table has a row whose first column has a value.
+  /// Whether a table has a row whose first column equals `first`.
   package func hasRow(of table: TableSchema, where first: ColumnValue) throws -> Bool {
     let sql = "SELECT 1 FROM \(table.name) WHERE \(table.columns[0].name) = ?"
     return try state.integer(sql, [first]) != nil
@@ -36,8 +35,8 @@ extension Reader {
   /// The bundles that the rows reflect.
   package func applied() throws -> Frontier { try OpenedState.applied(state) }
 
-  /// The first column of the rows of a table whose second one has a value. The index over the key
-  /// has both, so that no row is read; all of it is.
+  /// Returns the first column of the rows whose second column equals `second`. Scans the whole key
+  /// index, but reads no row.
   package func firstColumns(
     of table: TableSchema, where second: ColumnValue
   ) throws -> [ColumnValue] {
@@ -48,7 +47,7 @@ extension Reader {
     ).map { $0[0] }
   }
 
-  /// Finds the whole form of an abridged row in its table or in that table's `archive`; `nil` if
+  /// Finds the full form of an abridged row in its table or in that table's `archive`; `nil` if
   /// neither has it.
   package func complete(_ row: Row, of table: TableSchema, archive: TableSchema) throws -> Row? {
     guard row.isAbridged else { return row }
@@ -73,7 +72,7 @@ extension Reader {
     return try statement.find(row, of: table).flatMap { $0.digest == row.digest ? $0 : nil }
   }
 
-  /// Completes, in one transaction, those of many rows that are committed and not archived.
+  /// Completes the rows that are committed and not archived, in one transaction.
   package func complete(_ rows: [Row], of table: TableSchema) throws -> [Row] {
     if !snapshot.isOpen { try committed.beginRead() }
     defer { if !snapshot.isOpen { committed.endRead() } }
@@ -82,7 +81,7 @@ extension Reader {
 
   private static func row(_ statement: SQLiteStatement, of table: TableSchema) throws -> Row {
     guard let row = statement.row(of: table) else {
-      throw StorageDamage(.state, ["a row of \(table.name) does not match its columns"])
+      throw StorageCorruption(.state, ["a row of \(table.name) does not match its columns"])
     }
     return row
   }

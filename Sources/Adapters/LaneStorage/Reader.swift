@@ -3,10 +3,10 @@ internal import Database
 internal import Primitives
 package import Records
 
-/// What a reading thread can ask of the two files; never leaves the closure it is handed to.
+/// A reader thread's view of both databases. It must not escape the closure that receives it.
 ///
-/// The rows are those of one moment. The lanes are never behind the rows; they grow, and may begin
-/// later from one read to the next. In another process, only `bundle(at:)` sees their tail.
+/// Rows are read from one snapshot. The lanes never lag the rows, but may grow or be pruned between
+/// reads. In another process, only `bundle(at:)` sees their tail.
 package final class Reader {
   let log: SQLiteConnection
   /// `state.db` without the rows that are still buffered.
@@ -14,11 +14,11 @@ package final class Reader {
   /// The last statement that looked up a row by its key.
   var lookup: (table: UInt16, statement: SQLiteStatement)?
   private let buffered: RowStore?
-  /// The journal as it was last read, by a reader that cannot have it flushed.
+  /// The cached tail journal, for a reader that cannot flush it.
   private var tail: [SignedBundle] = []
   private(set) var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
 
-  /// Reads a directory that no program writes, or that one does: beside it, in any case.
+  /// Opens a directory read-only, even while another process writes it.
   package convenience init(reading directory: String) throws {
     try self.init(directory: directory, cacheBytes: 2_097_152)
   }
@@ -29,7 +29,7 @@ package final class Reader {
     committed = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
   }
 
-  /// Runs `body` with the rows as they are at its first read.
+  /// Runs `body` on a snapshot of the rows, taken at its first read.
   func inSnapshot<Value>(_ body: () throws -> Value) throws -> Value {
     snapshot.isWanted = true
     defer {
@@ -59,40 +59,38 @@ package final class Reader {
     }
   }
 
-  /// Runs `body` with the lanes as they are at its first read.
-  func withLanesOfOneMoment<Value>(_ body: () throws -> Value) throws -> Value {
+  /// Runs `body` on a snapshot of the lanes, taken at its first read.
+  func inLogSnapshot<Value>(_ body: () throws -> Value) throws -> Value {
     try flushTail()
     try log.beginRead()
     defer { log.endRead() }
     return try body()
   }
 
-  /// The rows that a query over the live state returns, at most `limit` of them.
+  /// Runs a query over the live state.
   ///
   /// - Parameters:
-  ///   - sql: one statement; its text is the key under which it is kept compiled, so values belong
-  ///     into `parameters`.
+  ///   - sql: one statement. Its text is the statement cache's key, so pass values in `parameters`.
   ///   - parameters: one value for each `?`.
-  ///   - limit: the most rows to return.
-  /// - Returns: the values of each row, in the order of the query.
-  /// - Throws: `SQLiteError`, also for a statement that would change something.
+  ///   - limit: the maximum number of rows.
+  /// - Returns: the values of each row, in query order.
+  /// - Throws: `SQLiteError`, also for a statement that writes.
   package func rows(
     _ sql: String, parameters: [ColumnValue] = [], limit: Int
   ) throws -> [[ColumnValue]] {
     try state.rows(sql, parameters, limit: limit)
   }
 
-  /// Like `rows`, without flushing: for `StorageOptions.promptTables`, whose rows never wait.
-  package func promptRows(
+  /// Like `rows`, without flushing, for `StorageOptions.writeThroughTables`.
+  package func writeThroughRows(
     _ sql: String, parameters: [ColumnValue], limit: Int
   ) throws -> [[ColumnValue]] {
     try committed.rows(sql, parameters, limit: limit)
   }
 
-  /// The wire forms of the bundles `from` to `to` of a lane, in order, until `bytesMax` is reached;
-  /// at least one when there is one. Stops at the end of the lane; of what lies at or below the
-  /// lane's base nothing is held. Each bundle's place, hashes and columns are checked, its
-  /// signature is not.
+  /// Returns the encoded bundles `from` through `to` of a lane in order, up to `bytesMax`, but at
+  /// least one if any exists. Bundles at or below the base or beyond the head are omitted. Checks
+  /// each bundle's position, hashes and columns, but not its signature.
   package func bundles(
     of lane: LaneID, from: UInt64, to: UInt64, bytesMax: Int
   ) throws -> [[UInt8]] {
@@ -117,7 +115,7 @@ package final class Reader {
         stored.append((bundle, statement.unsigned(0), statement.unsigned(4), wire))
       }
     }
-    // A lane may begin behind `from`, and has no gaps.
+    // A pruned lane may start after `from`, but has no gaps.
     let start = stored.first?.number ?? from
     guard try start == from || base(of: lane) + 1 >= start else {
       throw StoredValueError("is missing", at: LanePosition(lane: lane, number: start - 1))
@@ -151,12 +149,12 @@ package final class Reader {
     }
   }
 
-  /// One bundle, its operations checked against its header, or `nil` when the lane is not held that
-  /// far, or from a later one on. What is missing in between is damage.
+  /// Returns a bundle, with its operations checked against its header; `nil` if it is pruned or
+  /// beyond the head. A missing bundle in between is corruption.
   package func bundle(at position: LanePosition) throws -> SignedBundle? {
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
     if let found = try tailBundle(at: position) { return found }
-    // In this order: meanwhile the lane may grow, and begin later.
+    // The order matters: the lane may grow and be pruned concurrently.
     guard try position.number <= head(of: position.lane) else { return nil }
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
     guard try position.number <= base(of: position.lane) else {
@@ -178,7 +176,6 @@ package final class Reader {
     return tail.first(where: isWanted)
   }
 
-  /// One bundle as it is stored, or `nil`.
   func stored(at position: LanePosition) throws(SQLiteError) -> StoredBundle? {
     guard let index = try laneIndex(of: position.lane) else { return nil }
     return try log.first(
@@ -187,18 +184,18 @@ package final class Reader {
     ) { StoredBundle($0, from: 0) }
   }
 
-  /// The row of a lane, or `nil` when nothing is held of it.
+  /// Returns the row of a lane; `nil` if the lane is unknown.
   func laneIndex(of lane: LaneID) throws(SQLiteError) -> Int64? {
     try log.integer(
       "SELECT lane_index FROM lanes WHERE lane = ?", [.bytes(lane.digest.bytes)])
   }
 
-  /// Whether some lane begins after a base.
+  /// Whether any lane is pruned.
   package var hasBases: Bool {
     get throws { try log.integer("SELECT count(*) FROM lane_bases") ?? 0 > 0 }
   }
 
-  /// The number after which a lane is held; 0 when it is held from its beginning.
+  /// Returns the number of a lane's last pruned bundle, or 0.
   package func base(of lane: LaneID) throws -> UInt64 {
     let number = try log.integer(
       """
@@ -207,7 +204,7 @@ package final class Reader {
     return UInt64(bitPattern: number ?? 0)
   }
 
-  /// The number of a lane's last bundle; 0 when nothing is held of it.
+  /// Returns the number of a lane's last bundle; 0 if the lane is unknown.
   package func head(of lane: LaneID) throws -> UInt64 {
     try flushTail()
     let number = try log.integer(

@@ -2,19 +2,19 @@ internal import Database
 internal import Platform
 internal import Synchronization
 
-/// How long a work of a reading thread may take. None waits for works of another kind.
+/// The scheduling class of a read. Reads never wait for those of another kind.
 package enum ReadKind: Sendable {
-  /// What peers and agents ask for most: a few rows or bundles.
+  /// A few rows or bundles, as in most peer and agent requests.
   case short
-  /// What takes as long as a question has answers: few are done at a time, however many ask.
+  /// A read whose cost grows with a question's answers. Few run at once, regardless of load.
   case long
-  /// What this node cannot go on without.
+  /// A read that blocks this node's progress.
   case urgent
 }
 
-/// The reading threads, each with connections of its own, behind a bounded queue for each kind.
+/// The reader threads, each with its own connections, behind one bounded queue per kind.
 struct Readers: Sendable {
-  /// A read; it gets no reader when storage closes before its turn.
+  /// A read; it receives `nil` if storage closes before it runs.
   typealias Work = @Sendable (Reader?) -> Void
 
   private let short: Worker<Work>
@@ -48,10 +48,10 @@ struct Readers: Sendable {
     }
   }
 
-  /// Reads that wait for a thread.
+  /// The number of queued reads.
   var pendingCount: Int { short.pendingCount + long.pendingCount + urgent.pendingCount }
 
-  /// Fails the reads that wait, and ends the threads and their connections after those in progress.
+  /// Fails the queued reads, waits for the running ones, and closes the threads' connections.
   func stop() {
     for pool in [short, long, urgent] { pool.cancel { $0(nil) } }
   }

@@ -2,43 +2,41 @@ internal import Database
 internal import Primitives
 package import Records
 
-/// What became of the rows when the directory was opened.
+/// The condition of the rows when the directory was opened.
 package enum StateOrigin: Hashable, Sendable {
-  /// They were there and sound.
+  /// The existing rows were intact.
   case kept
-  /// There were none yet.
+  /// No rows existed.
   case created
-  /// They were made with other tables and dropped; all bundles must be replayed.
+  /// The rows had a different schema and were dropped; all bundles must be replayed.
   case schemaChanged
-  /// They were damaged and set aside; all bundles must be replayed.
-  case damaged(findings: [String])
+  /// The rows were corrupt and set aside; all bundles must be replayed.
+  case corrupt(findings: [String])
 
-  /// One word for the log.
+  /// The label used in logs.
   var name: String {
     switch self {
     case .kept: "kept"
     case .created: "created"
     case .schemaChanged: "rebuilt"
-    case .damaged: "damaged"
+    case .corrupt: "damaged"
     }
   }
 }
 
-/// What a directory held when it was opened.
+/// The contents of a directory when it was opened.
 package struct RecoveredContent: Sendable {
-  /// The lanes in ascending order of name.
+  /// The lanes, sorted by identifier.
   package let lanes: [RestoredLane]
-  /// How far the rows reflect the lanes; never ahead of the heads.
+  /// The bundles that the rows reflect; never ahead of the heads.
   package let applied: Frontier
-  /// The state of the hash over all rows; empty when none was stored.
+  /// The state of the rows digest; empty if none was stored.
   package let rowSet: [UInt8]
-  /// Proofs of equivocation.
   package let proofs: [EquivocationProof]
-  /// Operations that the node keeps to itself, in the order in which they came.
+  /// Operations not yet published, in arrival order.
   package let withheld: [WithheldOperation]
   /// Whether the previous run closed the directory; a new directory counts as closed.
   package let wasClosed: Bool
-  /// What became of the rows.
   package let stateOrigin: StateOrigin
 
   /// The heads as a frontier.
@@ -51,29 +49,24 @@ package struct RecoveredContent: Sendable {
   }
 }
 
-/// What a directory held when it was opened, and a way to read through it; belongs to the thread
-/// that opened it.
+/// The recovered contents of a directory and a reader for them, confined to the opening thread.
 ///
-/// Everything here is durable: before it is read, what earlier runs left in the write-ahead logs
-/// was moved into the databases and synced, so a bundle that an earlier run had not yet
-/// acknowledged cannot be lost after this run has shown it to somebody.
+/// Everything here is durable: the write-ahead logs were checkpointed and synced first, so a bundle
+/// that an earlier run had not acknowledged cannot be lost after this run has exposed it.
 package struct Recovery {
-  /// What the directory held.
   package let content: RecoveredContent
-  /// Reads the rows.
   package let reader: Reader
   private var log: SQLiteConnection { reader.log }
 
-  /// Opens connections of its own for reading.
+  /// Opens dedicated read connections.
   init(_ content: RecoveredContent, directory: String) throws(SQLiteError) {
     self.content = content
     reader = try Reader(directory: directory, cacheBytes: 2_097_152)
   }
 
-  /// Calls `body` with every bundle that the rows do not reflect yet, in the order in which they
-  /// were stored, which is an order in which they were applied before: each lane ascends and no
-  /// bundle comes before one that its context names. Operations are checked against the header;
-  /// signatures are not checked again.
+  /// Calls `body` with every unapplied bundle in storage order, which is causal: each lane ascends,
+  /// and no bundle precedes one in its context. Checks operations against the header, but not
+  /// signatures.
   package func forEachUnappliedBundle(_ body: (SignedBundle) throws -> Void) throws {
     let applied = content.applied
     let heads = content.heads
@@ -91,7 +84,7 @@ package struct Recovery {
       let position = LanePosition(lane: LaneID(digest: digest), number: statement.unsigned(1))
       guard position.number > applied[position.lane], position.number <= heads[position.lane]
       else { continue }
-      // Opening has looked for gaps among the latest bundles alone.
+      // Opening checked only the latest bundles for gaps.
       guard position.number == reached[position.lane] + 1 else {
         throw StoredValueError("does not follow its predecessor", at: position)
       }

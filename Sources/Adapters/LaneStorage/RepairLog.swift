@@ -5,75 +5,71 @@ package import Platform
 internal import Primitives
 package import Records
 
-/// What is written down about damage, so that a crash cannot forget it: the *marker*, which names
-/// the database that must be repaired before anything is opened, and the *history* of repairs.
+/// The durable record of corruption: the *marker*, which names the database that must be repaired
+/// before anything is opened, and the *history* of repairs.
 ///
-/// Both are small files of text in the swarm's directory, replaced as a whole; the first line is a
-/// digest of the others.
+/// Both are small text files in the swarm's directory, replaced atomically; the first line is a
+/// checksum of the others.
 package struct RepairLog: Sendable {
-  /// The marker's name.
   package static let markerName = "damage"
-  /// The history's name.
   package static let historyName = "repairs"
-  /// Repairs that the history names; older ones are forgotten.
+  /// The maximum number of history entries; older ones are dropped.
   package static let historyMax = 64
-  /// Repairs within `windowMilliseconds` after which a node repairs no more by itself.
+  /// The maximum number of automatic repairs within `windowMilliseconds`.
   package static let repairsMax = 3
-  /// The name of the final ledger, which its owner makes anew.
+  /// The file name of the ledger, which its owner rebuilds.
   package static let ledgerName = "ledger.db"
-  /// Begins the line of a marker that names a withdrawal.
-  private static let withdrawalWord = "withdraw-after"
+  /// The first word of a marker's withdrawal line.
+  private static let withdrawalKeyword = "withdraw-after"
   /// One hour.
   package static let windowMilliseconds: UInt64 = 3_600_000
 
-  /// The directory of the swarm.
   package let directory: String
 
   package init(directory: String) {
     self.directory = directory
   }
 
-  /// What the marker says.
+  /// A pending repair.
   package struct Marker: Hashable, Sendable {
-    /// What has to be repaired.
-    package let damage: StorageDamage
-    /// The end of the names under which files are set aside.
+    package let corruption: StorageCorruption
+    /// The name suffix of the files that are set aside.
     package let mark: String
-    /// A place after which a lane is left out: another version of what follows is final.
+    /// The position after which a lane's bundles are dropped, because another branch is final.
     package let withdrawal: LanePosition?
   }
 
-  /// One repair that was begun.
+  /// A started repair.
   package struct Entry: Hashable, Sendable {
-    /// When the damage was found, in milliseconds since 1970.
+    /// The detection time, in Unix milliseconds.
     package let atMilliseconds: UInt64
     /// The database's name.
     package let name: String
   }
 
-  /// The names of databases that repairs are counted of.
+  /// The databases whose repairs the history counts.
   private static let names =
     DatabaseFile.allCases.map(\.name) + [ledgerName, "texts.db", "keys.db"]
 
-  /// A book that cannot be read or written.
+  /// A failure to read or write the marker or the history.
   package struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What is wrong and what to do.
+    /// The problem and its remedy.
     package let description: String
   }
 
-  /// Writes down a damage durably. What is written down already stays; damage of the lanes takes
-  /// the place of damage of the rows, since repairing lanes makes the rows anew.
-  package func note(_ damage: StorageDamage, atMilliseconds now: UInt64) throws(Failure) {
-    let known = try marker()
-    if let known, known.damage.file == damage.file || known.damage.file == .log { return }
-    try count(damage.file.name, atMilliseconds: now)
-    let mark = known?.mark ?? Quarantine(directory: directory).timestamp
-    let findings = damage.findings.map { String($0.map { $0.isNewline ? " " : $0 }) }
-    try write([damage.file.name, mark] + findings, to: RepairLog.markerName)
+  /// Records corruption durably. An existing marker is kept, except that lane corruption supersedes
+  /// row corruption, since repairing the lanes rebuilds the rows.
+  package func record(_ corruption: StorageCorruption, atMilliseconds now: UInt64) throws(Failure) {
+    let existing = try marker()
+    if let existing, existing.corruption.file == corruption.file || existing.corruption.file == .log { return }
+    try appendHistory(corruption.file.name, atMilliseconds: now)
+    let mark = existing?.mark ?? Quarantine(directory: directory).timestamp
+    let findings = corruption.findings.map { String($0.map { $0.isNewline ? " " : $0 }) }
+    try write([corruption.file.name, mark] + findings, to: RepairLog.markerName)
   }
 
-  /// Adds durably to the history that damage of a database with this name was found.
-  package func count(_ name: String, atMilliseconds now: UInt64) throws(Failure) {
+  /// Durably adds a repair of the named database to the history.
+  package func appendHistory(_ name: String, atMilliseconds now: UInt64) throws(Failure) {
     precondition(RepairLog.names.contains(name), "\(name) is no database")
     let entries = try history() + [Entry(atMilliseconds: now, name: name)]
     try write(
@@ -81,28 +77,28 @@ package struct RepairLog: Sendable {
       to: RepairLog.historyName)
   }
 
-  /// Writes down durably that what follows a place in its lane is to leave the log, since another
-  /// version of it is final; returns what the repair is then for.
+  /// Durably records that a lane must be truncated after `position`, because another branch is
+  /// final. Returns the reason for the pending repair.
   ///
-  /// The history does not count it: neither the disk nor the memory of this host is at fault, and
-  /// a lane that is proven to fork is taken back once. Damage of the lanes that was written down
-  /// before takes precedence: the place is met again after that repair.
-  package func note(withdrawalAfter place: LanePosition) throws(Failure) -> StorageDamage {
-    let known = try marker()
-    if let known, known.damage.file == .log { return known.damage }
-    let mark = known?.mark ?? Quarantine(directory: directory).timestamp
-    let finding = "a different version of the lane became final after bundle \(place.number)"
-    let name = place.lane.digest.hexadecimal
+  /// The history does not count it: the host's disk and RAM are not at fault, and a forked lane is
+  /// rolled back only once. Previously recorded lane corruption takes precedence; the fork is
+  /// detected again after that repair.
+  package func record(withdrawalAfter position: LanePosition) throws(Failure) -> StorageCorruption {
+    let existing = try marker()
+    if let existing, existing.corruption.file == .log { return existing.corruption }
+    let mark = existing?.mark ?? Quarantine(directory: directory).timestamp
+    let finding = "a different version of the lane became final after bundle \(position.number)"
+    let name = position.lane.digest.hexadecimal
     try write(
       [
-        DatabaseFile.log.name, mark, "\(RepairLog.withdrawalWord) \(name) \(place.number)",
+        DatabaseFile.log.name, mark, "\(RepairLog.withdrawalKeyword) \(name) \(position.number)",
         finding,
       ],
       to: RepairLog.markerName)
-    return StorageDamage(.log, [finding])
+    return StorageCorruption(.log, [finding])
   }
 
-  /// The marker, if there is one.
+  /// Reads the marker, if there is one.
   package func marker() throws(Failure) -> Marker? {
     guard let lines = try read(RepairLog.markerName) else { return nil }
     guard lines.count >= 2, let file = DatabaseFile(name: lines[0]) else {
@@ -111,17 +107,17 @@ package struct RepairLog: Sendable {
     var findings = lines.dropFirst(2)
     var withdrawal: LanePosition?
     if let words = findings.first?.split(separator: " "), words.count == 3,
-      words[0] == RepairLog.withdrawalWord, let lane = Digest(hexadecimal: String(words[1])),
+      words[0] == RepairLog.withdrawalKeyword, let lane = Digest(hexadecimal: String(words[1])),
       let number = UInt64(words[2])
     {
       withdrawal = LanePosition(lane: LaneID(digest: lane), number: number)
       findings = findings.dropFirst()
     }
     return Marker(
-      damage: StorageDamage(file, Array(findings)), mark: lines[1], withdrawal: withdrawal)
+      corruption: StorageCorruption(file, Array(findings)), mark: lines[1], withdrawal: withdrawal)
   }
 
-  /// Repairs that were begun, oldest first.
+  /// Reads the started repairs, oldest first.
   package func history() throws(Failure) -> [Entry] {
     try (try read(RepairLog.historyName) ?? []).map { (line) throws(Failure) in
       let parts = line.split(separator: " ")
@@ -132,24 +128,24 @@ package struct RepairLog: Sendable {
     }
   }
 
-  /// Whether a node has repaired so often lately that something else is wrong.
+  /// Whether recent repairs exceed the limit, which suggests an underlying fault.
   package func isExhausted(atMilliseconds now: UInt64) throws(Failure) -> Bool {
     let start = now - min(now, RepairLog.windowMilliseconds)
     return try history().count { $0.atMilliseconds >= start } > RepairLog.repairsMax
   }
 
-  /// Forgets marker and history: an operator takes it from here.
+  /// Removes the marker and the history, for manual recovery by an operator.
   package func clear() throws(Failure) {
     do throws(IOError) {
       try Files.removeIfPresent("\(directory)/\(RepairLog.historyName)")
-      try settle()
+      try removeMarker()
     } catch {
       throw Failure(description: "\(directory): \(error)")
     }
   }
 
-  /// Removes the marker: what it named is repaired.
-  package func settle() throws(IOError) {
+  /// Removes the marker after a completed repair.
+  package func removeMarker() throws(IOError) {
     try Files.removeIfPresent("\(directory)/\(RepairLog.markerName)")
   }
 

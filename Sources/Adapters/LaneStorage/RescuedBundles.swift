@@ -3,13 +3,12 @@ package import Platform
 internal import Primitives
 package import Records
 
-/// Sound bundles that a repair found behind damage: they wait in `rescued.db` until what they build
-/// on has come from a peer.
+/// Valid bundles that a repair found after a corrupt one. They wait in `rescued.db` until a peer
+/// has supplied their dependencies.
 ///
-/// The owner asks for those that fit what it holds and takes them as if a peer had sent them. Once
-/// all are held the file is removed.
+/// The owner fetches those that extend its frontier and processes them as if a peer had sent them.
+/// The file is removed once all are stored.
 package final class RescuedBundles {
-  /// The file's name.
   package static let file = "rescued.db"
 
   private static let migrations = [
@@ -29,12 +28,12 @@ package final class RescuedBundles {
   private let lanes: [LaneID]
   private var connection: SQLiteConnection?
 
-  /// Opens what a repair has left in a directory; `nil` when there is nothing.
+  /// Opens a directory's `rescued.db`; `nil` if there is none.
   package init?(directory: String) throws(SQLiteError) {
     self.directory = directory
     var database = RescuedBundles.database(in: directory)
     guard database.exists else { return nil }
-    // A deletion that is lost is repeated: a sync would only hold up the owner.
+    // A lost deletion is simply repeated, so a sync would only block the owner.
     database.durability = .never
     let connection = try database.open(.writer)
     lanes = try connection.rows("SELECT DISTINCT lane FROM rescued") { Digest($0.bytes(0)) }
@@ -46,19 +45,19 @@ package final class RescuedBundles {
     SQLiteFile(path: "\(directory)/\(file)", migrations: migrations)
   }
 
-  /// Takes every sound bundle of a set-aside `log.db` that the lanes of a closed directory do not
-  /// hold; returns how many wait. What was taken before is not taken twice.
+  /// Collects every valid bundle of a set-aside `log.db` that a closed directory's lanes lack, and
+  /// returns the number pending. Idempotent.
   package static func collect(
-    from damaged: String, into directory: String
+    from corrupt: String, into directory: String
   ) throws -> Int {
     var held = Frontier()
-    for (lane, place) in try LogWriter.places(
+    for (lane, entry) in try LogWriter.entries(
       in: DatabaseFile.log.file(in: directory).open(.reader))
     {
-      held[lane] = place.number
+      held[lane] = entry.number
     }
     do {
-      var salvage = try LogSalvage(damaged: damaged, rescued: database(in: directory), held: held)
+      var salvage = try LogSalvage(corrupt: corrupt, rescued: database(in: directory), held: held)
       _ = try salvage.run(droppingMeta: [])
     }
     guard let rescued = try RescuedBundles(directory: directory) else { return 0 }
@@ -81,54 +80,54 @@ package final class RescuedBundles {
     ])
   }
 
-  /// How many bundles wait.
+  /// Returns the number of pending bundles.
   package func count() throws(SQLiteError) -> Int {
     Int(try connection?.integer("SELECT count(*) FROM rescued") ?? 0)
   }
 
-  /// Takes over what waits beside lanes that are set aside: it belongs to those that take their
-  /// place. The database comes last, so that a crash in between leaves it where it is looked for.
-  package static func carry(from aside: String, into directory: String) throws(IOError) {
+  /// Moves the pending bundles of a set-aside directory into its replacement. The database file
+  /// moves last, so that a retry after a crash still finds it.
+  package static func move(from aside: String, into directory: String) throws(IOError) {
     guard database(in: aside).exists else { return }
     try database(in: aside).move(to: database(in: directory).path)
   }
 
-  /// Wire forms of up to `limit` bundles that continue what is held, in an order in which they can
-  /// be taken; those that are held already are forgotten, and all of `stopped` lanes, which move no
-  /// more or by what others agree on: peers give that.
+  /// Returns up to `limit` encoded bundles that extend `frontier`, in causal order. Deletes the
+  /// bundles that `frontier` covers, and all of the `stopped` lanes, which advance only by
+  /// consensus, with bundles from peers.
   package func next(
     holding frontier: Frontier, limit: Int, stopped: Set<LaneID> = []
   ) throws(SQLiteError) -> [[UInt8]] {
     guard let connection else { return [] }
     var held = frontier
     for lane in stopped { held[lane] = UInt64(Int64.max) }
-    try forget(upTo: held)
+    try remove(upTo: held)
     var frames: [[UInt8]] = []
-    var isMoving = true
-    while isMoving {
-      isMoving = false
+    var madeProgress = true
+    while madeProgress {
+      madeProgress = false
       for lane in lanes {
-        // One of each lane in turn: none keeps the others waiting.
+        // Round-robin, so that no lane starves the others.
         guard frames.count < limit,
-          let frame = try due(lane, held[lane] + 1, held, connection)
+          let frame = try readyFrame(lane, held[lane] + 1, held, connection)
         else { continue }
         held[lane] += 1
         frames.append(frame)
-        isMoving = true
+        madeProgress = true
       }
     }
     return frames
   }
 
-  /// The wire form of a bundle that waits and whose causes are held.
-  private func due(
+  /// Returns a pending bundle's encoding if its dependencies are satisfied.
+  private func readyFrame(
     _ lane: LaneID, _ number: UInt64, _ held: Frontier, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> [UInt8]? {
     let stored = try connection.first(
       "SELECT header, signature, body FROM rescued WHERE lane = ? AND number = ?",
       [.bytes(lane.digest.bytes), .integer(Int64(clamping: number))]
     ) { StoredBundle($0, from: 0) }
-    // Bytes that went bad here too are a peer's to send.
+    // A bundle that is corrupt here too must come from a peer.
     guard let stored,
       let bundle = try? stored.decoded(at: LanePosition(lane: lane, number: number)),
       bundle.header.context.allSatisfy({ held[$0.lane] >= $0.number })
@@ -136,7 +135,7 @@ package final class RescuedBundles {
     return stored.wireForm
   }
 
-  private func forget(upTo frontier: Frontier) throws(SQLiteError) {
+  private func remove(upTo frontier: Frontier) throws(SQLiteError) {
     guard let connection else { return }
     for lane in lanes {
       try connection.run(
@@ -145,7 +144,7 @@ package final class RescuedBundles {
     }
   }
 
-  /// Closes the file and removes it when nothing waits any more; whether it did.
+  /// Closes and removes the file if no bundle is pending; returns whether it did.
   package func removeIfEmpty() throws -> Bool {
     guard try count() == 0 else { return false }
     connection = nil

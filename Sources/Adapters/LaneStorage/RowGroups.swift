@@ -37,7 +37,7 @@ struct RowGroups {
   /// The expression for the number of the group that a parameter names.
   var number: String { "(SELECT row_group FROM \(groups) WHERE \(key) = ?)" }
 
-  /// The statement that numbers a group, unless that is done.
+  /// The statement that numbers a group, unless it has a number.
   var insertion: String { "INSERT INTO \(groups) (\(key)) VALUES (?) ON CONFLICT DO NOTHING" }
 
   /// The statement that deletes the number of a group, if that is empty.

@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// The write-behind buffer of `state.db`.
 ///
-/// Rows are committed by a thread of their own within the limits of `WriteBehind`, or earlier by a
+/// Rows are committed by a dedicated thread within the limits of `WriteBehind`, or earlier by a
 /// reader that needs them. So no acknowledgement waits for them, and every read still sees all
 /// acknowledged steps.
 final class RowStore: Sendable {
@@ -18,7 +18,7 @@ final class RowStore: Sendable {
     /// The steps that were committed before these.
     var storedCount = 0
     var isTimerSet = false
-    var isShortOfRoom: Bool
+    var isLowOnSpace: Bool
     var commits: UInt64 = 0
     var committedSequence: UInt64 = 0
     var failure: StorageFailure?
@@ -43,7 +43,7 @@ final class RowStore: Sendable {
     self.options = options
     self.log = log
     self.writer = Mutex(writer)
-    buffer = Mutex(Buffer(isShortOfRoom: WriteBehind.isLowOnSpace(directory)))
+    buffer = Mutex(Buffer(isLowOnSpace: WriteBehind.isLowOnSpace(directory)))
     checkpointer = try Checkpointer(
       DatabaseFile.state.file(in: directory), pagesMax: options.checkpointPages)
   }
@@ -67,7 +67,7 @@ final class RowStore: Sendable {
           signals = next
         }
         buffer.withLock { $0.isTimerSet = false }
-        // `onFailure` has been told.
+        // The error was already reported to `onFailure`.
         try? flush()
       }
     }
@@ -86,16 +86,16 @@ final class RowStore: Sendable {
   /// The last batch whose rows are committed.
   var committedSequence: UInt64 { buffer.withLock { $0.committedSequence } }
 
-  /// Whether the disk is so full that nothing may wait for its commit.
-  var isShortOfRoom: Bool {
-    options.reserve?.isReleased == true || buffer.withLock { $0.isShortOfRoom }
+  /// Whether the disk is too full to defer commits.
+  var isLowOnSpace: Bool {
+    options.reserve?.isReleased == true || buffer.withLock { $0.isLowOnSpace }
   }
 
   /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
   func add(_ step: StateWriter.Step) throws(StorageFailure) {
     var tables: [UInt16] = []
     for row in step.rows where !tables.contains(row.table) { tables.append(row.table) }
-    let isPrompt = isShortOfRoom || tables.contains(where: options.promptTables.contains)
+    let isWriteThrough = isLowOnSpace || tables.contains(where: options.writeThroughTables.contains)
     let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
       let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
       buffer.steps.append(step)
@@ -103,7 +103,7 @@ final class RowStore: Sendable {
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
       let isBlocking =
-        isPrompt || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
+        isWriteThrough || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
       if !wasFull, WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount) {
         return (isBlocking, .flush)
       }
@@ -114,7 +114,7 @@ final class RowStore: Sendable {
     if let signal { _ = worker.submit(signal) }
   }
 
-  /// Whether a row of any of some tables awaits its commit.
+  /// Whether any of `tables` has an uncommitted row.
   func hasRows(of tables: [TableSchema]) -> Bool {
     buffer.withLock { buffer in
       tables.contains { buffer.lastSteps[$0.number] ?? 0 > buffer.storedCount }
@@ -163,13 +163,13 @@ final class RowStore: Sendable {
       })
     else { return }
     try writer.commit(steps)
-    let isShortOfRoom = WriteBehind.isLowOnSpace(writer.connection.path)
+    let isLowOnSpace = WriteBehind.isLowOnSpace(writer.connection.path)
     buffer.withLock { buffer in
       buffer.steps.removeFirst(steps.count)
       buffer.storedCount += steps.count
       buffer.rowCount -= steps.reduce(0) { $0 + $1.rows.count }
       buffer.byteCount -= steps.reduce(0) { $0 + $1.byteCount }
-      buffer.isShortOfRoom = isShortOfRoom
+      buffer.isLowOnSpace = isLowOnSpace
       buffer.commits += 1
       buffer.committedSequence = steps[steps.count - 1].sequence
     }

@@ -29,7 +29,7 @@ struct RowUpserts {
     keyColumnCounts = RowOrder.keyColumnCounts(of: schemas.filter { $0.archive == nil })
   }
 
-  /// Stores rows, of which a later one replaces an earlier one with its key, or takes it out.
+  /// Stores rows; a later row replaces or deletes an earlier one with the same key.
   func store(_ rows: [Row], in connection: SQLiteConnection) throws(SQLiteError) {
     var rest = RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts)[...]
     while let first = rest.first {

@@ -2,35 +2,34 @@ internal import Database
 internal import Platform
 internal import Records
 
-/// One reading of everything that a directory in use holds, with connections of its own, so that
-/// no page cache of the writer or the readers stands between it and the files.
+/// One scrub of a live directory. It opens its own connections, to bypass the page caches of the
+/// writer and the readers.
 ///
-/// Rows are read as of one moment, since their hash is one over all of them. Lanes grow at one end
-/// and may be let go of at the other, so they are read in short stretches, between which the
-/// write-ahead log can be moved.
+/// Rows are read from one snapshot, since one digest covers them all. Lanes grow at one end and may
+/// be pruned at the other, so they are read in short segments, between which checkpoints can run.
 struct ScrubRound {
   let directory: String
   let tables: [TableSchema]
-  /// Called after some work with the share of the lanes that is done, and whether one moment is
-  /// held; false ends the round.
-  let pace: (_ share: Double, _ isHolding: Bool) -> Bool
+  /// Called periodically with the fraction of the lanes checked and whether a snapshot is open;
+  /// false cancels the round.
+  let pace: (_ progress: Double, _ holdsSnapshot: Bool) -> Bool
 
-  /// What a round found.
+  /// The result of a round.
   struct Outcome: Sendable {
     /// Whether everything was read.
     var isComplete = false
     /// Bytes of the files that were read.
     var bytes: UInt64 = 0
-    /// What is wrong; of one database, the lanes first.
-    var damage: StorageDamage?
-    /// What could not be looked at.
+    /// The corruption found in one database; the lanes take precedence.
+    var corruption: StorageCorruption?
+    /// The reason that something could not be checked.
     var interruption: String?
   }
 
-  /// Reads the rows, then the lanes, until something is wrong.
+  /// Checks the rows, then the lanes, and stops at the first corruption.
   func run() -> Outcome {
     var outcome = Outcome()
-    // The rows first: the lanes are never behind them.
+    // Snapshot the rows first, so that the lanes never lag them.
     let state = snapshot(of: .state, &outcome)
     do {
       let tail = try TailJournal.read(in: directory).heads
@@ -59,8 +58,8 @@ struct ScrubRound {
     }
     state.endRead()
     if isStopped { return }
-    settle(report, .state, &outcome)
-    if outcome.damage != nil { return }
+    record(report, .state, &outcome)
+    if outcome.corruption != nil { return }
     outcome.bytes += Files.byteCount(of: "\(directory)/\(DatabaseFile.state.name)")
 
     if FileCheck(connection: log, file: .log, tables: tables).run(&logReport) {
@@ -68,7 +67,7 @@ struct ScrubRound {
     }
     log.endRead()
     isStopped = !readLanes(check, lanes, &logReport)
-    settle(logReport, .log, &outcome)
+    record(logReport, .log, &outcome)
     if isStopped { return }
     outcome.bytes += Files.byteCount(of: "\(directory)/\(DatabaseFile.log.name)")
     outcome.isComplete = outcome.interruption == nil
@@ -80,46 +79,47 @@ struct ScrubRound {
       try Verification.beginSnapshot(connection)
       return connection
     } catch  where error.isCorruptOrMismatched || !file.file(in: directory).exists {
-      outcome.damage = StorageDamage(file, ["\(error)"])
+      outcome.corruption = StorageCorruption(file, ["\(error)"])
     } catch {
       outcome.interruption = "\(error)"
     }
     return nil
   }
 
-  /// Reads lane by lane; false when the round was ended.
+  /// Checks each lane; returns false if the round was cancelled.
   private func readLanes(
     _ check: LogCheck, _ lanes: [LogReader.Lane], _ report: inout VerificationReport
   ) -> Bool {
     let total = lanes.reduce(1.0) { $0 + Double($1.head.number) }
     var done = 0.0
     for lane in lanes {
-      var tree = LaneGrowth(after: lane.base)
-      var isWhole = true
-      for stretch in LaneCheck.stretches(of: lane, held: lane.head.number) {
-        let outcome = stretch.run(check.connection)
+      var tree = LaneTreeBuilder(after: lane.base)
+      var isComplete = true
+      for segment in LaneCheck.segments(of: lane, storedCount: lane.head.number) {
+        let outcome = segment.run(check.connection)
         report.add(outcome.report)
-        isWhole = isWhole && tree.append(outcome)
+        isComplete = isComplete && tree.append(outcome)
         if report.findingCount > report.interruptionCount { return true }
-        done += Double(stretch.numbers.count)
+        done += Double(segment.numbers.count)
         guard pace(done / total, false) else { return false }
       }
-      if isWhole { check.checkTree(lane, tree, &report) }
+      if isComplete { check.checkTree(lane, tree, &report) }
     }
     return true
   }
 
-  private func settle(
+  private func record(
     _ report: VerificationReport, _ file: DatabaseFile, _ outcome: inout Outcome
   ) {
-    guard !report.isSound else { return }
+    guard !report.isIntact else { return }
     let findings = report.findings.map(\.description)
     guard report.findingCount > report.interruptionCount else {
       outcome.interruption = findings.first
       return
     }
-    // Rows beyond a lane's end are a matter of the lanes: their seal says that they were applied.
-    let isOfLanes = report.findings.allSatisfy { $0.kind == .applied }
-    outcome.damage = StorageDamage(isOfLanes ? .log : file, findings)
+    // Rows ahead of a lane's head mean that the log lost data: their checksum proves that the
+    // bundles were applied.
+    let isLogAtFault = report.findings.allSatisfy { $0.kind == .applied }
+    outcome.corruption = StorageCorruption(isLogAtFault ? .log : file, findings)
   }
 }

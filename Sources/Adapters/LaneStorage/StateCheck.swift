@@ -2,22 +2,22 @@ internal import Crypto
 internal import Database
 internal import Records
 
-/// Checks `state.db` of a directory: the hash over all rows, the seals of those that are not under
-/// it, and how far they reflect the lanes.
+/// Checks `state.db`: the rows digest, the checksums of rows that it does not cover, and the
+/// applied frontier.
 struct StateCheck {
   let connection: SQLiteConnection
   let tables: [TableSchema]
   /// The heads of the lanes in `log.tail`.
   let tail: Frontier
-  /// Told how many bytes were read since the last time; false ends the check without a finding.
+  /// Called with the bytes read since the last call; false cancels the check without a finding.
   var pace: (Int) -> Bool = { _ in true }
 
-  /// About what a row takes in the file.
+  /// The approximate stored size of a row.
   private static let rowBytes = 128
   /// Bytes between two calls of `pace`.
   private static let paceBytes = 1 << 18
 
-  /// Adds what is wrong to `report`.
+  /// Adds the findings to `report`.
   func run(heads: [LaneHead], _ report: inout VerificationReport) {
     checkApplied(heads, &report)
     guard let tables = content(&report) else { return }
@@ -38,7 +38,7 @@ struct StateCheck {
     }
   }
 
-  /// The tables that the file has; an earlier program made it with fewer.
+  /// Returns the file's tables; a file from an earlier release has fewer.
   private func content(_ report: inout VerificationReport) -> [TableSchema]? {
     do throws(SQLiteError) {
       if let content = try StateSchema.Content(connection, of: tables) { return content.tables }
@@ -52,14 +52,14 @@ struct StateCheck {
   private func checkRows(of tables: [TableSchema], _ report: inout VerificationReport) {
     var hash = LatticeHash()
     var count: UInt64 = 0
-    var isRead = true
+    var isFullyRead = true
     var bytes = 0
     for table in tables {
       do throws(SQLiteError) {
         let statement = try connection.prepare(StateSchema.selectAll(from: table))
         while try statement.step() {
           guard let row = Row(checking: statement.row, of: table) else {
-            isRead = false
+            isFullyRead = false
             report.add(.init(.rows, table: table.name, "a row does not match its columns"))
             break
           }
@@ -75,12 +75,12 @@ struct StateCheck {
           }
         }
       } catch {
-        isRead = false
+        isFullyRead = false
         report.add(error, table: table.name, "rows unreadable")
       }
     }
     report.rows = count
-    guard isRead else { return }
+    guard isFullyRead else { return }
     let stored: [UInt8]?
     do throws(SQLiteError) {
       stored = try OpenedState.rowSet(connection, applied: OpenedState.applied(connection))

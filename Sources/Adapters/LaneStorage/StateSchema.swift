@@ -3,12 +3,11 @@ internal import Records
 
 /// The tables of `state.db`: one per table schema and storage's own.
 enum StateSchema {
-  /// The file's name.
   static let file = "state.db"
   /// Names that a table schema may not use.
   static let reservedNames = ["applied", "row_set", "state_meta"]
 
-  /// The tables beside the rows.
+  /// Storage's own tables.
   static let migrations = [
     Migration(
       version: 1,
@@ -22,20 +21,20 @@ enum StateSchema {
         """,
         "CREATE TABLE state_meta (key TEXT NOT NULL PRIMARY KEY, value TEXT NOT NULL) STRICT",
       ]),
-    // Files of version 1 have no seal: without its definition a file is made anew from the lanes.
+    // Version 1 files have no checksum. Deleting the definition forces a rebuild from the lanes.
     Migration(version: 2, statements: ["DELETE FROM state_meta"]),
   ]
 
-  /// What a file was made with, as its text tells.
+  /// A file's schema, according to its stored definition.
   struct Content {
     /// All tables as this file stores them: one from format version 8 or earlier is not grouped.
     let layout: [TableSchema]
-    /// Those that it has.
+    /// The tables that exist in the file.
     let tables: [TableSchema]
-    /// The statements that make the others.
+    /// The statements that create the missing tables.
     let missing: [String]
 
-    /// Compares a file with some tables; `nil` when it has others.
+    /// Compares a file's schema with `tables`; `nil` if it has unknown definitions.
     init?(_ state: SQLiteConnection, of tables: [TableSchema]) throws(SQLiteError) {
       let text = try state.text("SELECT value FROM state_meta WHERE key = 'definition'")
       let found = text.split(separator: separator).map { String($0) }
@@ -61,7 +60,7 @@ enum StateSchema {
       [.text(definition(of: tables).joined(separator: separator))])
   }
 
-  /// Stores the hash over all rows, with its checksum.
+  /// Stores the rows digest, with its checksum.
   static func store(rowHash: [UInt8], in state: SQLiteConnection) throws(SQLiteError) {
     try state.run(
       "INSERT INTO row_set VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET state = excluded.state",
@@ -70,18 +69,18 @@ enum StateSchema {
 
   private static let separator = ";\n"
 
-  /// The statements that make the tables.
+  /// The statements that create the tables.
   ///
-  /// Rows stand in the order they came, beside a unique index over their keys. Keys are random, so
-  /// a tree of whole rows in the order of their keys would write a page of 4 KiB for nearly every
-  /// row: four nodes on one host took 13,800 answers a second this way and 7,400 that way, at a
-  /// third less processor time. A read by key pays one descent more.
+  /// Rows are stored in arrival order, with a unique index on their keys. Keys are random, so a
+  /// table clustered by key would write a 4 KiB page for nearly every row: four nodes on one host
+  /// accepted 13,800 answers per second with this layout and 7,400 when clustered, and used a third
+  /// less CPU time. A lookup by key costs one more B-tree descent.
   static func definition(of tables: [TableSchema]) -> [String] {
     var statements: [String] = []
     for table in tables {
       precondition(
-        isName(table.name) && !reservedNames.contains(table.name)
-          && !table.name.hasPrefix("sqlite") && table.columns.allSatisfy { isName($0.name) },
+        isIdentifier(table.name) && !reservedNames.contains(table.name)
+          && !table.name.hasPrefix("sqlite") && table.columns.allSatisfy { isIdentifier($0.name) },
         "table \(table.name) or one of its columns has a name that SQL would misread")
       statements.append(creation(of: table))
       statements += RowGroups(table)?.definition ?? []
@@ -111,28 +110,28 @@ enum StateSchema {
   /// The statement that stores a row of `table`, replacing the one with its key.
   static func upsert(into table: TableSchema, replaces: Bool = true) -> String {
     let (first, table) = (RowGroups(table)?.number ?? "?", RowGroups(table)?.rows ?? table)
-    let marks = first + String(repeating: ", ?", count: table.columns.count - 1)
-    let insert = "INSERT INTO \(table.name) VALUES (\(marks)) ON CONFLICT"
+    let placeholders = first + String(repeating: ", ?", count: table.columns.count - 1)
+    let insert = "INSERT INTO \(table.name) VALUES (\(placeholders)) ON CONFLICT"
     let rest = table.columns.dropFirst(table.keyColumnCount)
     guard replaces, !rest.isEmpty else { return "\(insert) DO NOTHING" }
     let assignments = rest.map { "\($0.name) = excluded.\($0.name)" }.joined(separator: ", ")
     return "\(insert) (\(keyNames(of: table))) DO UPDATE SET \(assignments)"
   }
 
-  /// The statement that takes the row with a key out of `table`.
+  /// The statement that deletes a row of `table` by key.
   static func removal(from table: TableSchema) -> String {
     let (first, table) = (RowGroups(table)?.number ?? "?", RowGroups(table)?.rows ?? table)
     let others = table.columns[1..<table.keyColumnCount].map { " AND \($0.name) = ?" }
     return "DELETE FROM \(table.name) WHERE \(table.columns[0].name) = \(first)\(others.joined())"
   }
 
-  /// The statement that reads the row with a key.
+  /// The statement that reads a row by key.
   static func lookup(in table: TableSchema) -> String {
     let conditions = table.columns.prefix(table.keyColumnCount).map { "\($0.name) = ?" }
     return "SELECT * FROM \(table.name) WHERE \(conditions.joined(separator: " AND "))"
   }
 
-  /// The statement that reads every row of `table`, in order of key or in that of storage.
+  /// The statement that reads every row of `table`, in key order or storage order.
   static func selectAll(from table: TableSchema, ordered: Bool = true) -> String {
     let names = table.columns.map(\.name).joined(separator: ", ")
     guard ordered || !table.isGrouped else { return "SELECT \(names) FROM \(table.name)" }
@@ -158,7 +157,7 @@ enum StateSchema {
     }
   }
 
-  private static func isName(_ text: String) -> Bool {
+  private static func isIdentifier(_ text: String) -> Bool {
     let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
     let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
     guard let first = text.utf8.first, letters.contains(first) else { return false }

@@ -2,18 +2,18 @@ internal import Database
 internal import Primitives
 internal import Records
 
-/// Changes `state.db`: rows, how far they reflect the lanes, and the hash over them, all or
-/// nothing.
+/// The writer of `state.db`, which updates the rows, the applied frontier and the rows digest
+/// atomically.
 struct StateWriter {
   /// The changes of one group commit of the log.
   struct Step: Sendable {
-    /// Its last batch.
+    /// The sequence of the group's last batch.
     var sequence: UInt64
     var rows: [Row] = []
-    /// The hash over all rows afterwards; empty if none changed.
+    /// The resulting rows digest; empty if no row changed.
     var rowSet: [UInt8] = []
     var applied: [LaneID: UInt64] = [:]
-    /// About how much memory it takes.
+    /// The approximate memory size.
     var byteCount = 0
   }
 
@@ -22,7 +22,7 @@ struct StateWriter {
   private var applied: Frontier
   private var rowSet: [UInt8]
 
-  /// Takes over an opened file with these tables, whose rows have this hash and reflect this much.
+  /// Takes ownership of an open connection, given the file's current digest and applied frontier.
   init(
     connection: SQLiteConnection, tables: [TableSchema], rowSet: [UInt8], applied: Frontier
   ) {
@@ -32,13 +32,12 @@ struct StateWriter {
     upserts = RowUpserts(tables)
   }
 
-  /// Makes durable what earlier commits left to the next checkpoint: a commit that is synced takes
-  /// with it all that the write-ahead log holds.
+  /// Makes earlier unsynced commits durable: one synced commit syncs the whole write-ahead log.
   func sync() throws(SQLiteError) {
     try connection.setDurability(.commit)
     do throws(SQLiteError) {
       try connection.transaction { () throws(SQLiteError) in
-        // Storing what is there already would change no page, and sync nothing.
+        // Rewriting the same value would dirty no page, and so sync nothing.
         try connection.run("DELETE FROM row_set")
         try StateSchema.store(
           rowHash: MetadataChecksum.stored(rowSet, applied: applied), in: connection)
@@ -57,7 +56,7 @@ struct StateWriter {
     guard !rows.isEmpty || !applied.isEmpty else { return }
     if let state = group.last(where: { !$0.rowSet.isEmpty })?.rowSet { rowSet = state }
     for (lane, number) in applied { self.applied[lane] = number }
-    let sealed = MetadataChecksum.stored(rowSet, applied: self.applied)
+    let checksummed = MetadataChecksum.stored(rowSet, applied: self.applied)
     try connection.transaction { () throws(SQLiteError) in
       try upserts.store(rows, in: connection)
       let advance = try connection.cached(
@@ -68,7 +67,7 @@ struct StateWriter {
       for (lane, number) in applied {
         try advance.run([.bytes(lane.digest.bytes), .integer(Int64(bitPattern: number))])
       }
-      try StateSchema.store(rowHash: sealed, in: connection)
+      try StateSchema.store(rowHash: checksummed, in: connection)
     }
   }
 }

@@ -3,11 +3,11 @@ internal import Platform
 internal import Primitives
 package import Records
 
-/// Makes the directory of a swarm from a state that others vouch for, instead of from its lanes.
+/// Builds a swarm's directory from a certified state instead of from its lanes.
 ///
-/// Every lane begins at the head that it has in that state, and the rows are that state's. Nothing
-/// is durable before `finish`, so the caller works in a directory of another name and renames it
-/// then. It checks nothing of what it is given: the caller has.
+/// Each lane's base is its head in that state, and the rows are that state's. Nothing is durable
+/// before `finish`, so the caller uses a temporary directory and renames it afterwards. The caller
+/// must have verified the input.
 package final class StorageImport {
   private let log: SQLiteConnection
   private let state: SQLiteConnection
@@ -15,8 +15,7 @@ package final class StorageImport {
   private let upserts: RowUpserts
   private var pending = RowRuns()
 
-  /// Makes the directory, whose parent must exist, and the files; what stands there under their
-  /// names is removed.
+  /// Creates the directory, whose parent must exist, and the databases, replacing existing ones.
   package init(directory: String, tables: [TableSchema]) throws {
     self.directory = directory
     upserts = RowUpserts(tables)
@@ -27,19 +26,19 @@ package final class StorageImport {
     try StateSchema.create(StateSchema.definition(of: tables), of: tables, in: state)
   }
 
-  /// Adds rows, of which a later one replaces an earlier one with its key.
+  /// Adds rows; a later row replaces an earlier one with the same key.
   package func add(_ rows: [Row]) throws {
     if pending.append(rows) { try upserts.store(pending.removeAll(), in: state) }
   }
 
-  /// Adds lanes, named values and the hash over all rows, and makes everything durable.
+  /// Adds the lanes, metadata and rows digest, and makes everything durable.
   ///
   /// - Parameters:
-  ///   - lanes: the head of every lane, which its part begins after.
-  ///   - rowSet: the state of the hash over all rows.
-  ///   - proofs: proofs of equivocation.
-  ///   - values: named values, as `SwarmStorage.setMeta` stores them.
-  /// - Throws: `SQLiteError` or `IOError`; the directory is to be removed then.
+  ///   - lanes: the head of every lane, which becomes its base.
+  ///   - rowSet: the state of the rows digest.
+  ///   - proofs: equivocation proofs.
+  ///   - values: metadata, as for `SwarmStorage.setMeta`.
+  /// - Throws: `SQLiteError` or `IOError`; the caller must then remove the directory.
   package func finish(
     lanes: [LaneHead], rowSet: [UInt8], proofs: [EquivocationProof],
     values: [(key: String, bytes: [UInt8])]

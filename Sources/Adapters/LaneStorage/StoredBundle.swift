@@ -5,11 +5,10 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// A stored value that cannot have been written by this program.
+/// A corrupt stored value.
 package struct StoredValueError: Error, Hashable, Sendable {
-  /// The bundle it belongs to.
+  /// The affected bundle.
   package let position: LanePosition?
-  /// What is wrong with it.
   package let reason: String
 
   init(_ reason: String, at position: LanePosition? = nil) {
@@ -73,7 +72,7 @@ struct StoredBundle {
   /// The header's digest: the leaf of the lane's tree.
   var digest: Digest { Blake2b.hash(header, .bundleHeader) }
 
-  /// The bundle at `position`; checks place and content, not the signature.
+  /// Decodes the bundle; checks its position and content, but not its signature.
   func decoded(at position: LanePosition) throws(StoredValueError) -> SignedBundle {
     let bundle: SignedBundle
     do throws(WireError) {
@@ -94,7 +93,7 @@ struct StoredBundle {
     return bundle
   }
 
-  /// The header at `position`; checks the place, not the signature.
+  /// Decodes a header; checks its position, but not its signature.
   static func header(
     _ header: [UInt8], _ signature: [UInt8], at position: LanePosition
   ) throws(StoredValueError) -> SignedHeader {

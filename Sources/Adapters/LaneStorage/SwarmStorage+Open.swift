@@ -5,35 +5,35 @@ package import Records
 package import Telemetry
 
 extension SwarmStorage {
-  /// Opens or makes the directory of one swarm and tells what it holds.
+  /// Opens or creates a swarm's directory and recovers its contents.
   ///
   /// - Parameters:
   ///   - directory: the path; its parent must exist.
-  ///   - tables: the tables of the live state. Rows made with other tables are dropped.
+  ///   - tables: the tables of the live state. Rows with a different schema are dropped.
   ///   - options: limits and sizes.
-  ///   - logger: where failures are told.
-  ///   - onDurable: called on the writer's thread with the sequence up to which all is durable.
-  ///   - onFailure: called once, on the thread that met the failure; the owner must stop.
-  ///   - onDamage: called on any thread whenever a database is found damaged, also again; the owner
-  ///     must stop and repair.
-  /// - Returns: storage that is ready for steps, and what the directory held.
+  ///   - logger: the log for failures.
+  ///   - onDurable: called on the writer thread with the highest durable sequence.
+  ///   - onFailure: called once, on the failing thread; the owner must stop.
+  ///   - onCorruption: called on any thread, possibly repeatedly, when a database is found corrupt;
+  ///     the owner must stop and repair.
+  /// - Returns: the running storage and the recovered contents.
   /// - Throws: `OpenStorageError`, whose description says what to do.
   package static func open(
     directory: String, tables: [TableSchema], options: StorageOptions = StorageOptions(),
     logger: Logger, onDurable: @escaping @Sendable (_ throughSequence: UInt64) -> Void,
     onFailure: @escaping @Sendable (StorageFailure) -> Void,
-    onDamage: @escaping @Sendable (StorageDamage) -> Void = { _ in }
+    onCorruption: @escaping @Sendable (StorageCorruption) -> Void = { _ in }
   ) throws(OpenStorageError) -> (storage: SwarmStorage, recovery: Recovery) {
-    let opening = Opening(directory: directory, tables: tables, options: options)
-    let lock = try opening.lock()
-    let (core, content) = try opening.files()
+    let opener = Opener(directory: directory, tables: tables, options: options)
+    let lock = try opener.lock()
+    let (core, content) = try opener.files()
     let mark = LaneMark(content.lanes.map(\.head), owner: options.owner?.node)
-    let markFile = try opening.write(mark)
+    let markFile = try opener.write(mark)
     let rows = core.state
-    let parts = try opening.connections(content, rows)
+    let parts = try opener.connections(content, rows)
     let scrubber = LaneScrubber(
       directory: directory, tables: tables, seconds: options.scrubSeconds,
-      wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
+      wasClosed: content.wasClosed, logger: logger, onCorruption: onCorruption)
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock,
       files: Writer(
@@ -43,7 +43,7 @@ extension SwarmStorage {
     ) { failure in
       let cause = failure.underlying?.description ?? "none"
       logger.log(.error, "storage failed; stopping", ["step": failure.description, "cause": cause])
-      if let damage = failure.damage { onDamage(damage) }
+      if let corruption = failure.corruption { onCorruption(corruption) }
       onFailure(failure)
     }
     logger.log(
@@ -52,7 +52,7 @@ extension SwarmStorage {
         "directory": directory, "lanes": "\(content.lanes.count)", "closed": "\(content.wasClosed)",
         "rows": content.stateOrigin.name,
       ])
-    if case .damaged(let findings) = content.stateOrigin {
+    if case .corrupt(let findings) = content.stateOrigin {
       logger.log(
         .warning, "the state database was corrupt; rebuilding it from the lanes",
         ["file": "\(directory)/\(StateSchema.file)", "found": findings.joined(separator: "; ")])
@@ -62,7 +62,7 @@ extension SwarmStorage {
 }
 
 /// The steps of opening a directory.
-private struct Opening: Sendable {
+private struct Opener: Sendable {
   let directory: String
   let tables: [TableSchema]
   let options: StorageOptions
@@ -83,7 +83,7 @@ private struct Opening: Sendable {
     }
   }
 
-  /// Opens both files, checks them against each other and notes that they are open now.
+  /// Opens both files, checks them against each other and clears the clean-shutdown flag.
   func files() throws(OpenStorageError) -> (WriterCore, RecoveredContent) {
     let log = try wrap(.log) { try OpenedLog(directory: directory, options) }
     let state = try wrap(.state) { try openRows(behind: log.store) }
@@ -120,7 +120,7 @@ private struct Opening: Sendable {
     return (try RowStore(writer, behind: log, in: directory, options), applied, rowSet, origin)
   }
 
-  /// Opens the connections that only read or move.
+  /// Opens the read and checkpoint connections.
   func connections(
     _ content: RecoveredContent, _ rows: RowStore
   ) throws(OpenStorageError) -> (
@@ -138,7 +138,7 @@ private struct Opening: Sendable {
     }
   }
 
-  /// Says what a failure on one file means for the directory.
+  /// Converts an error on one file into an `OpenStorageError`.
   private func wrap<Result>(
     _ file: DatabaseFile, _ body: () throws -> Result
   ) throws(OpenStorageError) -> Result {

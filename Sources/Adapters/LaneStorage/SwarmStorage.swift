@@ -6,11 +6,10 @@ internal import Synchronization
 
 /// A swarm's operation log, `log.db`, and its materialized rows, `state.db`.
 ///
-/// One thread writes. Steps wait in a bounded queue and whatever waits is written as one group: one
-/// durable write (`LogStore`). The rows follow later (`RowStore`). What is acknowledged
-/// is on the disk; what a crash loses of the rows is replayed from the lanes. Two more kinds of
-/// threads work beside it: readers with connections of their own and one that moves long
-/// write-ahead logs into their databases (docs/protocol/storage.md).
+/// One thread writes. Steps wait in a bounded queue and all queued steps are written as one group:
+/// one durable write (`LogStore`). The rows follow later (`RowStore`). Acknowledged steps are
+/// durable; rows lost in a crash are replayed from the lanes. Readers and checkpointers run on
+/// other threads, with their own connections (docs/protocol/storage.md).
 ///
 /// ```
 /// owner ── submit ──▶ queue ──▶ writer: log.db + sync ─▶ onDurable(sequence)
@@ -21,12 +20,10 @@ internal import Synchronization
 ///
 /// Invariants: L1 and L2 of `LogWriter`, S1 of `WriterCore`.
 package final class SwarmStorage: Sendable {
-  /// The longest value that `setMeta` takes, in bytes.
+  /// The maximum size of a metadata value.
   package static let metaBytesMax = 1_048_576
 
-  /// The directory.
   package let directory: String
-  /// The limits.
   package let options: StorageOptions
   private let lock: DirectoryLock
   private let files: Writer
@@ -35,9 +32,9 @@ package final class SwarmStorage: Sendable {
   private let directReader = Mutex<Reader?>(nil)
   private let scrubber: LaneScrubber
   private let scrubberThread: WorkerThread
-  private let onDamage: @Sendable (StorageDamage) -> Void
+  private let onCorruption: @Sendable (StorageCorruption) -> Void
 
-  /// Starts the threads on opened files; `open` is the way to get here.
+  /// Starts the threads on opened files. Called by `open`.
   init(
     directory: String, options: StorageOptions, lock: DirectoryLock, files: Writer,
     readers: Readers, scrubber: LaneScrubber, onDurable: @escaping @Sendable (UInt64) -> Void,
@@ -52,13 +49,13 @@ package final class SwarmStorage: Sendable {
       files, shared: WriterShared(), stepsMax: options.queuedBatchesMax,
       bytesMax: options.queuedBytesMax, onDurable: onDurable, onFailure: onFailure)
     self.scrubber = scrubber
-    onDamage = scrubber.onDamage
+    onCorruption = scrubber.onCorruption
     scrubberThread = WorkerThread { scrubber.run() }
     files.core.log.report { [writer] in writer.fail($0) }
     files.core.state.start { [writer] in writer.fail($0) }
   }
 
-  /// Without `close`, whatever waits is dropped, as in a crash.
+  /// Without `close`, queued work is dropped, as in a crash.
   deinit {
     writer.abort()
     stopThreads()
@@ -68,16 +65,15 @@ package final class SwarmStorage: Sendable {
 
   // MARK: Writing
 
-  /// Hands over a step to be made durable after all earlier ones. Steps are taken one at a time, in
-  /// ascending order of sequence; an answer other than `accepted` leaves the step with the caller.
-  /// Rows are durable because the bundles are that they follow from: a step of rows alone is not
-  /// synced and belongs to `submitReplay`.
+  /// Submits a step to be made durable after all earlier ones. Sequences must increase; unless the
+  /// result is `accepted`, the caller keeps the step. Rows are durable only through the bundles
+  /// that they derive from, so a step with only rows is not synced and should use `submitReplay`.
   package func submit(_ batch: StorageBatch) -> Admission {
     enqueue(QueuedStep(batch))
   }
 
-  /// Hands over the rows that follow from bundles which are stored already; `applied` says how far
-  /// the rows reflect the lanes afterwards. The step may hold no bundle, head or tile.
+  /// Submits rows derived from already stored bundles; `applied` is the resulting frontier. The
+  /// step must contain no bundle, head or tile.
   package func submitReplay(_ batch: StorageBatch, applied: Frontier) -> Admission {
     precondition(
       batch.bundles.isEmpty && batch.heads.isEmpty && batch.tiles.isEmpty,
@@ -89,16 +85,16 @@ package final class SwarmStorage: Sendable {
     writer.submit(step, sequence: step.batch.sequence, byteCount: step.byteCount)
   }
 
-  /// Lets go of bundles of lanes up to the positions given, all of them held and applied, or of a
-  /// part of them that takes little time; the lanes begin later from then on. The ends of what is
-  /// gone are handed to `completion` on the writing thread once that is durable; none when what was
-  /// to go is damaged, which the owner hears of as of any damage. One such wish waits at a time.
+  /// Prunes lanes up to `positions`, which must be stored and applied, or as far as one short
+  /// transaction allows. `completion` receives the new bases on the writer thread once they are
+  /// durable. If a bundle to prune is corrupt, it receives none and `onCorruption` is called. Only
+  /// one request may be pending.
   package func prune(
     to positions: [LanePosition], completion: @escaping @Sendable ([LaneHead]) -> Void
   ) -> Admission {
-    let request = PruneRequest(positions: positions) { [onDamage] outcome in
-      if case .failure(let error) = outcome { onDamage(StorageDamage(.log, ["\(error)"])) }
-      // What is damaged was told.
+    let request = PruneRequest(positions: positions) { [onCorruption] outcome in
+      if case .failure(let error) = outcome { onCorruption(StorageCorruption(.log, ["\(error)"])) }
+      // The corruption was reported above.
       completion((try? outcome.get()) ?? [])
     }
     return writer.request { shared in
@@ -108,10 +104,10 @@ package final class SwarmStorage: Sendable {
     }
   }
 
-  /// Whether the next step would be refused: the owner should take no more input until it has room.
+  /// Whether the next step would be rejected; the owner should apply backpressure meanwhile.
   package var isFull: Bool { writer.isFull }
 
-  /// What was done and what waits.
+  /// The writer's counters and backlog.
   package var statistics: StorageStatistics {
     writer.read { shared, queue in
       var statistics = shared.statistics
@@ -124,7 +120,7 @@ package final class SwarmStorage: Sendable {
     }
   }
 
-  /// Reads that wait for a reading thread.
+  /// The number of queued reads.
   package var pendingReads: Int { readers.pendingCount }
 
   /// Bytes of the databases and their write-ahead logs.
@@ -132,39 +128,39 @@ package final class SwarmStorage: Sendable {
     DatabaseFile.allCases.reduce(0) { $0 + $1.file(in: directory).byteCount }
   }
 
-  /// Why storage stopped, if it did.
+  /// The failure that stopped storage, if any.
   package var failure: StorageFailure? { writer.failure }
 
-  /// Blocks until every step taken so far is durable, and its rows are committed.
+  /// Blocks until every accepted step is durable and its rows are committed.
   package func flush() throws(StorageFailure) {
     try writer.flush()
     try files.core.state.flush()
   }
 
-  // MARK: Named values
+  // MARK: Metadata
 
-  /// A named value, or `nil`. Waits for a commit under way.
+  /// Reads a metadata value. Blocks on any commit in flight.
   package func meta(_ key: String) throws(StorageFailure) -> [UInt8]? {
     try openCore().log.withWriter(.meta) { log throws(SQLiteError) in
       try LogSchema.meta(key, in: log.connection)
     }
   }
 
-  /// Stores a small named value durably, or removes it. Waits for a commit under way and for the
-  /// disk: for a time at which nothing else is to be done.
+  /// Durably stores or removes a small metadata value. Blocks on any commit in flight and on the
+  /// disk, so call it only when idle.
   package func setMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
     checkMeta(key, value)
     try openCore().storeMeta(key, value)
   }
 
-  /// Has a small named value stored, or removed, before every step that is handed over later;
-  /// `completion` is called on the writing thread once it is durable.
+  /// Queues a metadata update or removal ahead of all later steps; `completion` runs on the writer
+  /// thread once it is durable.
   package func submitMeta(
     _ key: String, _ value: [UInt8]?, completion: @escaping @Sendable () -> Void = {}
   ) -> Admission {
     checkMeta(key, value)
     return writer.request { shared in
-      guard shared.requests.values.count < MetaRequest.waitingMax else { return false }
+      guard shared.requests.values.count < MetaRequest.pendingMax else { return false }
       shared.requests.values.append(MetaRequest(key: key, value: value, completion: completion))
       return true
     }
@@ -183,16 +179,16 @@ package final class SwarmStorage: Sendable {
 
   // MARK: Reading
 
-  /// Runs `work` on a reading thread and hands its result to `completion` there. All that `work`
-  /// reads of the rows is of one moment. What still waits when storage closes fails instead.
+  /// Runs `work` and then `completion` on a reader thread. `work` sees one snapshot of the rows.
+  /// Reads still queued when storage closes fail.
   package func read<Value: Sendable>(
     as kind: ReadKind = .short, _ work: @escaping @Sendable (Reader) throws -> Value,
     completion: @escaping @Sendable (Result<Value, any Error>) -> Void
   ) -> Admission {
-    readers[kind].submit { [onDamage] reader in
+    readers[kind].submit { [onCorruption] reader in
       guard let reader else { return completion(.failure(StorageFailure(.closed))) }
       let result = Result { try reader.inSnapshot { try work(reader) } }
-      if case .failure(let error) = result, let damage = StorageDamage(error) { onDamage(damage) }
+      if case .failure(let error) = result, let corruption = StorageCorruption(error) { onCorruption(corruption) }
       completion(result)
     }
   }
@@ -218,27 +214,26 @@ package final class SwarmStorage: Sendable {
     }
   }
 
-  /// A reader of its own for a thread that reads much; to be used by that thread alone.
+  /// Returns a dedicated reader for bulk reads, to be used by one thread.
   package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
     try Reader(directory: directory, cacheBytes: cacheBytes, buffered: files.core.state)
   }
 
-  // MARK: Reading everything
+  // MARK: Scrubbing
 
-  /// Reads everything now, without pauses, and tells how that ended, on a thread of its own. What
-  /// is damaged is also told to the owner as any damage is.
+  /// Requests an unthrottled scrub; `completion` runs on the scrubber thread. Corruption is also
+  /// reported to `onCorruption`.
   package func scrub(completion: @escaping @Sendable (ScrubOutcome) -> Void) {
     if !scrubber.schedule.request(completion) { completion(LaneScrubber.closing) }
   }
 
-  /// What reading everything has found so far.
   package var scrubStatistics: ScrubStatistics { scrubber.statistics.withLock { $0 } }
 
   // MARK: Closing
 
-  /// Writes what waits, moves both write-ahead logs into their databases, marks the directory as
-  /// closed and lets it go. After a failure it only ends the threads, lets the directory go and
-  /// throws the failure. Not to be called from a completion or report.
+  /// Drains the queue, checkpoints both databases, marks the shutdown as clean and unlocks the
+  /// directory. After a failure it only stops the threads, unlocks and rethrows. Must not be called
+  /// from a callback.
   package func close() throws(StorageFailure) {
     scrubber.schedule.stop()
     let wasOpen = writer.finish()

@@ -32,7 +32,6 @@ extension TailRecord {
 /// Two header blocks hold the salt of the frames, so that a torn or corrupt one loses nothing. A
 /// new salt voids all frames.
 package struct TailJournal {
-  /// The file's name.
   package static let name = "log.tail"
   /// The blocks before the frames.
   package static let headerBlocks = 2
@@ -87,10 +86,10 @@ package struct TailJournal {
     /// The bundles of all valid frames, in order.
     var bundles: [SignedBundle] = []
     /// Corruption that no torn write explains.
-    var damage: JournalCorruption?
+    var corruption: JournalCorruption?
     /// The first bundle after all corruption, if there is one.
-    var afterDamage: BundleHeader?
-    fileprivate(set) var flaws: [RestorableBlock] = []
+    var afterCorruption: BundleHeader?
+    fileprivate(set) var restorableBlocks: [RestorableBlock] = []
     fileprivate(set) var lastFrame: UInt64 = 0
 
     /// The last bundle of each lane.
@@ -99,8 +98,8 @@ package struct TailJournal {
     }
   }
 
-  /// Beside a writer, call this after taking a snapshot of the rows and before taking one of
-  /// `log.db`, so that no bundle that moves is missed.
+  /// Reads the journal. With a concurrent writer, call this after taking a snapshot of the rows and
+  /// before taking one of `log.db`, so that no bundle that moves is missed.
   static func read(in directory: String) throws(SQLiteError) -> Scan {
     let file: [UInt8]
     do throws(IOError) { file = try JournalFile.read(name, in: Directory(directory)) } catch {
@@ -113,44 +112,44 @@ package struct TailJournal {
       }
     }
     guard let salt = salts.first else {
-      return Scan(damage: JournalCorruption(name, "no valid header"))
+      return Scan(corruption: JournalCorruption(name, "no valid header"))
     }
     var (chain, scan) = (FrameChain<TailRecord>(at: framesStart, salt: salt), Scan())
     while let frame = chain.peek(in: file)
       ?? (chain.skipCorruption(in: file) ? chain.peek(in: file) : nil)
     {
       if !chain.isContinued(by: frame) {
-        scan.damage = JournalCorruption(name, at: chain.end, "the frame before is corrupt")
-        scan.afterDamage = frame.payload.bundles[0].header
+        scan.corruption = JournalCorruption(name, at: chain.end, "the frame before is corrupt")
+        scan.afterCorruption = frame.payload.bundles[0].header
       }
       scan.bundles += frame.payload.bundles
       chain.advance(past: frame, in: name)
     }
-    (scan.flaws, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)
+    (scan.restorableBlocks, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)
     guard file.count < byteCountMin else { return scan }
-    return Scan(bundles: scan.bundles, damage: JournalCorruption(name, at: file.count, "truncated"))
+    return Scan(bundles: scan.bundles, corruption: JournalCorruption(name, at: file.count, "truncated"))
   }
 
   /// The restorable blocks of frames that were acknowledged.
-  package static func flaws(in directory: String) throws -> [RestorableBlock] {
+  package static func restorableBlocks(in directory: String) throws -> [RestorableBlock] {
     let (mark, scan) = (LaneMark(of: directory), try read(in: directory))
-    return scan.flaws.filter {
+    return scan.restorableBlocks.filter {
       $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastWord
     }
   }
 
-  /// Returns the step that adds what a crash has left in the journal to the log. It changes
-  /// nothing, so that a repair finds all that remains.
+  /// Returns the step that replays the journal into the log after a crash. It writes nothing, so
+  /// that a repair can still salvage everything.
   static func recover(in directory: String, after log: SQLiteConnection) throws(SQLiteError)
     -> StorageBatch
   {
     let scan = try read(in: directory)
     var appender = LogAppender(after: try LogReader.lanes(log).map(\.head))
-    // The log has every frame before one that it has.
-    if let damage = scan.damage, scan.afterDamage.map(appender.holds) != true {
-      throw log.corruption("\(damage)")
+    // If the log contains a frame, it contains all earlier ones.
+    if let corruption = scan.corruption, scan.afterCorruption.map(appender.contains) != true {
+      throw log.corruption("\(corruption)")
     }
-    for bundle in scan.bundles where !appender.holds(bundle.header) {
+    for bundle in scan.bundles where !appender.contains(bundle.header) {
       guard appender.isContinued(by: bundle.header) else {
         throw log.corruption("\(name) does not continue lane \(bundle.header.lane.digest.short)")
       }

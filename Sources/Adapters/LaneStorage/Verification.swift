@@ -6,20 +6,19 @@ package import Records
 internal import Synchronization
 internal import Wire
 
-/// Checks a swarm's directory from the outside: every hash, signature, link, subtree and row.
+/// The offline check of a swarm's directory: every hash, signature, link, subtree and row.
 ///
-/// The files are opened for reading only and may be a copy, or belong to a node that is running:
-/// rows are read as of one moment first and the lanes as of a later one, so that a step committed
-/// in between is no finding. It knows the form of lanes and rows but not the rules by which
-/// operations lead to rows; the rows are compared with the stored hash over all of them.
+/// The files are opened read-only, and may be a copy or belong to a running node: the rows are
+/// snapshotted before the lanes, so a step committed in between causes no finding. Operations are
+/// not re-executed; the rows are compared with the stored rows digest.
 package enum Verification {
   /// Checks a directory.
   ///
   /// - Parameters:
   ///   - directory: the path of one swarm's directory.
   ///   - tables: the tables of the live state.
-  ///   - threadCount: threads that check lanes, beside the one that checks rows.
-  /// - Returns: what was checked and what is wrong.
+  ///   - threadCount: threads that check lanes, in addition to the one that checks rows.
+  /// - Returns: the counters and findings.
   /// - Throws: `SQLiteError` when a file cannot be opened at all.
   package static func run(
     directory: String, tables: [TableSchema], threadCount: Int = 2
@@ -31,7 +30,7 @@ package enum Verification {
     return report
   }
 
-  /// Checks a directory and tells the databases apart.
+  /// Checks a directory and returns one report per database.
   package static func runEach(
     directory: String, tables: [TableSchema], threadCount: Int = 2
   ) throws -> (log: VerificationReport, state: VerificationReport) {
@@ -50,10 +49,10 @@ package enum Verification {
     let lanes = check.lanes(&report)
     report.lanes = lanes.count
 
-    let stretches = lanes.map { lane in
-      LaneCheck.stretches(of: lane, held: check.countBundles(lane, &report))
+    let segments = lanes.map { lane in
+      LaneCheck.segments(of: lane, storedCount: check.countBundles(lane, &report))
     }
-    let work = LaneWork(stretches.flatMap(\.self))
+    let work = LaneCheckQueue(segments.flatMap(\.self))
     let threads = (0..<threadCount).map { _ in
       WorkerThread { work.run(DatabaseFile.log.file(in: directory)) }
     }
@@ -69,7 +68,7 @@ package enum Verification {
     for outcome in outcomes {
       report.add(outcome.report)
     }
-    checkTrees(check, lanes, stretches.map(\.count), outcomes, &report)
+    checkTrees(check, lanes, segments.map(\.count), outcomes, &report)
     check.checkTables(&report)
     checkTail(in: directory, of: log, &report)
     checkBundles(of: tail, after: lanes.map(\.head), mark, &report)
@@ -86,7 +85,7 @@ package enum Verification {
       ? try file.open(.reader, cacheBytes: 8 * 1_048_576) : nil
   }
 
-  /// Returns what `body` reads; a failure is a finding, and gives `nil`.
+  /// Returns the result of `body`, or reports its error as a finding and returns `nil`.
   @discardableResult static func check<Value>(
     _ kind: VerificationReport.Kind, lane: LaneID? = nil, in report: inout VerificationReport,
     _ body: () throws(SQLiteError) -> Value?
@@ -104,11 +103,11 @@ package enum Verification {
   ) {
     check(.head, in: &report) { () throws(SQLiteError) in
       try OpenedLog.checkCommits(log)
-      // A running node can overtake one read, but not two at the same frame.
-      if let damage = try TailJournal.read(in: directory).damage,
-        try TailJournal.read(in: directory).damage == damage
+      // A running node can race with one read, but not with two at the same frame.
+      if let corruption = try TailJournal.read(in: directory).corruption,
+        try TailJournal.read(in: directory).corruption == corruption
       {
-        throw log.corruption("\(damage)")
+        throw log.corruption("\(corruption)")
       }
     }
   }
@@ -119,11 +118,11 @@ package enum Verification {
     _ report: inout VerificationReport
   ) {
     var log = LogAppender(after: heads)
-    for bundle in tail.bundles where !log.holds(bundle.header) {
+    for bundle in tail.bundles where !log.contains(bundle.header) {
       let (lane, number) = (bundle.header.lane, bundle.header.number)
       guard log.isContinued(by: bundle.header) else {
-        // Corrupt frames are the finding of `checkTail`.
-        if tail.damage == nil {
+        // `checkTail` reports corrupt frames.
+        if tail.corruption == nil {
           report.add(.init(.gap, lane: lane, number: number, "does not continue the log"))
         }
         break
@@ -134,7 +133,7 @@ package enum Verification {
       LaneCheck.checkContent(of: bundle, lane: lane, number: number, &report)
     }
     report.lanes = max(report.lanes, log.heads.count)
-    if report.isSound, let loss = mark?.loss(given: log.heads.values) {
+    if report.isIntact, let loss = mark?.loss(given: log.heads.values) {
       report.add(.init(.gap, loss))
     }
   }
@@ -144,15 +143,15 @@ package enum Verification {
     _ = try connection.isEmpty()
   }
 
-  /// Grows each lane's tree from its headers and compares head, peaks and tiles.
+  /// Rebuilds each lane's tree from its headers and compares head, peaks and tiles.
   private static func checkTrees(
-    _ check: LogCheck, _ lanes: [LogReader.Lane], _ stretchCounts: [Int],
+    _ check: LogCheck, _ lanes: [LogReader.Lane], _ segmentCounts: [Int],
     _ outcomes: [LaneCheck.Outcome], _ report: inout VerificationReport
   ) {
     var rest = outcomes[...]
-    for (lane, count) in zip(lanes, stretchCounts) {
-      var tree = LaneGrowth(after: lane.base)
-      // A missing bundle is a finding already, and no tree can be grown over it.
+    for (lane, count) in zip(lanes, segmentCounts) {
+      var tree = LaneTreeBuilder(after: lane.base)
+      // A missing bundle is already reported, and prevents rebuilding the tree.
       if rest.prefix(count).allSatisfy({ tree.append($0) }) { check.checkTree(lane, tree, &report) }
       rest = rest.dropFirst(count)
       check.checkSurplus(lane, &report)
@@ -160,33 +159,32 @@ package enum Verification {
   }
 }
 
-/// The tree over a lane's headers as it grows, with the subtrees that are stored.
-struct LaneGrowth {
-  /// The number after which it begins.
+/// An incremental builder of a lane's Merkle tree and tiles.
+struct LaneTreeBuilder {
+  /// The number of the last pruned bundle.
   private(set) var start: UInt64
   private(set) var range: MountainRange
   private(set) var tiles: [SubtreeReference: Digest] = [:]
   private(set) var last: Digest?
 
-  /// Begins with the end of what is not held of the lane.
   init(after base: LaneHead?) {
     start = base?.number ?? 0
     range = base?.range ?? MountainRange()
     last = base?.digest
   }
 
-  /// Appends the headers of a stretch; false when one is missing, over which no tree can be grown.
-  mutating func append(_ stretch: LaneCheck.Outcome) -> Bool {
-    if let base = stretch.base, base.range.count > start {
-      // The lane begins later by now, and nobody can tell any more what came before.
+  /// Appends a segment's headers; returns false if one is missing.
+  mutating func append(_ segment: LaneCheck.Outcome) -> Bool {
+    if let base = segment.base, base.range.count > start {
+      // The lane was pruned meanwhile, so restart from its new base.
       start = base.range.count
       range = base.range
       last = base.digest
       tiles = [:]
     }
-    // Threads read at different moments: what this stretch still saw may lie below by now.
-    let gone = range.count + 1 - min(range.count + 1, stretch.first)
-    for digest in stretch.digests.dropFirst(Int(gone)) {
+    // Threads read different snapshots, so this segment may include bundles pruned since.
+    let prunedCount = range.count + 1 - min(range.count + 1, segment.first)
+    for digest in segment.digests.dropFirst(Int(prunedCount)) {
       guard let digest else { return false }
       range.append(digest) { subtree, hash in
         if subtree.level.isMultiple(of: LaneTile.levelStep) { tiles[subtree] = hash }
@@ -197,8 +195,8 @@ struct LaneGrowth {
   }
 }
 
-/// Stretches of lanes, handed out to threads one by one.
-private final class LaneWork: Sendable {
+/// A work queue of lane segments.
+private final class LaneCheckQueue: Sendable {
   private let checks: [LaneCheck]
   private let next = Atomic<Int>(0)
   private let results: Mutex<[LaneCheck.Outcome?]>
@@ -208,7 +206,7 @@ private final class LaneWork: Sendable {
     results = Mutex([LaneCheck.Outcome?](repeating: nil, count: checks.count))
   }
 
-  /// Checks stretches until none is left.
+  /// Checks segments until none is left.
   func run(_ log: SQLiteFile) {
     do throws(SQLiteError) {
       let connection = try log.open(.reader)
@@ -217,7 +215,7 @@ private final class LaneWork: Sendable {
         results.withLock { $0[index] = outcome }
       }
     } catch {
-      // Every stretch that no thread could check says so.
+      // Report the error for every remaining segment.
       while let index = claim() {
         var outcome = LaneCheck.Outcome()
         outcome.report.add(error, lane: checks[index].lane, "the lanes cannot be opened")
@@ -231,6 +229,6 @@ private final class LaneWork: Sendable {
     return index < checks.count ? index : nil
   }
 
-  /// What every stretch gave, in order of lane and number.
+  /// The results, ordered by lane and number.
   var outcomes: [LaneCheck.Outcome] { results.withLock { $0.compactMap(\.self) } }
 }

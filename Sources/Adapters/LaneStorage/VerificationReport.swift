@@ -1,9 +1,9 @@
 internal import Database
 package import Records
 
-/// What an offline check of a swarm's directory found.
+/// The result of an offline check of a swarm's directory.
 package struct VerificationReport: Hashable, Sendable {
-  /// The most findings that are listed; all are counted.
+  /// The maximum number of findings listed; all are counted.
   package static let findingsMax = 1_000
 
   /// Lanes checked.
@@ -20,28 +20,23 @@ package struct VerificationReport: Hashable, Sendable {
   package internal(set) var bytes: UInt64 = 0
   /// Time taken, in nanoseconds.
   package internal(set) var nanoseconds: UInt64 = 0
-  /// What is wrong, at most `findingsMax` of it, in order of place.
+  /// At most `findingsMax` findings, ordered by location.
   package internal(set) var findings: [Finding] = []
-  /// How much is wrong.
+  /// The total number of findings.
   package internal(set) var findingCount = 0
-  /// How much of that is not damage but something that could not be looked at, such as a database
-  /// that another process keeps locked.
+  /// The findings that are not corruption but checks that could not run, such as on a database
+  /// locked by another process.
   package internal(set) var interruptionCount = 0
 
-  /// Whether nothing is wrong.
-  package var isSound: Bool { findingCount == 0 }
+  package var isIntact: Bool { findingCount == 0 }
 
-  /// One thing that is wrong.
+  /// One detected problem.
   package struct Finding: Hashable, Sendable, CustomStringConvertible {
-    /// What kind of thing.
     package let kind: Kind
-    /// The lane, where it concerns one.
     package let lane: LaneID?
-    /// The number of the bundle, where it concerns one.
+    /// The number of the affected bundle, if any.
     package let number: UInt64?
-    /// The table, where it concerns one.
     package let table: String?
-    /// What is wrong, in words.
     package let detail: String
 
     init(
@@ -56,37 +51,37 @@ package struct VerificationReport: Hashable, Sendable {
     }
 
     package var description: String {
-      var place: [String] = []
-      if let lane { place.append("lane \(lane.digest)") }
-      if let number { place.append("bundle \(number)") }
-      if let table { place.append("table \(table)") }
-      return "\(kind.rawValue): \((place + [detail]).joined(separator: ", "))"
+      var location: [String] = []
+      if let lane { location.append("lane \(lane.digest)") }
+      if let number { location.append("bundle \(number)") }
+      if let table { location.append("table \(table)") }
+      return "\(kind.rawValue): \((location + [detail]).joined(separator: ", "))"
     }
   }
 
   /// The kinds of findings.
   package enum Kind: String, Hashable, Sendable, CaseIterable {
-    /// SQLite finds the file damaged.
+    /// SQLite reports the file as corrupt.
     case file
     /// A lane's row disagrees with its bundles.
     case head
-    /// A bundle is missing or there is one too many.
+    /// A bundle is missing or unexpected.
     case gap
-    /// A header cannot be read, is that of another place or does not continue the one before.
+    /// A header is undecodable, has the wrong position or does not continue its predecessor.
     case header
-    /// The operations are not those of the header.
+    /// The operations do not match the header.
     case operations
     /// The signature is not the node's.
     case signature
-    /// A stored subtree is missing, wrong or one too many.
+    /// A stored subtree is missing, wrong or unexpected.
     case tile
-    /// A proof of equivocation proves nothing.
+    /// An equivocation proof is invalid.
     case proof
-    /// Named values are not those that were stored.
+    /// The metadata fails its checksum.
     case meta
-    /// The rows as a whole are not those that were stored.
+    /// The rows do not match their digest.
     case rows
-    /// The rows claim to reflect bundles that the lanes do not hold.
+    /// The applied frontier is ahead of the lanes.
     case applied
   }
 
@@ -95,7 +90,7 @@ package struct VerificationReport: Hashable, Sendable {
     if findings.count < VerificationReport.findingsMax { findings.append(finding) }
   }
 
-  /// Adds what an error means: damage, or that nothing could be looked at.
+  /// Adds an error as corruption or as an interruption.
   mutating func add(
     _ error: SQLiteError, lane: LaneID? = nil, number: UInt64? = nil, table: String? = nil,
     _ detail: String
@@ -104,7 +99,7 @@ package struct VerificationReport: Hashable, Sendable {
     if !error.isCorruptOrMismatched { interruptionCount += 1 }
   }
 
-  /// Adds an error as a finding of `kind` when it is damage.
+  /// Adds an error as a finding of `kind` if it indicates corruption.
   mutating func add(_ error: SQLiteError, _ kind: Kind, _ detail: String) {
     if error.isCorruptOrMismatched {
       add(.init(kind, "\(detail): \(error.message)"))
@@ -119,7 +114,7 @@ package struct VerificationReport: Hashable, Sendable {
     bytes += other.bytes
     findingCount += other.findingCount
     interruptionCount += other.interruptionCount
-    let room = VerificationReport.findingsMax - findings.count
-    findings.append(contentsOf: other.findings.prefix(room))
+    let capacity = VerificationReport.findingsMax - findings.count
+    findings.append(contentsOf: other.findings.prefix(capacity))
   }
 }

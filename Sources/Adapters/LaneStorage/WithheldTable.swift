@@ -2,10 +2,10 @@ internal import Database
 internal import Primitives
 internal import Records
 
-/// The table of operations that the node keeps to itself until it writes them into its lane. They
-/// are stored and removed in the transactions of the bundles that go with them.
+/// The table of operations that the node keeps secret until it appends them to its lane. They are
+/// inserted and deleted in the same transactions as their related bundles.
 enum WithheldTable {
-  /// Takes in and lets go of what a step says.
+  /// Inserts a step's withheld operations and deletes its released ones.
   static func store(
     _ batch: StorageBatch, in connection: SQLiteConnection
   ) throws(SQLiteError) {
@@ -19,7 +19,7 @@ enum WithheldTable {
     }
   }
 
-  /// All of them, in the order in which they came.
+  /// Reads all withheld operations in arrival order.
   static func all(_ connection: SQLiteConnection) throws(SQLiteError) -> [WithheldOperation] {
     let rows = try connection.rows("SELECT digest, operation FROM withheld ORDER BY id") {
       (digest: $0.bytes(0), operation: WithheldOperation($0.bytes(1)))

@@ -3,8 +3,8 @@ internal import Database
 internal import Journal
 internal import Records
 
-/// The lanes' side of a `GroupWriter`: named values, then all queued steps with one sync, then
-/// pruning and checkpoints.
+/// The `GroupLog` of the lanes. It writes metadata, then all queued steps with one sync, then
+/// prunes and checkpoints.
 struct Writer: GroupLog {
   static let closed = StorageFailure(.closed)
 
@@ -14,7 +14,7 @@ struct Writer: GroupLog {
   let owner: NodeID?
   let markFile: JournalMark?
   var mark: LaneMark
-  /// The requests that go with the group being written.
+  /// The requests dequeued with the current group.
   var requests = WriterRequests()
 
   mutating func beginGroup(_ shared: inout WriterShared) { swap(&requests, &shared.requests) }

@@ -2,12 +2,12 @@ internal import Database
 internal import Platform
 internal import Records
 
-/// One step with how far the rows reflect the lanes after it, where the step itself does not tell.
+/// A step in the writer's queue.
 struct QueuedStep: Sendable {
   let batch: StorageBatch
-  /// For steps that replay bundles that are already stored.
+  /// The resulting applied frontier, for a step that replays stored bundles.
   let applied: Frontier?
-  /// About how much memory the step holds.
+  /// The approximate memory size.
   let byteCount: Int
 
   init(_ batch: StorageBatch, applied: Frontier? = nil) {
@@ -20,7 +20,7 @@ struct QueuedStep: Sendable {
   }
 }
 
-/// The two connections that change the files.
+/// The write connections of both databases.
 ///
 /// Invariant:
 /// - S1: `state.db` never reflects a bundle that is not durable in `log.db` or its tail.
@@ -32,7 +32,7 @@ struct WriterCore: Sendable {
   func commit(_ group: [QueuedStep]) throws(StorageFailure) {
     let batches = group.map(\.batch)
     let rows = batches.flatMap(\.rows)
-    try log.commit(batches, mayWait: !state.isShortOfRoom)
+    try log.commit(batches, mayUseTail: !state.isLowOnSpace)
     var applied: [LaneID: UInt64] = [:]
     for step in group {
       for head in step.batch.heads {
@@ -52,7 +52,7 @@ struct WriterCore: Sendable {
         byteCount: batches.reduce(rowSet.count + 256) { $0 + $1.rowByteCount }))
   }
 
-  /// Stores a named value, or removes it; it is synced when this returns.
+  /// Durably stores or removes a metadata value.
   func storeMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
     try log.withWriter(.meta) { log throws(SQLiteError) in
       let connection = log.connection
@@ -63,10 +63,10 @@ struct WriterCore: Sendable {
     }
   }
 
-  /// Lets go of bundles up to the positions given, or of a part of them.
+  /// Prunes some or all bundles up to `positions`.
   ///
-  /// What the rows reflect must be on the disk first: nothing leads to them again afterwards. On a
-  /// full disk nothing is let go of until there is room.
+  /// The rows are synced first, since they cannot be rebuilt afterwards. Nothing is pruned while
+  /// the disk is full.
   func prune(
     to positions: [LanePosition]
   ) throws(StorageFailure) -> Result<[LaneHead], StoredValueError> {
@@ -102,7 +102,7 @@ struct WriterCore: Sendable {
         try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log.connection)
         try log.connection.checkpointUnlessBlocked(truncating: true)
       } catch  where error.isDiskFull {
-        // Without the mark the next opening looks at more.
+        // Without the flag, the next startup merely checks more.
       }
     }
   }

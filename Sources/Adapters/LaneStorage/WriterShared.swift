@@ -1,28 +1,27 @@
 package import Primitives
 internal import Records
 
-/// What the owner wants to let go of.
+/// A request to prune lanes.
 struct PruneRequest: Sendable {
   let positions: [LanePosition]
-  /// Told of what is gone, on the writer's thread.
+  /// Called on the writer thread with the new bases.
   let completion: @Sendable (Result<[LaneHead], StoredValueError>) -> Void
 }
 
-/// A named value that is to be stored.
+/// A queued metadata update.
 struct MetaRequest: Sendable {
-  /// How many may wait.
-  static let waitingMax = 64
+  static let pendingMax = 64
 
   let key: String
-  /// `nil` removes it.
+  /// `nil` removes the key.
   let value: [UInt8]?
-  /// Told on the writer's thread that it is durable.
+  /// Called on the writer thread once the update is durable.
   let completion: @Sendable () -> Void
 }
 
 /// The work without a sequence that waits for the next group.
 struct WriterRequests: Sendable {
-  /// Named values, stored before the group.
+  /// Metadata updates, stored before the group.
   var values: [MetaRequest] = []
   /// The bundles to prune after it.
   var pruning: PruneRequest?
@@ -34,7 +33,7 @@ struct WriterShared: Sendable {
   var statistics = StorageStatistics()
 }
 
-/// What storage has done since it was opened.
+/// The counters since storage was opened.
 package struct StorageStatistics: Hashable, Sendable {
   package internal(set) var pendingBatches = 0
   package internal(set) var pendingBytes = 0

@@ -46,7 +46,7 @@ package final class NodeProcess {
     _ = try BackupRun.recipients(configuration)
     // A running node holds this lock also during a repair, when it has released its swarm's.
     let control = Files.resolve("control", in: configuration.dataDirectory)
-    if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
+    if Files.isDirectory(control) { try DirectoryRepair.checkIsUnlocked(control) }
     let encryption = NodeEncryption(configuration.directory, configuration.settings)
     try configuration.masterKey.map(encryption.prepare)
     try Files.makeDirectory(configuration.dataDirectory)

@@ -83,7 +83,7 @@ package enum SwarmStart {
       options: storageOptions(setup),
       logger: logger,
       onDurable: { inbox.post(.durable($0)) },
-      onFailure: { inbox.post(.failed("storage failed: \($0)")) }, onDamage: inbox.report)
+      onFailure: { inbox.post(.failed("storage failed: \($0)")) }, onCorruption: inbox.report)
     try checkCluster(setup.configuration, storage)
     var swarm = try configuration(setup, epoch(storage))
     let cachedMax = setup.configuration.settings.limits.cachedQuestions
@@ -126,7 +126,7 @@ package enum SwarmStart {
     options.reserve = setup.reserve
     options.owner = (setup.configuration.node, NodeConfiguration.epochKey)
     // A backup reads these from the file, also that of a node that has crashed.
-    options.promptTables = LiveTables.memoryTables + [LiveTables.memberSchema.number]
+    options.writeThroughTables = LiveTables.memoryTables + [LiveTables.memberSchema.number]
     options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)
     options.logCacheBytes = min(options.logCacheBytes, setup.cacheBytesMax / 4)
     options.readerCacheBytes = min(options.readerCacheBytes, setup.cacheBytesMax / 4)

@@ -76,7 +76,7 @@ enum BackupCreateVerb {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
     }
     // One that starts has no socket yet.
-    try DirectoryRepair.checkIsFree(databases)
+    try DirectoryRepair.checkIsUnlocked(databases)
     let outcome = try BackupRun(configuration, order, at: SystemClock.wallMilliseconds, .silent)
       .runStopped()
     var writer = JSONWriter()

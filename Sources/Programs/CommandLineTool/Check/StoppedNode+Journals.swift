@@ -17,7 +17,7 @@ extension StoppedNode {
     let raft = Files.isDirectory(control) ? try ControlStorage.inspect(control) : nil
     let journal = try VoteJournal.inspect(votes)
     let flaws = [
-      (lanes, try TailJournal.flaws(in: lanes)), (control, raft?.restorableBlocks ?? []),
+      (lanes, try TailJournal.restorableBlocks(in: lanes)), (control, raft?.restorableBlocks ?? []),
       (votes, journal.flaws),
     ]
     var parts = flaws.filter { !$0.1.isEmpty }.map { path, flaws in

@@ -48,7 +48,7 @@ struct StoppedNode {
     }
     // The Raft log first: a node that is repairing holds only that lock, and needs the other.
     for place in [control, databases] where Files.isDirectory(place) {
-      try DirectoryRepair.checkIsFree(place)
+      try DirectoryRepair.checkIsUnlocked(place)
     }
   }
 
@@ -109,7 +109,7 @@ struct StoppedNode {
     let books = RepairLog(directory: databases)
     let marker = needsSnapshot ? try books.marker() : nil
     try books.clear()
-    if let marker { try books.note(marker.damage, atMilliseconds: SystemClock.wallMilliseconds) }
+    if let marker { try books.record(marker.corruption, atMilliseconds: SystemClock.wallMilliseconds) }
   }
 
   /// Whether lanes are not held from their beginning: neither lanes nor rows can be made again from
@@ -159,8 +159,8 @@ struct StoppedNode {
     if wantsNewLane { log.findings.append(StoppedNode.newLaneFinding) }
     // Lanes that cannot be read, or an interrupted repair of them, come first; it makes the rows.
     if let marker = try? RepairLog(directory: databases).marker() {
-      let found = marker.damage.findings.map { "the node found: \($0)" }
-      switch marker.damage.file {
+      let found = marker.corruption.findings.map { "the node found: \($0)" }
+      switch marker.corruption.file {
       case .log: log.findings += found
       case .state: state.findings += found
       }
@@ -181,10 +181,10 @@ struct StoppedNode {
     // A repair that was interrupted is carried on under its own names; a marker that cannot be
     // read, or asks for less, gives way.
     let known = try? books.marker()
-    if known?.damage.file != file {
+    if known?.corruption.file != file {
       try books.clear()
-      try books.note(
-        StorageDamage(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
+      try books.record(
+        StorageCorruption(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
     }
     if needsSnapshot { return ["the node rejoins from a snapshot at the next start"] }
     // An empty file is set aside for a missing one, to show that the loss was dealt with.

@@ -39,7 +39,7 @@ enum VerifyVerb {
         isSound = false
         continue
       }
-      isSound = isSound && report.isSound
+      isSound = isSound && report.isIntact
       if arguments.wantsJSON {
         entries.append(json(place, report))
       } else {
@@ -101,7 +101,7 @@ enum VerifyVerb {
     let hidden = report.findingCount - report.findings.count
     if hidden > 0 { console.line("  and \(hidden) more findings") }
     console.line(
-      report.isSound
+      report.isIntact
         ? console.colored("  valid", .green)
         : console.colored("  \(report.findingCount) findings", .red))
   }
@@ -109,7 +109,7 @@ enum VerifyVerb {
   private static func json(_ place: String, _ report: VerificationReport) -> JSONValue {
     [
       "directory": .string(place),
-      "sound": .bool(report.isSound),
+      "sound": .bool(report.isIntact),
       "lanes": .number(report.lanes),
       "bundles": .number(report.bundles),
       "operations": .number(report.operations),

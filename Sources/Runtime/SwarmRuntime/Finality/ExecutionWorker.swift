@@ -65,11 +65,11 @@ final class ExecutionWorker: Sendable {
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Mutex<ExecutionState>
 
-  private let onDamage: @Sendable (StorageDamage) -> Void
+  private let onDamage: @Sendable (StorageCorruption) -> Void
 
   /// Takes what it works on; `onCorruption` hears of damage to the lanes, whose owner repairs them.
   init(
-    _ state: sending ExecutionState, onDamage: @escaping @Sendable (StorageDamage) -> Void
+    _ state: sending ExecutionState, onDamage: @escaping @Sendable (StorageCorruption) -> Void
   ) {
     prepared = state.prepared
     self.state = Mutex(state)
@@ -127,7 +127,7 @@ final class ExecutionWorker: Sendable {
     } catch {
       if let damage = LedgerDamage(error) { return report(.damaged(damage)) }
       // The swarm is then closed and its log repaired, instead of failing at it again.
-      if let damage = StorageDamage(error) { return onDamage(damage) }
+      if let damage = StorageCorruption(error) { return onDamage(damage) }
       report(.failed("\(error)"))
     }
   }

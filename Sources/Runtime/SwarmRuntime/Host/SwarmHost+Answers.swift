@@ -32,7 +32,7 @@ extension SwarmHost {
     switch outcome {
     case .success(let found): step(.answersLoaded(found))
     // Told by storage.
-    case .failure(let error) where error is StorageDamage: break
+    case .failure(let error) where error is StorageCorruption: break
     case .failure(let error): fail("stored answers cannot be read: \(error)")
     }
   }
@@ -45,6 +45,6 @@ extension SwarmHost {
   }
 
   func reportDamagedAnswers() {
-    stores?.inbox.report(StorageDamage(.state, ["stored answers differ from what was written"]))
+    stores?.inbox.report(StorageCorruption(.state, ["stored answers differ from what was written"]))
   }
 }

@@ -23,7 +23,7 @@ extension SwarmHost {
   private static let rescueCount = 64
 
   /// Closes the swarm to repair its lanes or rows.
-  func repair(_ damage: StorageDamage) {
+  func repair(_ damage: StorageCorruption) {
     logger.log(
       .error, "a database is corrupt",
       [
@@ -92,10 +92,10 @@ extension SwarmHost {
     memories?.thread.scrubNow()
     stores?.storage.scrub { [logger] outcome in
       switch outcome {
-      case .sound(let bytes):
+      case .intact(let bytes):
         logger.log(.info, "database scrub found no corruption", ["bytes": "\(bytes)"])
       // Told by whoever takes note of it.
-      case .damaged, .interrupted: break
+      case .corrupt, .interrupted: break
       }
     }
   }

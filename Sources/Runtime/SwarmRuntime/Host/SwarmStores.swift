@@ -84,7 +84,7 @@ final class SwarmInbox: Sendable {
     case bundles(BundleVerifier.Finding)
     case finality(FinalityVerifierWorker.Finding)
     case execution(ExecutionWorker.Report)
-    case damaged(StorageDamage)
+    case damaged(StorageCorruption)
     /// A store has stopped, and why.
     case failed(String)
     case call(@Sendable (SwarmHost) -> Void)
@@ -92,14 +92,14 @@ final class SwarmInbox: Sendable {
 
   private struct State {
     var messages: [Message] = []
-    var damage: StorageDamage?
+    var damage: StorageCorruption?
     var doorbell: Mailbox<Bool>?
   }
 
   private let state = Mutex(State())
 
   /// The first damage that any thread has found, of the lanes before the rows.
-  var damage: StorageDamage? { state.withLock { $0.damage } }
+  var damage: StorageCorruption? { state.withLock { $0.damage } }
 
   var isEmpty: Bool { state.withLock { $0.messages.isEmpty } }
 
@@ -122,7 +122,7 @@ final class SwarmInbox: Sendable {
   /// Runs a closure on the loop, unless the swarm is closed first.
   func call(_ body: @escaping @Sendable (SwarmHost) -> Void) { post(.call(body)) }
 
-  @Sendable func report(_ damage: StorageDamage) {
+  @Sendable func report(_ damage: StorageCorruption) {
     state.withLock { state in
       if state.damage == nil || state.damage?.file == .state && damage.file == .log {
         state.damage = damage

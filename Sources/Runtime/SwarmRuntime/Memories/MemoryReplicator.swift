@@ -73,7 +73,7 @@ final class MemoryReplicator: MemoryBackend {
     ) {
       let reader = try storage.makeReader()
       return try MemoryEngine(
-        reading: { try reader.promptRows($0, parameters: $1, limit: $2) },
+        reading: { try reader.writeThroughRows($0, parameters: $1, limit: $2) },
         texts: MemoryStore(directory: files.directory, secret: files.secret, reserve: reserve),
         node: own, view: view, model: model)
     } onCataloged: { [inbox] in

@@ -51,7 +51,7 @@ extension SwarmHost {
       memoryStore.statistics = statistics
       for event in events { handle(event) }
     case .notOpened(let error):
-      if let damage = StorageDamage(error) { return repair(damage) }
+      if let damage = StorageCorruption(error) { return repair(damage) }
       fail("the memory databases could not be opened: \(error)")
     }
   }
@@ -88,7 +88,7 @@ extension MemoryStoreWatch {
     _ file: MemoryFile, _ finding: String, _ setup: SwarmSetup
   ) throws {
     try RepairLog(directory: setup.paths.swarm.own)
-      .count(file.rawValue, atMilliseconds: SystemClock.wallMilliseconds)
+      .appendHistory(file.rawValue, atMilliseconds: SystemClock.wallMilliseconds)
     try MemoryRepair(directory: setup.paths.memories).mark(file, finding: finding)
   }
 

@@ -38,7 +38,7 @@ struct LedgerRepair {
   /// Writes down durably what was found, once until it is repaired.
   func note(_ damage: LedgerDamage) throws {
     guard !Files.exists(marker) else { return }
-    try books.count(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
+    try books.appendHistory(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
     let word = damage.isOfTree ? LedgerRepair.treeWord : ""
     try StoredFile.replace(marker, with: Array("\(word)\(damage.finding)\n".utf8))
   }

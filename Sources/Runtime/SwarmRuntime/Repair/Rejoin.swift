@@ -104,9 +104,9 @@ package enum Rejoin {
     let directory = setup.paths.swarm.own
     let aside = "\(directory)\(Quarantine.infix)\(mark)"
     let log = "\(aside)/\(DatabaseFile.log.name)"
-    if book.scope == .rows { try RepairLog(directory: directory).settle() }
+    if book.scope == .rows { try RepairLog(directory: directory).removeMarker() }
     if Files.exists(log) {
-      try RescuedBundles.carry(from: aside, into: directory)
+      try RescuedBundles.move(from: aside, into: directory)
       _ = try CarriedProofs.copy(from: log, into: directory)
       let count = try RescuedBundles.collect(from: log, into: directory)
       setup.logger.log(.info, "kept the bundles newer than the snapshot", ["bundles": "\(count)"])

@@ -21,7 +21,7 @@ enum SwarmRepair {
       return try body()
     } catch let error as SQLiteError where !error.isCorruption {
       throw error
-    } catch let damage as StorageDamage {
+    } catch let damage as StorageCorruption {
       throw damage
     } catch let failure as StorageFailure {
       // Buffered rows could not be committed, which storage reports itself.
@@ -30,19 +30,19 @@ enum SwarmRepair {
       // Only the tables know whether that is damage.
       throw moved
     } catch {
-      throw StorageDamage(.state, ["\(error)"])
+      throw StorageCorruption(.state, ["\(error)"])
     }
   }
 
   /// Records durably which repair an error calls for; throws the error when none helps.
   static func record(_ error: any Error, _ setup: SwarmSetup) throws {
-    if let damage = StorageDamage(error) {
-      return try setup.repairLog.note(damage, atMilliseconds: SystemClock.wallMilliseconds)
+    if let damage = StorageCorruption(error) {
+      return try setup.repairLog.record(damage, atMilliseconds: SystemClock.wallMilliseconds)
     }
     if let damage = LedgerDamage(error) { return try LedgerRepair(setup).note(damage) }
     switch error {
     case is LaneLeft: break
-    case let lost as ForkLost: _ = try setup.repairLog.note(withdrawalAfter: lost.after)
+    case let lost as ForkLost: _ = try setup.repairLog.record(withdrawalAfter: lost.after)
     case let damage as MemoryDamage: try MemoryStoreWatch.mark(damage.file, damage.finding, setup)
     case let needed as RejoinNeeded: try Rejoin.note(needed, setup)
     case let error as OpenStorageError:
@@ -64,19 +64,19 @@ enum SwarmRepair {
     let directory = setup.paths.swarm.own
     let books = RepairLog(directory: directory)
     guard let marker = try books.marker() else { return }
-    try requireFewRepairs("\(marker.damage)", setup)
+    try requireFewRepairs("\(marker.corruption)", setup)
     if Rejoin.hasBases(setup.paths) {
       // Neither rows nor lanes below a base can be made from what is held.
       try Rejoin.note(
         RejoinNeeded(
-          description: "\(marker.damage), and the start of its lanes has been pruned",
-          scope: marker.damage.file == .state ? .rows : .lanes,
+          description: "\(marker.corruption), and the start of its lanes has been pruned",
+          scope: marker.corruption.file == .state ? .rows : .lanes,
           isFault: marker.withdrawal == nil), setup)
       return
     }
     setup.logger.tell(
-      .repairing, marker.damage.findings.joined(separator: "; "),
-      [LogField("file", "\(directory)/\(marker.damage.file.name)")], at: .warning)
+      .repairing, marker.corruption.findings.joined(separator: "; "),
+      [LogField("file", "\(directory)/\(marker.corruption.file.name)")], at: .warning)
     let repair = DirectoryRepair(
       directory: directory, droppedMeta: [NodeConfiguration.epochKey],
       didAdvance: { setup.logger.report(.advanced) })
