@@ -4,7 +4,7 @@ import Records
 import StorageTestKit
 import Testing
 
-/// The rows of a ledger in the order of their last change.
+/// The change feed: a ledger's rows in the order of their last change.
 struct ChangeTests {
   private static let tables = [TestTables.notes.number, BlockHeader.schema.number]
 
@@ -12,10 +12,10 @@ struct ChangeTests {
   private func fill(_ database: LedgerDatabase, batch: Int, abridges: Bool) throws -> [Digest:
     UInt64]
   {
-    var (maker, random, transaction) = (ChainMaker(), Xoshiro256(seed: 7), LedgerTransaction())
+    var (builder, random, transaction) = (ChainBuilder(), Xoshiro256(seed: 7), LedgerTransaction())
     var current: [[ColumnValue]: (Digest, UInt64)] = [:]
     for height in 1...UInt64(12) {
-      let block = LedgerTransaction.executing(maker.next())
+      let block = LedgerTransaction.executing(builder.next())
       transaction.blocks += block.blocks
       transaction.executed += block.executed
       let fresh = (0..<random.next(below: 20)).map {
@@ -36,7 +36,7 @@ struct ChangeTests {
   }
 
   @Test(arguments: [1, 2, 7, 1_000])
-  func `pages from nodes that commit differently give each row once, at its height`(limit: Int)
+  func `paging across nodes that batch differently returns each row once, at its height`(limit: Int)
     throws
   {
     var notes = TestTables.notes
@@ -48,8 +48,8 @@ struct ChangeTests {
     var missing = try fill(nodes[0], batch: 4, abridges: true)
     #expect(try fill(nodes[1], batch: 1, abridges: false) == missing)
     var (cursor, blocks) = (ChangeCursor(on: nodes[0].reads.chain), [UInt64]())
-    for turn in 0..<400 where cursor.height <= 12 {
-      let page = try nodes[turn % 2].reads.changes(after: cursor, in: Self.tables, limit: limit)
+    for pageIndex in 0..<400 where cursor.height <= 12 {
+      let page = try nodes[pageIndex % 2].reads.changes(after: cursor, in: Self.tables, limit: limit)
       #expect(page.changes.count <= limit)
       for (position, row) in page.changes {
         if row.table == notes.number {

@@ -15,17 +15,17 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `everything comes back after closing and after a crash`(isClosed: Bool) throws {
+  func `all data survives a close and a crash`(isClosed: Bool) throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     var blocks: [FinalBlock] = []
     do {
       let ledger = try LedgerDatabase.open(directory)
       #expect(try ledger.reads.tip() == nil && ledger.reads.executedTip() == nil)
       var transaction = LedgerTransaction()
-      transaction.epochs = [maker.firstEpoch]
+      transaction.epochs = [builder.firstEpoch]
       for height in 1...10 {
-        let block = maker.next(isCertified: height.isMultiple(of: 3))
+        let block = builder.next(isCertified: height.isMultiple(of: 3))
         blocks.append(block)
         transaction.add(block)
         guard height.isMultiple(of: 2) else { continue }
@@ -44,9 +44,9 @@ import Testing
     #expect(try reads.certifiedBlock(atOrAbove: 10) == nil)
     #expect(try reads.header(at: 4) == blocks[3].block.header && reads.header(at: 11) == nil)
     #expect(try reads.executedTip()?.height == 10)
-    #expect(try reads.executed(at: 7)?.root == ChainMaker.root(7))
-    #expect(try reads.epochs() == [ChainMaker().firstEpoch])
-    #expect(try reads.epoch(0)?.validators == maker.committee.set && reads.epoch(1) == nil)
+    #expect(try reads.executed(at: 7)?.root == ChainBuilder.root(7))
+    #expect(try reads.epochs() == [ChainBuilder().firstEpoch])
+    #expect(try reads.epoch(0)?.validators == builder.committee.set && reads.epoch(1) == nil)
     #expect(try reads.value("progress") == [10] && reads.value("other") == nil)
     #expect(
       try reads.row(table: 1, key: [.text("height")]) == TestTables.tally("height", 10))
@@ -56,12 +56,12 @@ import Testing
 
   @Test func `a bundle's block is found by the first cut that reaches it`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
     var reached = [[UInt64]](repeating: [], count: 3)
     for _ in 0..<12 {
-      let block = maker.next()
-      for (lane, name) in ChainMaker.lanes.enumerated() {
+      let block = builder.next()
+      for (lane, name) in ChainBuilder.lanes.enumerated() {
         guard let advance = block.block.body.advances.first(where: { $0.lane == name }) else {
           continue
         }
@@ -71,7 +71,7 @@ import Testing
       }
       try ledger.commit(.executing(block), durable: false)
     }
-    for (lane, name) in ChainMaker.lanes.enumerated() {
+    for (lane, name) in ChainBuilder.lanes.enumerated() {
       for (index, height) in reached[lane].enumerated() {
         #expect(try ledger.reads.height(ofLane: name, number: UInt64(index + 1)) == height)
       }
@@ -84,23 +84,23 @@ import Testing
             codes: [0, UInt32(reached[lane][Int(last) - 1]), UInt32.max]))
     }
     let cut = try ledger.reads.cut()
-    #expect(cut.map(\.lane) == ChainMaker.lanes.sorted())
+    #expect(cut.map(\.lane) == ChainBuilder.lanes.sorted())
     #expect(Set(cut.map(\.number)) == Set(reached.map { UInt64($0.count) }))
     try ledger.close()
   }
 
   @Test func `the block of a view, or the next one of its epoch, is found`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
     var first = LedgerTransaction()
-    first.epochs = [maker.firstEpoch]
+    first.epochs = [builder.firstEpoch]
     try ledger.commit(first, durable: false)
     #expect(try ledger.reads.block(ofEpoch: 0, fromView: 1) == nil)
-    // Of epoch 0 the views 1, 3, 5, 7, of epoch 1 the same.
+    // Epochs 0 and 1 each have blocks in views 1, 3, 5 and 7.
     var view: UInt64 = 0
     func next() -> FinalBlock {
-      maker.next { header in
+      builder.next { header in
         header.parentView = view
         header.view = view == 0 ? 1 : view + 2
         view = header.view
@@ -108,7 +108,7 @@ import Testing
     }
     for _ in 0..<4 { try ledger.commit(.executing(next()), durable: false) }
     var second = LedgerTransaction()
-    second.epochs = [maker.handOver(to: Committee(4, seed: 2))]
+    second.epochs = [builder.handOver(to: Committee(4, seed: 2))]
     try ledger.commit(second, durable: false)
     view = 0
     for _ in 0..<4 { try ledger.commit(.executing(next()), durable: false) }
@@ -126,11 +126,11 @@ import Testing
     let directory = try TemporaryDirectory()
     let ledger = try LedgerDatabase.open(directory)
     var transaction = LedgerTransaction()
-    let places: [Int64] = [-300, -1, 0, 1, 255, 256, .max, .min]
+    let numbers: [Int64] = [-300, -1, 0, 1, 255, 256, .max, .min]
     let tags: [[UInt8]] = [[], [0], [0, 0], [0, 1], [1], [255]]
-    for place in places.reversed() {
+    for number in numbers.reversed() {
       for tag in tags.reversed() {
-        transaction.rows.append(TestTables.note(place, tag, tag.isEmpty ? nil : "é"))
+        transaction.rows.append(TestTables.note(number, tag, tag.isEmpty ? nil : "é"))
       }
     }
     try ledger.commit(transaction, durable: false)
@@ -141,8 +141,8 @@ import Testing
       found += page
       if page.count < 7 { break }
     }
-    let expected = places.sorted().flatMap { place in
-      tags.map { TestTables.note(place, $0, $0.isEmpty ? nil : "é") }
+    let expected = numbers.sorted().flatMap { number in
+      tags.map { TestTables.note(number, $0, $0.isEmpty ? nil : "é") }
     }
     #expect(found == expected)
     try ledger.close()
@@ -156,15 +156,15 @@ import Testing
     #expect(digest == TestTables.tally("height", 1).digest.bytes)
   }
 
-  @Test func `a certificate may come after its block`() throws {
+  @Test func `a certificate can be stored after its block`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
-    let block = maker.next(isCertified: false)
+    let block = builder.next(isCertified: false)
     try ledger.commit(.executing(block), durable: false)
     #expect(try ledger.reads.certifiedBlock(atOrAbove: 1) == nil)
     var late = LedgerTransaction()
-    late.certificates = [maker.certificate(block.block)]
+    late.certificates = [builder.certificate(block.block)]
     try ledger.commit(late, durable: true)
     #expect(
       try ledger.reads.certifiedBlock(atOrAbove: 1)
@@ -172,12 +172,12 @@ import Testing
     try ledger.close()
   }
 
-  @Test func `a transaction that fails in the middle leaves nothing and ends it all`() throws {
+  @Test func `a transaction that fails midway is rolled back and stops the ledger`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
-    try ledger.commit(.executing(maker.next()), durable: false)
-    var broken = LedgerTransaction.executing(maker.next())
+    try ledger.commit(.executing(builder.next()), durable: false)
+    var broken = LedgerTransaction.executing(builder.next())
     broken.events += broken.events
     let error = #expect(throws: LedgerError.self) { try ledger.commit(broken, durable: true) }
     guard case .database? = error?.reason else {
@@ -194,13 +194,13 @@ import Testing
     try ledger.close()
   }
 
-  @Test func `whatever a crash leaves of the log is the state after some block`() throws {
+  @Test func `a WAL truncated by a crash recovers to a block boundary`() throws {
     let directory = try TemporaryDirectory()
     let path = "\(directory.ledger)/ledger.db"
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
     var previous: UInt64 = 0
-    for _ in 0..<3 { try ledger.commit(.executing(maker.next()), durable: true) }
+    for _ in 0..<3 { try ledger.commit(.executing(builder.next()), durable: true) }
     let (database, log) = (TestFiles.read(path), TestFiles.read("\(path)-wal"))
     try ledger.close()
     let frames = (log.count - 32) / 4_120
@@ -225,15 +225,15 @@ import Testing
     #expect(previous == 3)
   }
 
-  @Test func `a reader sees the ledger after one commit while others follow`() throws {
+  @Test func `a reader sees a consistent snapshot, and later commits in the next one`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let ledger = try LedgerDatabase.open(directory)
-    try ledger.commit(.executing(maker.next()), durable: false)
+    try ledger.commit(.executing(builder.next()), durable: false)
     let reader = try LedgerReader(
-      directory: directory.ledger, chain: Owner.chain, tables: TestTables.all)
+      directory: directory.ledger, chain: TestChain.chain, tables: TestTables.all)
     let second = try LedgerReader(
-      directory: directory.ledger, chain: Owner.chain, tables: TestTables.all)
+      directory: directory.ledger, chain: TestChain.chain, tables: TestTables.all)
     let heights = try reader.snapshot { (reads) throws(LedgerError) in
       let before = try reads.executedTip()?.height
       let newer = try second.snapshot { (reads) throws(LedgerError) in
@@ -242,13 +242,13 @@ import Testing
       return [before, newer, try reads.tip()?.height]
     }
     #expect(heights == [1, 1, 1])
-    try ledger.commit(.executing(maker.next()), durable: false)
+    try ledger.commit(.executing(builder.next()), durable: false)
     let height = try reader.snapshot { (reads) throws(LedgerError) in try reads.tip()?.height }
     #expect(height == 2)
     try ledger.close()
   }
 
-  @Test func `a second opening, another chain and a newer version are refused`() throws {
+  @Test func `a second open, another chain and a newer version are rejected`() throws {
     let directory = try TemporaryDirectory()
     let ledger = try LedgerDatabase.open(directory)
     let locked = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
@@ -257,19 +257,19 @@ import Testing
     let other = #expect(throws: LedgerError.self) {
       try LedgerDatabase.open(directory, chain: ChainID(digest: .zero))
     }
-    #expect(other?.reason == .otherChain(found: Owner.chain) && other?.isDamage == false)
-    try spoil(directory, "PRAGMA user_version=9")
+    #expect(other?.reason == .otherChain(found: TestChain.chain) && other?.isCorruption == false)
+    try tamper(directory, "PRAGMA user_version=9")
     let newer = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
     #expect(newer?.reason == .newerVersion(found: 9, known: 4))
   }
 
-  @Test func `a file takes rows of tables that came later, and keeps its own`() throws {
+  @Test func `an existing file accepts rows of new tables and keeps its old rows`() throws {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let first = try LedgerDatabase.open(directory, tables: [TestTables.tallies])
     var transaction = LedgerTransaction()
-    transaction.epochs = [maker.firstEpoch]
-    for _ in 0..<4 { transaction.add(maker.next()) }
+    transaction.epochs = [builder.firstEpoch]
+    for _ in 0..<4 { transaction.add(builder.next()) }
     transaction.rows.removeAll { $0.table == TestTables.notes.number }
     try first.commit(transaction, durable: false)
     try first.close()
@@ -284,19 +284,19 @@ import Testing
     let older = #expect(throws: LedgerError.self) {
       try LedgerDatabase.open(directory, tables: [TestTables.tallies])
     }
-    #expect(older?.reason == .unknownTable(2) && older?.isDamage == false)
+    #expect(older?.reason == .unknownTable(2) && older?.isCorruption == false)
   }
 
-  @Test func `a damaged file is refused after a crash, set aside, and begun anew`() throws {
+  @Test func `a corrupt file is rejected after a crash, quarantined and recreated`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 6)
-    try spoil(directory, "DELETE FROM meta WHERE name = '.clean'")
+    try tamper(directory, "DELETE FROM meta WHERE name = '.clean'")
     let path = "\(directory.ledger)/ledger.db"
     var bytes = TestFiles.read(path)
     for page in 2..<bytes.count / 4_096 { bytes[page * 4_096 + 1] = 0xff }
     try TestFiles.write(bytes, to: path)
     let error = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
-    #expect(error?.isDamage == true)
+    #expect(error?.isCorruption == true)
     let kept = try LedgerDatabase.setAside(directory.ledger)
     #expect(kept.hasPrefix("\(path).damaged-"))
     #expect(TestFiles.read(kept) == bytes)
@@ -306,21 +306,21 @@ import Testing
   }
 
   @Test(arguments: ["blocks", "executed"])
-  func `a height that is missing after a crash is damage`(table: String) throws {
+  func `a height that is missing after a crash is reported as corruption`(table: String) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
-    try spoil(directory, "DELETE FROM \(table) WHERE height = 3")
-    try spoil(directory, "DELETE FROM meta WHERE name = '.clean'")
+    try tamper(directory, "DELETE FROM \(table) WHERE height = 3")
+    try tamper(directory, "DELETE FROM meta WHERE name = '.clean'")
     let error = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
-    #expect(error?.isDamage == true && error?.description.contains("missing") == true)
+    #expect(error?.isCorruption == true && error?.description.contains("missing") == true)
   }
 
-  @Test func `blocks that do not follow and heights that are not final are bugs`() async {
+  @Test func `committing a block out of order or executing a non-final height traps`() async {
     await #expect(processExitsWith: .failure) {
       let directory = try TemporaryDirectory()
-      var maker = ChainMaker()
-      _ = maker.next()
-      try LedgerDatabase.open(directory).commit(.executing(maker.next()), durable: false)
+      var builder = ChainBuilder()
+      _ = builder.next()
+      try LedgerDatabase.open(directory).commit(.executing(builder.next()), durable: false)
     }
     await #expect(processExitsWith: .failure) {
       let directory = try TemporaryDirectory()

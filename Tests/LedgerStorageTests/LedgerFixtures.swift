@@ -12,16 +12,16 @@ struct Committee {
   let set: ValidatorSet
 
   init(_ count: Int, seed: UInt64) {
-    let made = (0..<count).map { place in
-      SigningKey(seed: Blake2b.hash([UInt8(seed), UInt8(place)], .seed))
+    let generated = (0..<count).map { index in
+      SigningKey(seed: Blake2b.hash([UInt8(seed), UInt8(index)], .seed))
     }
-    let nodes = made.map { NodeID(key: $0.publicKey) }
+    let nodes = generated.map { NodeID(key: $0.publicKey) }
     guard let set = ValidatorSet(nodes) else { preconditionFailure("validators named twice") }
     self.set = set
-    keys = set.members.compactMap { member in made.first { $0.publicKey == member.key } }
+    keys = set.members.compactMap { member in generated.first { $0.publicKey == member.key } }
   }
 
-  /// A quorum's signatures under a statement.
+  /// Returns a quorum certificate for `statement`.
   func certificate(_ statement: Statement) -> Certificate {
     let signers = (0..<set.quorum).map { UInt16($0) }
     return Certificate(
@@ -30,11 +30,11 @@ struct Committee {
   }
 }
 
-/// Makes a chain of blocks, with whatever a test wants to be wrong in it.
-struct ChainMaker {
+/// A builder of block chains that lets a test inject faults.
+struct ChainBuilder {
   static let lanes = (0..<3).map { LaneID(digest: Blake2b.hash([UInt8($0)], .lane)) }
 
-  let chain = Owner.chain
+  let chain = TestChain.chain
   var committee: Committee
   var epoch: UInt64 = 0
   var last: BlockHeader?
@@ -44,33 +44,33 @@ struct ChainMaker {
     self.committee = committee
   }
 
-  /// The execution root that headers name for a height.
+  /// Returns the execution root that headers carry for `height`.
   static func root(_ height: UInt64, _ part: UInt8 = 0) -> Digest {
     Blake2b.hash([part] + (0..<8).map { UInt8(truncatingIfNeeded: height >> (8 * $0)) }, .execution)
   }
 
-  /// The next block, which moves one or two lanes.
+  /// Returns the next block, which advances one or two lanes.
   mutating func next(
     isCertified: Bool = true, change: (inout BlockHeader) -> Void = { _ in }
   ) -> FinalBlock {
     let height = (last?.height ?? 0) + 1
-    let moved = Set([Int(height % 3), Int(height / 2 % 3)])
-    for lane in moved { numbers[lane] += 1 + height % 4 }
-    let advances = moved.map { lane in
+    let advanced = Set([Int(height % 3), Int(height / 2 % 3)])
+    for lane in advanced { numbers[lane] += 1 + height % 4 }
+    let advances = advanced.map { lane in
       CutAdvance(
-        lane: ChainMaker.lanes[lane], number: numbers[lane],
-        digest: ChainMaker.root(numbers[lane], UInt8(lane + 1)))
+        lane: ChainBuilder.lanes[lane], number: numbers[lane],
+        digest: ChainBuilder.root(numbers[lane], UInt8(lane + 1)))
     }
     let body = BlockBody(advances: advances.sorted { $0.lane < $1.lane })
-    let begins = last.map { $0.epoch != epoch } ?? true
+    let startsEpoch = last.map { $0.epoch != epoch } ?? true
     let executedHeight = height < 3 ? 0 : height - 2
     var header = BlockHeader(
-      chain: chain, epoch: epoch, height: height, view: begins ? 1 : (last?.view ?? 0) + 1,
-      parentView: begins ? 0 : last?.view ?? 0,
+      chain: chain, epoch: epoch, height: height, view: startsEpoch ? 1 : (last?.view ?? 0) + 1,
+      parentView: startsEpoch ? 0 : last?.view ?? 0,
       parentHash: last?.hash ?? chain.digest, proposer: UInt16(height % 4),
       timestamp: 1_700_000_000_000 + height * 10, bodyRoot: body.root,
       bodyByteCount: UInt32(body.encoded.count), entryCount: UInt32(body.entryCount),
-      executedHeight: executedHeight, executedRoot: ChainMaker.root(executedHeight),
+      executedHeight: executedHeight, executedRoot: ChainBuilder.root(executedHeight),
       validatorSetHash: committee.set.hash)
     change(&header)
     last = header
@@ -78,7 +78,7 @@ struct ChainMaker {
     return FinalBlock(block: block, certificate: isCertified ? certificate(block) : nil)
   }
 
-  /// A quorum's `finalize` for a block.
+  /// Returns a `finalize` certificate for `block`.
   func certificate(_ block: Block) -> Certificate {
     committee.certificate(
       Statement(
@@ -86,7 +86,7 @@ struct ChainMaker {
         view: block.header.view, hash: block.hash))
   }
 
-  /// The epoch that the maker is in before its first block.
+  /// The builder's epoch before its first block.
   var firstEpoch: LedgerEpoch {
     LedgerEpoch(
       epoch: epoch, parent: BlockReference(epoch: epoch, view: 0, height: 0, hash: chain.digest),
@@ -108,7 +108,6 @@ struct ChainMaker {
   }
 }
 
-/// The tables of the tests.
 enum TestTables {
   static let tallies = TableSchema(
     number: 1, name: "tallies",
@@ -123,13 +122,13 @@ enum TestTables {
     Row(tallies, [.text(name), .integer(Int64(height))])
   }
 
-  static func note(_ place: Int64, _ tag: [UInt8], _ note: String?) -> Row {
-    Row(notes, [.integer(place), .bytes(tag), note.map { .text($0) } ?? .null])
+  static func note(_ number: Int64, _ tag: [UInt8], _ note: String?) -> Row {
+    Row(notes, [.integer(number), .bytes(tag), note.map { .text($0) } ?? .null])
   }
 }
 
 extension LedgerTransaction {
-  /// A block with everything that executing it might lead to.
+  /// Returns a transaction with `block` and every kind of execution result.
   static func executing(_ block: FinalBlock) -> LedgerTransaction {
     var transaction = LedgerTransaction()
     transaction.add(block)
@@ -141,8 +140,8 @@ extension LedgerTransaction {
     blocks.append(block)
     executed.append(
       ExecutedState(
-        height: height, root: ChainMaker.root(height), rowsRoot: ChainMaker.root(height, 1),
-        lanesRoot: ChainMaker.root(height, 2)))
+        height: height, root: ChainBuilder.root(height), rowsRoot: ChainBuilder.root(height, 1),
+        lanesRoot: ChainBuilder.root(height, 2)))
     rows.append(TestTables.tally("height", height))
     let low = UInt8(truncatingIfNeeded: height)
     rows.append(TestTables.note(Int64(height) - 5, [low, 0], "note \(height)"))
@@ -158,32 +157,32 @@ extension LedgerTransaction {
 
 extension LedgerDatabase {
   static func open(
-    _ directory: TemporaryDirectory, chain: ChainID = Owner.chain,
+    _ directory: TemporaryDirectory, chain: ChainID = TestChain.chain,
     tables: [TableSchema] = TestTables.all
   ) throws(LedgerError) -> LedgerDatabase {
     try open(directory: directory.ledger, chain: chain, tables: tables)
   }
 
-  /// A closed ledger of blocks that are executed, one transaction each.
+  /// Creates a closed ledger of executed blocks, one transaction each.
   @discardableResult static func make(
-    _ directory: TemporaryDirectory, blocks count: Int, maker: ChainMaker = ChainMaker(),
+    _ directory: TemporaryDirectory, blocks count: Int, builder: ChainBuilder = ChainBuilder(),
     tables: [TableSchema] = TestTables.all
-  ) throws -> ChainMaker {
-    var maker = maker
+  ) throws -> ChainBuilder {
+    var builder = builder
     let ledger = try open(directory, tables: tables)
     var first = LedgerTransaction()
-    first.epochs = [maker.firstEpoch]
+    first.epochs = [builder.firstEpoch]
     try ledger.commit(first, durable: false)
     for _ in 0..<count {
-      try ledger.commit(.executing(maker.next()), durable: false)
+      try ledger.commit(.executing(builder.next()), durable: false)
     }
     try ledger.close()
-    return maker
+    return builder
   }
 }
 
-/// Changes a ledger behind its back.
-func spoil(_ directory: TemporaryDirectory, _ sql: String, _ values: [ColumnValue] = []) throws {
+/// Runs SQL directly on the ledger's file, bypassing `LedgerDatabase`.
+func tamper(_ directory: TemporaryDirectory, _ sql: String, _ values: [ColumnValue] = []) throws {
   let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
   try connection.cached(sql).run(values)
   try connection.checkpointAndTruncate()
@@ -193,7 +192,6 @@ extension TemporaryDirectory {
   var ledger: String { "\(path)/ledger" }
 }
 
-/// The chain of the tests.
-enum Owner {
+enum TestChain {
   static let chain = ChainID(digest: Blake2b.hash([1], .chain))
 }

@@ -8,48 +8,48 @@ import Testing
 import Wire
 
 /// Ledgers that begin with a snapshot.
-@Suite struct `Ledgers made from snapshots` {
-  /// A directory with a ledger that begins at height 7 and goes on to 12.
-  private static func made(
+@Suite struct LedgerImportTests {
+  /// Creates a ledger that is imported at height 7 and extended to height `last`.
+  private static func imported(
     through last: UInt64 = 12
-  ) throws -> (directory: TemporaryDirectory, maker: ChainMaker, blocks: [FinalBlock]) {
+  ) throws -> (directory: TemporaryDirectory, maker: ChainBuilder, blocks: [FinalBlock]) {
     let directory = try TemporaryDirectory()
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     var ends: [LaneID: CutAdvance] = [:]
-    var block = maker.next()
+    var block = builder.next()
     while true {
       for advance in block.block.body.advances { ends[advance.lane] = advance }
       if block.height == 7 { break }
-      block = maker.next()
+      block = builder.next()
     }
-    let made = try LedgerImport(
+    let imported = try LedgerImport(
       directory: directory.path + "/ledger", tables: TestTables.all)
     let rows = [TestTables.tally("height", 7), TestTables.note(4, [0, 1], nil)]
-    try made.add(rows)
-    try made.finish(
-      chain: Owner.chain, block: block.block,
+    try imported.add(rows)
+    try imported.finish(
+      chain: TestChain.chain, block: block.block,
       state: ExecutedState(
-        height: 7, root: ChainMaker.root(7), rowsRoot: ChainMaker.root(7, 1),
-        lanesRoot: ChainMaker.root(7, 2)),
-      cut: ends.values.sorted { $0.lane < $1.lane }, epochs: [maker.firstEpoch])
+        height: 7, root: ChainBuilder.root(7), rowsRoot: ChainBuilder.root(7, 1),
+        lanesRoot: ChainBuilder.root(7, 2)),
+      cut: ends.values.sorted { $0.lane < $1.lane }, epochs: [builder.firstEpoch])
     var blocks = [block]
     let database = try open(directory)
     while blocks.count + 6 < Int(last) {
-      blocks.append(maker.next())
+      blocks.append(builder.next())
       try database.commit(.executing(blocks[blocks.count - 1]), durable: true)
     }
     try database.close()
-    return (directory, maker, blocks)
+    return (directory, builder, blocks)
   }
 
   @discardableResult
   private static func open(_ directory: TemporaryDirectory) throws -> LedgerDatabase {
     try LedgerDatabase.open(
-      directory: directory.path + "/ledger", chain: Owner.chain, tables: TestTables.all)
+      directory: directory.path + "/ledger", chain: TestChain.chain, tables: TestTables.all)
   }
 
-  @Test func `a ledger made from a snapshot goes on and is sound`() throws {
-    let (directory, maker, blocks) = try Self.made()
+  @Test func `a ledger imported from a snapshot accepts blocks and passes verification`() throws {
+    let (directory, builder, blocks) = try Self.imported()
     let database = try Self.open(directory)
     #expect(try database.reads.firstHeight() == 7)
     #expect(try database.reads.tip()?.height == 12)
@@ -63,44 +63,44 @@ import Wire
     }
     try database.close()
     let report = try LedgerVerification.run(
-      directory: directory.path + "/ledger", genesis: maker.committee.set, chain: Owner.chain,
+      directory: directory.path + "/ledger", genesis: builder.committee.set, chain: TestChain.chain,
       tables: TestTables.all)
     #expect(report.findings == [])
     #expect(report.firstHeight == 7 && report.height == 12 && report.certifiedHeight == 12)
     withExtendedLifetime(blocks) {}
   }
 
-  @Test func `a chain that begins with a state has its blocks from the first one on`() throws {
+  @Test func `a chain with an imported genesis state stores blocks from height 1`() throws {
     let directory = try TemporaryDirectory()
     let path = directory.path + "/ledger"
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     let lane = LaneID(digest: Digest(words: 7, 7, 7, 7))
-    let made = try LedgerImport(directory: path, tables: TestTables.all)
-    try made.add([TestTables.tally("height", 0)])
-    try made.finish(
-      chain: Owner.chain, block: nil,
+    let imported = try LedgerImport(directory: path, tables: TestTables.all)
+    try imported.add([TestTables.tally("height", 0)])
+    try imported.finish(
+      chain: TestChain.chain, block: nil,
       state: ExecutedState(
-        height: 0, root: ChainMaker.root(0), rowsRoot: ChainMaker.root(0, 1),
-        lanesRoot: ChainMaker.root(0, 2)),
-      cut: [CutAdvance(lane: lane, number: 9, digest: .zero)], epochs: [maker.firstEpoch])
+        height: 0, root: ChainBuilder.root(0), rowsRoot: ChainBuilder.root(0, 1),
+        lanesRoot: ChainBuilder.root(0, 2)),
+      cut: [CutAdvance(lane: lane, number: 9, digest: .zero)], epochs: [builder.firstEpoch])
     let database = try Self.open(directory)
-    #expect(try database.reads.executedTip()?.root == ChainMaker.root(0))
+    #expect(try database.reads.executedTip()?.root == ChainBuilder.root(0))
     #expect(try database.reads.firstHeight() == 1 && database.reads.tip() == nil)
     #expect(try database.reads.height(ofLane: lane, number: 3) == 0)
-    for _ in 1...4 { try database.commit(.executing(maker.next()), durable: true) }
+    for _ in 1...4 { try database.commit(.executing(builder.next()), durable: true) }
     #expect(try database.reads.cut(at: 2)[lane] == 9)
     try database.close()
     let report = try LedgerVerification.run(
-      directory: path, genesis: maker.committee.set, chain: Owner.chain, tables: TestTables.all)
+      directory: path, genesis: builder.committee.set, chain: TestChain.chain, tables: TestTables.all)
     #expect(report.findings == [] && report.firstHeight == 1 && report.height == 4)
-    // After an unclean stop heights are counted, of which the first state is none.
+    // Recovery from an unclean stop counts heights, and must not count the genesis state.
     let connection = try SQLiteFile(path: "\(path)/ledger.db").open(.writer)
     try connection.execute("DELETE FROM meta WHERE name = '.clean'")
     #expect(try Self.open(directory).reads.executedTip()?.height == 4)
   }
 
-  @Test func `after an unclean stop missing blocks are noticed`() throws {
-    let (directory, _, _) = try Self.made()
+  @Test func `missing blocks are detected after an unclean stop`() throws {
+    let (directory, _, _) = try Self.imported()
     let path = "\(directory.path)/ledger/ledger.db"
     let connection = try SQLiteFile(path: path).open(.writer)
     try connection.execute("DELETE FROM meta WHERE name = '.clean'")
@@ -109,35 +109,35 @@ import Wire
     #expect(throws: LedgerError.self) { _ = try Self.open(directory) }
   }
 
-  @Test func `rows of a newer program's tables are refused, and kept`() throws {
-    let (directory, _, _) = try Self.made()
+  @Test func `rows in tables of a newer version are rejected and preserved`() throws {
+    let (directory, _, _) = try Self.imported()
     do throws(LedgerError) {
       _ = try LedgerDatabase.open(
-        directory: directory.path + "/ledger", chain: Owner.chain, tables: [TestTables.notes])
+        directory: directory.path + "/ledger", chain: TestChain.chain, tables: [TestTables.notes])
       Issue.record("it was opened")
     } catch {
-      #expect(error.reason == .unknownTable(1) && !error.isDamage)
+      #expect(error.reason == .unknownTable(1) && !error.isCorruption)
     }
     _ = try Self.open(directory)
   }
 
-  @Test func `a moment stays while later blocks are committed`() throws {
-    let (directory, maker, _) = try Self.made()
+  @Test func `a read view is stable while later blocks are committed`() throws {
+    let (directory, builder, _) = try Self.imported()
     let database = try Self.open(directory)
-    try look(directory.path + "/ledger", database, maker)
-    // Closing waits for moments to end.
+    try expectStableView(directory.path + "/ledger", database, builder)
+    // Closing waits until all read views are released.
     try database.close()
   }
 
-  private func look(_ path: String, _ database: LedgerDatabase, _ maker: ChainMaker) throws {
-    var next = maker
-    let moment = try #require(
-      try LedgerReadView(directory: path, chain: Owner.chain, tables: TestTables.all))
+  private func expectStableView(_ path: String, _ database: LedgerDatabase, _ builder: ChainBuilder) throws {
+    var next = builder
+    let view = try #require(
+      try LedgerReadView(directory: path, chain: TestChain.chain, tables: TestTables.all))
     try database.commit(.executing(next.next()), durable: true)
     var rows: [Row] = []
-    try moment.reads.forEachPage { rows += $0 }
-    #expect(moment.executed.height == 12)
-    #expect(try moment.reads.tip()?.height == 12)
+    try view.reads.forEachPage { rows += $0 }
+    #expect(view.executed.height == 12)
+    #expect(try view.reads.tip()?.height == 12)
 
     #expect(rows.contains(TestTables.tally("height", 12)))
     #expect(!rows.contains(TestTables.tally("height", 13)))
@@ -147,13 +147,13 @@ import Wire
       changed.contains(TestTables.tally("height", 13)) && !changed.contains(where: rows.contains))
   }
 
-  @Test func `keys that come twice are refused`() throws {
+  @Test func `duplicate keys are rejected`() throws {
     let directory = try TemporaryDirectory()
-    let made = try LedgerImport(
+    let imported = try LedgerImport(
       directory: directory.path + "/ledger", tables: TestTables.all)
     let row = TestTables.tally("a", 1)
     #expect(throws: SQLiteError.self) {
-      try made.add(Array(repeating: row, count: RowRuns.runBytes / row.encoded.count + 1))
+      try imported.add(Array(repeating: row, count: RowRuns.runBytes / row.encoded.count + 1))
     }
   }
 }

@@ -5,7 +5,7 @@ import Records
 import StorageTestKit
 import Testing
 
-/// What the scrub finds.
+/// Corruption detection by the ledger scrub.
 @Suite struct LedgerScrubTests {
   private static func scrub(
     _ directory: TemporaryDirectory, limit: Int
@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: [1, 3, 1_000])
-  func `a sound ledger is read whole and nothing is found`(limit: Int) throws {
+  func `a scrub of an intact ledger reads every record and has no findings`(limit: Int) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 9)
     let (findings, records) = try LedgerScrubTests.scrub(directory, limit: limit)
@@ -35,7 +35,7 @@ import Testing
     for table in ["blocks", "cut", "executed", "rows", "outcomes", "events", "epochs", "meta"] {
       expected += try connection.integer("SELECT count(*) FROM \(table)") ?? 0
     }
-    // The mark of an orderly close is gone while the ledger is open.
+    // The clean-shutdown marker is absent while the ledger is open.
     #expect(Int64(records) == expected - 1)
   }
 
@@ -51,7 +51,7 @@ import Testing
       ("epochs", "checksum"),
       ("advances", "lane"), ("meta", "bytes"),
     ])
-  func `a flipped bit is found in every table`(table: String, column: String) throws {
+  func `a flipped bit is detected in every table`(table: String, column: String) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
     let path = "\(directory.ledger)/ledger.db"
@@ -72,7 +72,7 @@ import Testing
     do {
       findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
     } catch let error as LedgerError {
-      guard case .damaged(let found) = error.reason else { throw error }
+      guard case .corrupt(let found) = error.reason else { throw error }
       findings = found
     }
     #expect(findings.contains { $0.table == table }, "\(findings)")
@@ -84,38 +84,38 @@ import Testing
       ("advances", "number"), ("outcomes", "number"), ("outcomes", "height"),
       ("events", "height"), ("events", "total"),
     ])
-  func `a changed number is found`(table: String, column: String) throws {
+  func `a changed integer column is detected`(table: String, column: String) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
-    try spoil(directory, "UPDATE \(table) SET \(column) = \(column) + 1000")
+    try tamper(directory, "UPDATE \(table) SET \(column) = \(column) + 1000")
     let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
     #expect(findings.contains { $0.table == table }, "\(findings)")
   }
 
   @Test(arguments: ["blocks", "executed"], [1, 2, 100])
-  func `a height that is missing is found`(table: String, limit: Int) throws {
+  func `a missing height is detected`(table: String, limit: Int) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
-    try spoil(directory, "DELETE FROM \(table) WHERE height = 3")
+    try tamper(directory, "DELETE FROM \(table) WHERE height = 3")
     let findings = try LedgerScrubTests.scrub(directory, limit: limit).findings
     #expect(findings.contains { $0.table == table }, "\(findings)")
   }
 
-  @Test func `a row in another table is found`() throws {
+  @Test func `a row in the wrong table is detected`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 2)
-    try spoil(directory, "UPDATE rows SET table_number = 2 WHERE table_number = 1")
+    try tamper(directory, "UPDATE rows SET table_number = 2 WHERE table_number = 1")
     let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
     #expect(findings.map(\.finding) == ["it is stored in the wrong table"])
   }
 
-  @Test func `a record that is read is checked too`() throws {
+  @Test func `an ordinary read also verifies its record`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
-    try spoil(directory, "UPDATE executed SET root = rows_root WHERE height = 2")
+    try tamper(directory, "UPDATE executed SET root = rows_root WHERE height = 2")
     let ledger = try LedgerDatabase.open(directory)
     let executed = #expect(throws: LedgerError.self) { try ledger.reads.executed(at: 2) }
-    #expect(executed?.isDamage == true)
+    #expect(executed?.isCorruption == true)
     try ledger.close()
   }
 }

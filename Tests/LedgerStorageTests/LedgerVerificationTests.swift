@@ -6,53 +6,53 @@ import StorageTestKit
 import Testing
 import Wire
 
-/// What the offline check finds.
+/// Offline verification of a ledger.
 @Suite struct LedgerVerificationTests {
   private static func verify(
-    _ directory: TemporaryDirectory, genesis: ValidatorSet = ChainMaker().committee.set,
-    chain: ChainID = Owner.chain
+    _ directory: TemporaryDirectory, genesis: ValidatorSet = ChainBuilder().committee.set,
+    chain: ChainID = TestChain.chain
   ) throws -> LedgerReport {
     try LedgerVerification.run(
       directory: directory.ledger, genesis: genesis, chain: chain, tables: TestTables.all)
   }
 
-  /// A closed ledger of what `fill` commits.
-  private static func made(
-    _ fill: (inout ChainMaker, LedgerDatabase) throws -> Void
+  /// Creates a closed ledger with the blocks that `fill` commits.
+  private static func makeLedger(
+    _ fill: (inout ChainBuilder, LedgerDatabase) throws -> Void
   ) throws -> TemporaryDirectory {
     let directory = try TemporaryDirectory()
     let ledger = try LedgerDatabase.open(directory)
-    var maker = ChainMaker()
+    var builder = ChainBuilder()
     var first = LedgerTransaction()
-    first.epochs = [maker.firstEpoch]
+    first.epochs = [builder.firstEpoch]
     try ledger.commit(first, durable: false)
-    try fill(&maker, ledger)
+    try fill(&builder, ledger)
     try ledger.close()
     return directory
   }
 
-  /// Two epochs; the last block of the first is covered by handing over alone.
+  /// Creates a ledger of two epochs. Only the handover certifies the last block of the first.
   private static func twoEpochs(
     handover: (LedgerEpoch) -> LedgerEpoch = { $0 }
   ) throws -> TemporaryDirectory {
-    try made { maker, ledger in
+    try makeLedger { builder, ledger in
       for height in 1...4 {
-        try ledger.commit(.executing(maker.next(isCertified: height < 3)), durable: false)
+        try ledger.commit(.executing(builder.next(isCertified: height < 3)), durable: false)
       }
       var next = LedgerTransaction()
-      next.epochs = [handover(maker.handOver(to: Committee(7, seed: 2)))]
+      next.epochs = [handover(builder.handOver(to: Committee(7, seed: 2)))]
       try ledger.commit(next, durable: false)
       for height in 5...8 {
-        try ledger.commit(.executing(maker.next(isCertified: height == 8)), durable: false)
+        try ledger.commit(.executing(builder.next(isCertified: height == 8)), durable: false)
       }
     }
   }
 
-  private static func texts(_ report: LedgerReport) -> [String] {
+  private static func messages(_ report: LedgerReport) -> [String] {
     report.findings.map(\.description)
   }
 
-  @Test func `a sound ledger is covered to its end`() throws {
+  @Test func `a valid ledger is certified up to its tip`() throws {
     let directory = try LedgerVerificationTests.twoEpochs()
     let report = try LedgerVerificationTests.verify(directory)
     #expect(report.findings.isEmpty)
@@ -61,8 +61,8 @@ import Wire
     #expect(report.records > 40)
   }
 
-  @Test func `an empty ledger is sound`() throws {
-    let directory = try LedgerVerificationTests.made { _, _ in }
+  @Test func `an empty ledger is valid`() throws {
+    let directory = try LedgerVerificationTests.makeLedger { _, _ in }
     #expect(try LedgerVerificationTests.verify(directory).findings.isEmpty)
   }
 
@@ -74,135 +74,135 @@ import Wire
     #expect(TestFiles.read(path) == before)
   }
 
-  @Test func `an end that no certificate covers is found`() throws {
-    let directory = try LedgerVerificationTests.made { maker, ledger in
+  @Test func `an uncertified suffix is detected`() throws {
+    let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
       for height in 1...6 {
-        try ledger.commit(.executing(maker.next(isCertified: height == 4)), durable: false)
+        try ledger.commit(.executing(builder.next(isCertified: height == 4)), durable: false)
       }
     }
     let report = try LedgerVerificationTests.verify(directory)
     #expect(report.certifiedHeight == 4)
     #expect(
-      LedgerVerificationTests.texts(report)
+      LedgerVerificationTests.messages(report)
         == ["blocks 6: no certificate covers the blocks after 4"])
   }
 
-  @Test func `an epoch whose end nothing covers is found, whatever covers the next`() throws {
+  @Test func `an uncertified end of an epoch is detected even if the next epoch is certified`() throws {
     let directory = try LedgerVerificationTests.twoEpochs { epoch in
       LedgerEpoch(
         epoch: epoch.epoch, parent: epoch.parent, validators: epoch.validators, handover: nil)
     }
     let report = try LedgerVerificationTests.verify(directory)
     #expect(
-      LedgerVerificationTests.texts(report)
+      LedgerVerificationTests.messages(report)
         == ["blocks 4: no certificate covers the blocks after 2"])
     #expect(report.epochsWithoutHandover == 1 && report.certifiedHeight == 8)
   }
 
-  @Test func `a handover that a stranger signed is found`() throws {
+  @Test func `a handover signed by non-validators is detected`() throws {
     let directory = try LedgerVerificationTests.twoEpochs { epoch in
       guard let statement = epoch.handover?.statement else { return epoch }
       return LedgerEpoch(
         epoch: epoch.epoch, parent: epoch.parent, validators: epoch.validators,
         handover: Committee(4, seed: 9).certificate(statement))
     }
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("epochs 1: its handover is not signed by a quorum"))
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("epochs 1: its handover is not signed by a quorum"))
   }
 
-  @Test func `a handover to others is found`() throws {
+  @Test func `a handover to a different validator set is detected`() throws {
     let directory = try LedgerVerificationTests.twoEpochs { epoch in
       LedgerEpoch(
         epoch: epoch.epoch, parent: epoch.parent, validators: Committee(7, seed: 5).set,
         handover: epoch.handover)
     }
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("epochs 1: its handover does not match it"))
-    #expect(texts.contains("blocks 5: its validator set is not that of its epoch"))
-    #expect(texts.contains("blocks 8: its certificate is not signed by a quorum"))
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("epochs 1: its handover does not match it"))
+    #expect(messages.contains("blocks 5: its validator set is not that of its epoch"))
+    #expect(messages.contains("blocks 8: its certificate is not signed by a quorum"))
   }
 
-  @Test func `other first validators or another chain are found`() throws {
+  @Test func `wrong genesis validators or a wrong chain are detected`() throws {
     let directory = try LedgerVerificationTests.twoEpochs()
-    let strangers = try LedgerVerificationTests.verify(
+    let wrongGenesis = try LedgerVerificationTests.verify(
       directory, genesis: Committee(4, seed: 3).set)
     #expect(
-      LedgerVerificationTests.texts(strangers) == [
+      LedgerVerificationTests.messages(wrongGenesis) == [
         "epochs 0: its validators are not the initial set"
       ])
     let other = try LedgerVerificationTests.verify(directory, chain: ChainID(digest: .zero))
-    let texts = LedgerVerificationTests.texts(other)
-    for text in [
+    let messages = LedgerVerificationTests.messages(other)
+    for message in [
       "meta .chain: the ledger belongs to another chain", "epochs 0: it does not begin the chain",
       "blocks 1: it does not begin the chain", "blocks 1: it belongs to another chain",
     ] {
-      #expect(texts.contains(text), "\(texts)")
+      #expect(messages.contains(message), "\(messages)")
     }
   }
 
-  @Test func `epochs that do not follow are found`() throws {
+  @Test func `discontinuous epochs are detected`() throws {
     let skipped = try LedgerVerificationTests.twoEpochs { epoch in
       LedgerEpoch(
         epoch: 2, parent: epoch.parent, validators: epoch.validators, handover: epoch.handover)
     }
-    var texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(skipped))
-    #expect(texts.contains("epochs 2: it follows epoch 0"))
-    let elsewhere = try LedgerVerificationTests.twoEpochs { epoch in
+    var messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(skipped))
+    #expect(messages.contains("epochs 2: it follows epoch 0"))
+    let wrongParent = try LedgerVerificationTests.twoEpochs { epoch in
       let parent = BlockReference(
-        epoch: 1, view: 0, height: epoch.parent.height, hash: ChainMaker.root(77))
+        epoch: 1, view: 0, height: epoch.parent.height, hash: ChainBuilder.root(77))
       return LedgerEpoch(
         epoch: 1, parent: parent, validators: epoch.validators, handover: epoch.handover)
     }
-    texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(elsewhere))
-    #expect(texts.contains("blocks 5: its epoch follows another block"))
-    let late = try LedgerVerificationTests.made { maker, ledger in
-      try ledger.commit(.executing(maker.next { $0.epoch = 1 }), durable: false)
+    messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(wrongParent))
+    #expect(messages.contains("blocks 5: its epoch follows another block"))
+    let late = try LedgerVerificationTests.makeLedger { builder, ledger in
+      try ledger.commit(.executing(builder.next { $0.epoch = 1 }), durable: false)
     }
-    texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(late))
-    #expect(texts.contains("blocks 1: it is not in the first epoch"))
+    messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(late))
+    #expect(messages.contains("blocks 1: it is not in the first epoch"))
   }
 
-  @Test func `an end that is cut off is found`() throws {
+  @Test func `a truncated chain is detected`() throws {
     let directory = try LedgerVerificationTests.twoEpochs()
-    try spoil(directory, "DELETE FROM blocks WHERE height > 2")
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("epochs 1: it follows a block that is missing"))
-    #expect(texts.contains("executed 8: the last block is 2"))
+    try tamper(directory, "DELETE FROM blocks WHERE height > 2")
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("epochs 1: it follows a block that is missing"))
+    #expect(messages.contains("executed 8: the last block is 2"))
     let error = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
     #expect(error?.finding?.description == "executed 8: the last block is 2")
   }
 
-  @Test func `a certificate for the block in another view is found`() throws {
-    let directory = try LedgerVerificationTests.made { maker, ledger in
-      let block = maker.next(isCertified: false)
+  @Test func `a certificate for the right block in the wrong view is detected`() throws {
+    let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
+      let block = builder.next(isCertified: false)
       try ledger.commit(.executing(block), durable: false)
-      try ledger.commit(.executing(maker.next()), durable: false)
+      try ledger.commit(.executing(builder.next()), durable: false)
       var late = LedgerTransaction()
       let statement = Statement(
-        kind: .finalize, chain: Owner.chain, epoch: 0, view: 9, hash: block.block.hash)
-      late.certificates = [maker.committee.certificate(statement)]
+        kind: .finalize, chain: TestChain.chain, epoch: 0, view: 9, hash: block.block.hash)
+      late.certificates = [builder.committee.certificate(statement)]
       try ledger.commit(late, durable: false)
     }
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("blocks 1: its certificate belongs to another block"))
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("blocks 1: its certificate belongs to another block"))
   }
 
-  @Test func `a certificate signed by too few or by others is found`() throws {
+  @Test func `a certificate with too few or foreign signers is detected`() throws {
     for isShort in [true, false] {
-      let directory = try LedgerVerificationTests.made { maker, ledger in
-        try ledger.commit(.executing(maker.next()), durable: false)
-        let block = maker.next().block
-        let forged = (isShort ? maker.committee : Committee(4, seed: 8)).certificate(
-          maker.certificate(block).statement)
+      let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
+        try ledger.commit(.executing(builder.next()), durable: false)
+        let block = builder.next().block
+        let forged = (isShort ? builder.committee : Committee(4, seed: 8)).certificate(
+          builder.certificate(block).statement)
         let certificate = Certificate(
           statement: forged.statement, signers: Array(forged.signers.dropLast(isShort ? 1 : 0)),
           signatures: Array(forged.signatures.dropLast(isShort ? 1 : 0)))
         try ledger.commit(
           .executing(FinalBlock(block: block, certificate: certificate)), durable: false)
       }
-      let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
+      let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
       #expect(
-        texts == [
+        messages == [
           "blocks 2: its certificate is not signed by a quorum",
           "blocks 2: no certificate covers the blocks after 1",
         ])
@@ -216,15 +216,15 @@ import Wire
       "its validator set is not that of its epoch", "its epoch 3 is unknown",
       "it follows epoch 0 in epoch 3",
     ])
-  func `a block that does not fit is found`(text: String) throws {
-    let directory = try LedgerVerificationTests.made { maker, ledger in
-      for _ in 1...4 { try ledger.commit(.executing(maker.next()), durable: false) }
-      let block = maker.next { header in
-        switch text {
+  func `a block that is inconsistent with its parent or epoch is detected`(message: String) throws {
+    let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
+      for _ in 1...4 { try ledger.commit(.executing(builder.next()), durable: false) }
+      let block = builder.next { header in
+        switch message {
         case "it is not later than its parent": header.timestamp -= 10
         case "it certifies a lower executed height than its parent":
           header.executedHeight = 1
-          header.executedRoot = ChainMaker.root(1)
+          header.executedRoot = ChainBuilder.root(1)
         case "its parent has another view": header.parentView -= 1
         case "its proposer, validator 4, does not exist": header.proposer = 4
         case "its validator set is not that of its epoch": header.validatorSetHash = .zero
@@ -233,78 +233,78 @@ import Wire
       }
       try ledger.commit(.executing(block), durable: false)
     }
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("blocks 5: \(text)"), "\(texts)")
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("blocks 5: \(message)"), "\(messages)")
   }
 
-  @Test func `a root that a header vouches for and execution does not have is found`() throws {
-    let directory = try LedgerVerificationTests.made { maker, ledger in
-      for _ in 1...4 { try ledger.commit(.executing(maker.next()), durable: false) }
+  @Test func `a header's execution root that differs from the executed one is detected`() throws {
+    let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
+      for _ in 1...4 { try ledger.commit(.executing(builder.next()), durable: false) }
       try ledger.commit(
-        .executing(maker.next { $0.executedRoot = .zero }), durable: false)
+        .executing(builder.next { $0.executedRoot = .zero }), durable: false)
     }
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts == ["executed 3: block 5 has a different root"])
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages == ["executed 3: block 5 has a different root"])
   }
 
-  @Test func `a block that is missing, changed or moved is found`() throws {
+  @Test func `a missing, modified or moved block is detected`() throws {
     let missing = try LedgerVerificationTests.twoEpochs()
-    try spoil(missing, "DELETE FROM blocks WHERE height = 2")
-    var texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(missing))
-    #expect(texts.contains("blocks 2: it is missing"))
-    #expect(texts.contains("blocks 3: it does not follow its predecessor"))
+    try tamper(missing, "DELETE FROM blocks WHERE height = 2")
+    var messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(missing))
+    #expect(messages.contains("blocks 2: it is missing"))
+    #expect(messages.contains("blocks 3: it does not follow its predecessor"))
     let swapped = try LedgerVerificationTests.twoEpochs()
-    try spoil(
+    try tamper(
       swapped,
       """
       UPDATE blocks SET header = (SELECT header FROM blocks WHERE height = 3) WHERE height = 2
       """)
-    texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(swapped))
-    #expect(texts.contains { $0.hasPrefix("blocks 2: ") })
+    messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(swapped))
+    #expect(messages.contains { $0.hasPrefix("blocks 2: ") })
     let foreign = try LedgerVerificationTests.twoEpochs()
-    try spoil(
+    try tamper(
       foreign,
       """
       UPDATE blocks SET (certificate, certificate_checksum) =
         (SELECT certificate, certificate_checksum FROM blocks WHERE height = 1)
       WHERE height = 8
       """)
-    texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(foreign))
-    #expect(texts.contains("blocks 8: its certificate fails its checksum"))
+    messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(foreign))
+    #expect(messages.contains("blocks 8: its certificate fails its checksum"))
   }
 
-  @Test func `a block under another height is found`() throws {
+  @Test func `a block stored at the wrong height is detected`() throws {
     let directory = try LedgerVerificationTests.twoEpochs()
-    try spoil(directory, "UPDATE blocks SET height = 9 WHERE height = 8")
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("blocks 9: its header has height 8"))
-    #expect(texts.contains("blocks 8: it is missing"))
+    try tamper(directory, "UPDATE blocks SET height = 9 WHERE height = 8")
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("blocks 9: its header has height 8"))
+    #expect(messages.contains("blocks 8: it is missing"))
   }
 
-  @Test func `a cut that moves back is found`() throws {
-    let directory = try LedgerVerificationTests.made { maker, ledger in
-      for _ in 1...4 { try ledger.commit(.executing(maker.next()), durable: false) }
+  @Test func `a cut that moves backward is detected`() throws {
+    let directory = try LedgerVerificationTests.makeLedger { builder, ledger in
+      for _ in 1...4 { try ledger.commit(.executing(builder.next()), durable: false) }
     }
-    // A block that the database itself would refuse, beside those it took.
-    var maker = ChainMaker()
-    for _ in 1...4 { _ = maker.next() }
-    maker.numbers = [0, 0, 0]
-    let block = maker.next()
-    try spoil(
+    // Insert the block directly, because the database would reject it.
+    var builder = ChainBuilder()
+    for _ in 1...4 { _ = builder.next() }
+    builder.numbers = [0, 0, 0]
+    let block = builder.next()
+    try tamper(
       directory, "INSERT INTO blocks VALUES (5, ?, 0, 5, ?, ?, NULL, NULL)",
       [
         .bytes(block.block.hash.bytes), .bytes(block.block.header.encoded),
         .bytes(block.block.body.encoded),
       ])
-    let texts = LedgerVerificationTests.texts(try LedgerVerificationTests.verify(directory))
-    #expect(texts.contains("blocks 5: it moves a lane's cut back"))
+    let messages = LedgerVerificationTests.messages(try LedgerVerificationTests.verify(directory))
+    #expect(messages.contains("blocks 5: it moves a lane's cut back"))
   }
 }
 
 extension LedgerError {
   /// The only finding.
   fileprivate var finding: LedgerFinding? {
-    guard case .damaged(let findings) = reason, findings.count == 1 else { return nil }
+    guard case .corrupt(let findings) = reason, findings.count == 1 else { return nil }
     return findings[0]
   }
 }

@@ -5,17 +5,17 @@ import Testing
 
 struct ModelDiskTests {
   private func trial(_ isEncrypted: Bool) -> DiskTrial {
-    var maker = ChainMaker()
-    let blocks = (1...6).map { _ in maker.next(isCertified: true) }
+    var builder = ChainBuilder()
+    let blocks = (1...6).map { _ in builder.next(isCertified: true) }
     let open = { (root: String) in
       try LedgerDatabase.open(
-        directory: "\(root)/ledger", chain: Owner.chain, tables: TestTables.all)
+        directory: "\(root)/ledger", chain: TestChain.chain, tables: TestTables.all)
     }
     return DiskTrial(isEncrypted: isEncrypted) { root, acknowledge in
       let ledger = try open(root)
       for block in blocks {
         var transaction = LedgerTransaction()
-        transaction.epochs = block == blocks[0] ? [maker.firstEpoch] : []
+        transaction.epochs = block == blocks[0] ? [builder.firstEpoch] : []
         transaction.add(block)
         try ledger.commit(transaction, durable: true)
         acknowledge()

@@ -5,7 +5,7 @@ import Testing
 import Wire
 
 @Suite struct RowCodingTests {
-  /// A few short values, so that many share their beginnings.
+  /// Returns a short random value from a small alphabet, so that shared prefixes are common.
   private static func value(_ random: inout Xoshiro256) -> ColumnValue {
     let count = random.next() % 4
     let bytes = (0..<count).map { _ in [0, 0, 1, 97, 254, 255][Int(random.next() % 6)] as UInt8 }
@@ -16,7 +16,7 @@ import Wire
     }
   }
 
-  /// Whether a value is before another of the same type.
+  /// Whether a value sorts before another of the same type.
   private static func precedes(_ left: ColumnValue, _ right: ColumnValue) -> Bool {
     switch (left, right) {
     case (.integer(let left), .integer(let right)): left < right
@@ -27,7 +27,7 @@ import Wire
   }
 
   @Test(arguments: UInt64(0)..<10)
-  func `keys order like their columns and no two are alike`(seed: UInt64) {
+  func `key encoding preserves order and is injective`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     for _ in 0..<500 {
       let first = RowCodingTests.value(&random)
@@ -35,7 +35,7 @@ import Wire
       var others = [first, second]
       for (index, value) in others.enumerated() where random.next() % 2 == 0 {
         // The same type, so that the order is that of the values.
-        repeat { others[index] = RowCodingTests.value(&random) } while !value.isAlike(others[index])
+        repeat { others[index] = RowCodingTests.value(&random) } while !value.hasSameType(others[index])
       }
       let (left, right) = (RowCoding.key([first, second]), RowCoding.key(others))
       let isBefore =
@@ -46,7 +46,7 @@ import Wire
     }
   }
 
-  @Test func `a row comes back from its bytes`() throws {
+  @Test func `a row round-trips through its encoding`() throws {
     for row in [
       TestTables.tally("", 0), TestTables.tally("é\u{0}", 9),
       TestTables.note(.min, [0, 255], nil), TestTables.note(-1, [], "x"),
@@ -56,7 +56,7 @@ import Wire
     }
   }
 
-  @Test func `bytes that are no row of the tables are refused`() {
+  @Test func `bytes that encode no row of a known table are rejected`() {
     let bytes = TestTables.note(1, [2], "three").encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) {
@@ -83,7 +83,7 @@ import Wire
 }
 
 extension ColumnValue {
-  fileprivate func isAlike(_ other: ColumnValue) -> Bool {
+  fileprivate func hasSameType(_ other: ColumnValue) -> Bool {
     switch (self, other) {
     case (.null, .null), (.integer, .integer), (.text, .text), (.bytes, .bytes): true
     case (.null, _), (.integer, _), (.text, _), (.bytes, _): false

@@ -17,9 +17,9 @@ struct RowPackTests {
       (0..<50).map { TestTables.note(Int64(group), [UInt8($0)], "text").abridged(emptying: 2...2) }
     }
     let removals = packed[1].map { Row(removing: $0, from: notes) }
-    var (maker, trees) = (ChainMaker(), [SparseMerkleTrie()])
+    var (builder, trees) = (ChainBuilder(), [SparseMerkleTrie()])
     for rows in [packed[0] + [TestTables.note(9, [], "whole")], packed[1], removals + packed[2]] {
-      var (transaction, tree) = (LedgerTransaction.executing(maker.next()), trees[trees.count - 1])
+      var (transaction, tree) = (LedgerTransaction.executing(builder.next()), trees[trees.count - 1])
       transaction.rows = rows
       transaction.treeChanges = rows.map {
         TrieEdit(key: $0.trieKey(columnCount: 2), value: $0.isRemoval ? nil : $0.digest)
@@ -36,13 +36,13 @@ struct RowPackTests {
     #expect(try file.integer("SELECT sum(length(edits)) FROM tree_changes") == Int64(65 + 50 * 33))
   }
 
-  @Test func `abridged rows share records, are found in every way, and are scrubbed`() throws {
+  @Test func `abridged rows are packed, visible to every kind of read, and scrubbed`() throws {
     var notes = TestTables.notes
     notes.archive = 99
     let directory = try TemporaryDirectory()
     let database = try LedgerDatabase.open(directory, tables: [TestTables.tallies, notes])
-    var maker = ChainMaker()
-    var transaction = LedgerTransaction.executing(maker.next())
+    var builder = ChainBuilder()
+    var transaction = LedgerTransaction.executing(builder.next())
     let rows = (0..<900).map {
       TestTables.note(Int64($0 % 3), Array("\($0)".utf8), "text \($0)").abridged(emptying: 2...2)
     }
@@ -63,7 +63,7 @@ struct RowPackTests {
       #expect(found == count)
     }
 
-    try spoil(directory, "UPDATE packs SET count = count + 1")
+    try tamper(directory, "UPDATE packs SET count = count + 1")
     var (scrub, findings) = (LedgerScrub(), [LedgerFinding]())
     while scrub.passCount == 0 { findings += try scrub.step(reads, limit: 64).findings }
     #expect(findings.map(\.table) == Array(repeating: "packs", count: 6))

@@ -4,12 +4,12 @@ import Primitives
 import StorageTestKit
 import Testing
 
-@Suite struct `Files of snapshots` {
+@Suite struct SnapshotFileTests {
   private static func part(_ index: Int) -> [UInt8] {
     (0..<(index * 37 % 200)).map { UInt8(truncatingIfNeeded: index &* 31 &+ $0) }
   }
 
-  @Test func `parts are found again, in whatever order they came`() throws {
+  @Test func `parts survive a reopen, whatever the order of appends`() throws {
     let directory = try TemporaryDirectory()
     let path = directory.path + "/parts"
     var order = Array(0..<40)
@@ -30,7 +30,7 @@ import Testing
     #expect(try SnapshotFile(path: path, isNew: true).indexes == [])
   }
 
-  @Test func `a file that is cut anywhere keeps its whole records and goes on`() throws {
+  @Test func `a file truncated anywhere keeps its complete records and accepts appends`() throws {
     let directory = try TemporaryDirectory()
     let path = directory.path + "/parts"
     var ends = [0]
@@ -39,12 +39,12 @@ import Testing
       let file = try SnapshotFile(path: path, isNew: true)
       for index in 1...6 { try file.append(index, Self.part(index)) }
       #expect(truncate(path, size) == 0)
-      let again = try SnapshotFile(path: path, isNew: false)
-      let whole = ends.lastIndex { $0 <= size } ?? 0
-      #expect(again.indexes == Array(0...whole).filter { $0 > 0 })
-      try again.append(9, [5])
+      let reopened = try SnapshotFile(path: path, isNew: false)
+      let completeCount = ends.lastIndex { $0 <= size } ?? 0
+      #expect(reopened.indexes == Array(0...completeCount).filter { $0 > 0 })
+      try reopened.append(9, [5])
       let last = try SnapshotFile(path: path, isNew: false)
-      #expect(last.part(9) == [5] && last.indexes.count == whole + 1)
+      #expect(last.part(9) == [5] && last.indexes.count == completeCount + 1)
     }
   }
 }

@@ -7,7 +7,7 @@ import Records
 import StorageTestKit
 import Testing
 
-/// Incremental snapshots, against a dictionary.
+/// Incremental snapshots, checked against a dictionary model.
 struct SnapshotLayersTests {
   private let directory: TemporaryDirectory
   private var model: [Digest: Row] = [:]
@@ -20,7 +20,7 @@ struct SnapshotLayersTests {
     return (row.trieKey(TestTables.notes), row)
   }
 
-  /// Writes the next snapshot, and removes the one before.
+  /// Writes the next snapshot and removes the previous one.
   private mutating func write(_ changed: [Digest: Row]) throws -> SparseMerkleTrie {
     let number = layers?.count ?? 0
     let path = "\(directory.path)/\(number)"
@@ -38,7 +38,7 @@ struct SnapshotLayersTests {
     return tree
   }
 
-  @Test(arguments: UInt64(0)..<3) mutating func `deltas give the rows of the tree at any depth`(
+  @Test(arguments: UInt64(0)..<3) mutating func `deltas yield the rows of the tree at any depth`(
     seed: UInt64
   ) throws {
     var random = Xoshiro256(seed: seed)
@@ -60,11 +60,11 @@ struct SnapshotLayersTests {
         try #require(
           tree.hash(under: prefix, depth: depth) == TrieSummary(of: leaves[...], below: depth).hash)
       }
-      if version == 0 || version == 5 { #expect(layers.takesDelta == (version == 0)) }
+      if version == 0 || version == 5 { #expect(layers.prefersDelta == (version == 0)) }
     }
   }
 
-  @Test mutating func `a truncated base is noticed under its deltas`() throws {
+  @Test mutating func `a truncated base is detected under its deltas`() throws {
     let changed = Dictionary(uniqueKeysWithValues: (0..<1_000).map { note($0, 0) })
     model = changed
     _ = try write(changed)
@@ -75,7 +75,7 @@ struct SnapshotLayersTests {
     #expect(layers?.isTruncated == true)
   }
 
-  @Test(arguments: [1, 2]) mutating func `a changed or new row that no layer has is noticed`(
+  @Test(arguments: [1, 2]) mutating func `a changed or new row that is in no layer is detected`(
     number: Int
   ) throws {
     let first = note(1, 0)

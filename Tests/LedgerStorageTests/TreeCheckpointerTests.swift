@@ -10,84 +10,85 @@ import StorageTestKit
 import Telemetry
 import Testing
 
-/// The file of the tree over the rows, against a tree that is all in memory, and starts after a
-/// kill at any moment.
+/// Checkpoint files of the rows tree, checked against an in-memory tree, and recovery from a crash
+/// at any moment.
 @Suite struct TreeCheckpointerTests {
   /// A ledger whose rows change at random.
-  private final class Book {
+  private final class Fixture {
     let directory: TemporaryDirectory
-    private var maker = ChainMaker()
+    private var builder = ChainBuilder()
     private let ledger: LedgerDatabase
     private var random: Xoshiro256
     private var rows: Set<Int64> = []
-    private var keeper: TreeCheckpointer
+    private var checkpointer: TreeCheckpointer
     private let written = Monitor(0)
     private var writtenSeen = 0
-    /// As a ledger has it.
+    /// The file-backed tree, as a ledger uses it.
     private(set) var tree = SparseMerkleTrie()
-    /// All in memory.
-    private(set) var plain = SparseMerkleTrie()
-    private(set) var moves = 0
+    /// The same tree, entirely in memory.
+    private(set) var reference = SparseMerkleTrie()
+    private(set) var adoptionCount = 0
 
-    init(seed: UInt64, roomLeft: UInt64 = 0) throws {
+    init(seed: UInt64, reservedBytes: UInt64 = 0) throws {
       directory = try TemporaryDirectory()
       random = Xoshiro256(seed: seed)
       ledger = try LedgerDatabase.open(directory)
       var options = TreeCheckpointer.Options()
       options.rowsMin = 400
       options.changesMax = 250
-      options.roomLeft = roomLeft
-      keeper = TreeCheckpointer(
+      options.freeBytesMin = reservedBytes
+      checkpointer = TreeCheckpointer(
         directory: directory.ledger, changeCount: 0, options: options, logger: .silent)
-      keeper.onWritten = { [written] in written.update { $0 += 1 } }
+      checkpointer.onWritten = { [written] in written.update { $0 += 1 } }
     }
 
-    /// Commits a block with so many changed rows.
+    /// Commits a block that changes up to `count` rows.
     func commit(_ count: Int) throws {
-      var transaction = LedgerTransaction.executing(maker.next())
+      var transaction = LedgerTransaction.executing(builder.next())
       var edits = SortedMap<Digest, TrieEdit>()
-      var places: Set<Int64> = []
-      for _ in 0..<count { places.insert(Int64(random.next() % 4_000)) }
-      transaction.rows = places.sorted().map { place in
-        if rows.contains(place), random.next() % 8 == 0 {
-          rows.remove(place)
-          return Row(removing: [.integer(place), .bytes([])], from: TestTables.notes)
+      var numbers: Set<Int64> = []
+      for _ in 0..<count { numbers.insert(Int64(random.next() % 4_000)) }
+      transaction.rows = numbers.sorted().map { number in
+        if rows.contains(number), random.next() % 8 == 0 {
+          rows.remove(number)
+          return Row(removing: [.integer(number), .bytes([])], from: TestTables.notes)
         }
-        rows.insert(place)
-        return TestTables.note(place, [], "\(random.next())")
+        rows.insert(number)
+        return TestTables.note(number, [], "\(random.next())")
       }
       for row in transaction.rows {
         let key = row.trieKey(columnCount: 2)
         edits[key] = TrieEdit(key: key, value: row.isRemoval ? nil : row.digest)
       }
       let changes = edits.entries.map(\.value)
-      #expect(try tree.apply(changes) == plain.apply(changes))
+      #expect(try tree.apply(changes) == reference.apply(changes))
       transaction.executed = transaction.executed.map {
         ExecutedState(
           height: $0.height, root: $0.root, rowsRoot: tree.root, lanesRoot: $0.lanesRoot)
       }
-      keeper.complete(&transaction, changes, of: tree)
+      checkpointer.complete(&transaction, changes, of: tree)
       try ledger.commit(transaction, durable: false)
-      take(
-        try keeper.committed(
+      adopt(
+        try checkpointer.committed(
           transaction, tree, rows: rows.count, height: transaction.executed[0].height))
     }
 
-    private func take(_ moved: SparseMerkleTrie?) {
-      guard let moved else { return }
-      tree = moved
-      moves += 1
-      #expect(tree.root == plain.root && tree.count == rows.count)
+    private func adopt(_ checkpointed: SparseMerkleTrie?) {
+      guard let checkpointed else { return }
+      tree = checkpointed
+      adoptionCount += 1
+      #expect(tree.root == reference.root && tree.count == rows.count)
     }
 
-    /// Waits for the next file and takes it up.
+    /// Waits for the next checkpoint file and adopts it.
     func waitForFile() throws {
       writtenSeen = written.wait { [writtenSeen] in $0 > writtenSeen ? $0 : nil }
-      take(try keeper.takeUp(tree))
+      adopt(try checkpointer.finishCheckpoint(tree))
     }
 
-    /// What a start finds after a kill at this moment, whatever `change` does to the files.
-    func start(_ change: (String) throws -> Void = { _ in }) throws -> SparseMerkleTrie? {
+    /// Returns the tree that startup recovers from a crash image taken now and modified by
+    /// `change`.
+    func recover(_ change: (String) throws -> Void = { _ in }) throws -> SparseMerkleTrie? {
       let copy = try TemporaryDirectory()
       mkdir(copy.ledger, 0o700)
       for name in TestFiles.names(in: directory.ledger) where name != "lock" {
@@ -98,17 +99,17 @@ import Testing
       let ledger = try LedgerDatabase.open(copy)
       #expect(!TestFiles.exists("\(copy.ledger)/rows.tree.new"))
       let executed = try #require(try ledger.reads.executedTip())
-      #expect(executed.rowsRoot == plain.root)
+      #expect(executed.rowsRoot == reference.root)
       let count = try ledger.reads.rowCount(inSteps: 64)
       #expect(count == rows.count)
-      let countGivenUp = try ledger.reads.rowCount(inSteps: rows.count, unless: { true })
-      #expect(countGivenUp == nil)
+      let cancelledCount = try ledger.reads.rowCount(inSteps: rows.count, unless: { true })
+      #expect(cancelledCount == nil)
       let found = try TreeCheckpointer.tree(in: copy.ledger, executed, ledger.reads)
       try ledger.close()
       return found
     }
 
-    /// The database as a start leaves it: one file.
+    /// Returns the bytes of the database after recovery has merged its WAL into it.
     func database() throws -> [UInt8] {
       let copy = try TemporaryDirectory()
       mkdir(copy.ledger, 0o700)
@@ -121,18 +122,18 @@ import Testing
     }
 
     func close() throws {
-      keeper.stop()
+      checkpointer.stop()
       try ledger.close()
     }
   }
 
-  /// How a start finds out that rows are not those of the tree.
+  /// A way in which startup detects that the rows do not match the tree.
   private enum Finding: Hashable {
-    case damaged, otherTree, missing, older
+    case corrupt, otherTree, missing, stale
   }
 
-  /// What a start says of a ledger all of whose rows stay in memory; `nil` when they are those of
-  /// the tree.
+  /// Runs the startup checks of a ledger whose rows are all resident. Returns `nil` if the rows
+  /// match the tree.
   private static func finding(in directory: TemporaryDirectory) throws -> Finding? {
     do {
       let ledger = try LedgerDatabase.open(directory)
@@ -143,26 +144,26 @@ import Testing
       }
       if try ledger.reads.rowCount() != tree.count { return .missing }
       var leaves: [TrieSummary.Leaf] = []
-      try ledger.reads.forEachRow(exceptOf: []) { row in
+      try ledger.reads.forEachRow(excluding: []) { row in
         leaves.append(TrieSummary.Leaf(key: row.trieKey(columnCount: 2), value: row.digest))
       }
       leaves.sort { $0.key < $1.key }
-      guard try tree.contains(leaves) else { return .older }
+      guard try tree.contains(leaves) else { return .stale }
       #expect(leaves.count == tree.count)
       return nil
-    } catch let error as LedgerError where error.isDamage {
-      return .damaged
+    } catch let error as LedgerError where error.isCorruption {
+      return .corrupt
     }
   }
 
-  @Test func `whichever page a disk forgets to write, a start does not believe its rows`() throws {
-    let book = try Book(seed: 8)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    let before = try book.database()
-    try book.commit(30)
-    let after = try book.database()
-    let tree = TestFiles.read("\(book.directory.ledger)/rows.tree")
+  @Test func `startup does not trust stale rows after a lost write of any page`() throws {
+    let fixture = try Fixture(seed: 8)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    let before = try fixture.database()
+    try fixture.commit(30)
+    let after = try fixture.database()
+    let tree = TestFiles.read("\(fixture.directory.ledger)/rows.tree")
     var findings: [Finding?: Int] = [:]
     for start in stride(from: 0, to: before.count, by: 4_096) {
       let page = before[start..<(start + 4_096)]
@@ -175,39 +176,39 @@ import Testing
       try TestFiles.write(tree, to: "\(directory.ledger)/rows.tree")
       findings[try TreeCheckpointerTests.finding(in: directory), default: 0] += 1
     }
-    #expect(findings[.older, default: 0] > 0)
-    #expect(findings[.damaged, default: 0] > 0)
+    #expect(findings[.stale, default: 0] > 0)
+    #expect(findings[.corrupt, default: 0] > 0)
     #expect(findings[.missing, default: 0] > 0)
-    try book.close()
+    try fixture.close()
   }
 
-  @Test func `a file that does not fit is not begun, and the tree stays in memory`() throws {
-    let book = try Book(seed: 3, roomLeft: .max)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    #expect(book.moves == 0)
-    let names = TestFiles.names(in: book.directory.ledger)
+  @Test func `without disk space no checkpoint is started, and the tree stays in memory`() throws {
+    let fixture = try Fixture(seed: 3, reservedBytes: .max)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    #expect(fixture.adoptionCount == 0)
+    let names = TestFiles.names(in: fixture.directory.ledger)
     #expect(!names.contains { $0.hasPrefix("rows.tree") })
-    try book.commit(60)
-    #expect(book.tree.root == book.plain.root)
-    try book.close()
+    try fixture.commit(60)
+    #expect(fixture.tree.root == fixture.reference.root)
+    try fixture.close()
   }
 
-  @Test func `a file that is given up leaves nothing behind, and the one before stays`() throws {
-    struct GivenUp: Error {}
+  @Test func `a cancelled checkpoint leaves no file and keeps the previous one`() throws {
+    struct Cancelled: Error {}
     let directory = try TemporaryDirectory()
     let keys = (0..<20_000 as Range<UInt64>).map { Digest(words: $0 << 48, $0, 0, 0) }
     var tree = SparseMerkleTrie(keys.map { TrieSummary.Leaf(key: $0, value: $0) })
-    tree = try TreeFile.write(tree, height: 1, in: directory.path, roomLeft: 0)
+    tree = try TreeFile.write(tree, height: 1, in: directory.path, freeBytesMin: 0)
     #expect(TreeFile.finding(in: directory.path) == nil)
     let first = TestFiles.read("\(directory.path)/rows.tree")
     _ = try tree.apply([TrieEdit(key: keys[0], value: nil)])
     for steps in 0...1 {
-      var left = steps
-      #expect(throws: GivenUp.self) {
-        try TreeFile.write(tree, height: 2, in: directory.path, roomLeft: 0) {
-          guard left > 0 else { throw GivenUp() }
-          left -= 1
+      var remaining = steps
+      #expect(throws: Cancelled.self) {
+        try TreeFile.write(tree, height: 2, in: directory.path, freeBytesMin: 0) {
+          guard remaining > 0 else { throw Cancelled() }
+          remaining -= 1
         }
       }
       #expect(TestFiles.names(in: directory.path) == ["rows.tree"])
@@ -220,107 +221,108 @@ import Testing
     let directory = try TemporaryDirectory()
     var random = Xoshiro256(seed: 1)
     let keys = (0..<8_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
-    var plain = SparseMerkleTrie(keys[..<4_000].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
-    var tree = try TreeFile.write(plain, height: 1, in: directory.path, roomLeft: 0)
+    var reference = SparseMerkleTrie(keys[..<4_000].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
+    var tree = try TreeFile.write(reference, height: 1, in: directory.path, freeBytesMin: 0)
     if !isWritable { try Files.makeDirectory("\(directory.path)/rows.edits.new") }
     var copies: [SparseMerkleTrie] = []
     for round in 0..<10 {
       let edits = keys.filter { _ in random.next() % 4 == 0 }.sorted().map {
         TrieEdit(key: $0, value: random.next() % 5 == 0 ? nil : keys[round])
       }
-      #expect(try tree.apply(edits) == plain.apply(edits) && tree.root == plain.root)
+      #expect(try tree.apply(edits) == reference.apply(edits) && tree.root == reference.root)
       copies.append(tree)
     }
     #expect((tree.file?.editLog?.append([]) != nil) == isWritable)
     #expect(TestFiles.names(in: directory.path).count == (isWritable ? 1 : 2))
-    let next = try TreeFile.write(tree, height: 2, in: directory.path, roomLeft: 0)
-    #expect(next.root == plain.root)
+    let next = try TreeFile.write(tree, height: 2, in: directory.path, freeBytesMin: 0)
+    #expect(next.root == reference.root)
     for copy in copies + [next] { try copy.checkFile() }
   }
 
-  @Test func `who checks a ledger that nobody uses hears of its tree`() throws {
-    let book = try Book(seed: 2)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    try book.commit(20)
-    try book.close()
-    let path = "\(book.directory.ledger)/rows.tree"
-    #expect(TreeFile.finding(in: book.directory.ledger) == nil)
-    let whole = TestFiles.read(path)
-    for place in [70, whole.count / 2, whole.count - 60, whole.count - 20, whole.count - 30] {
-      var bytes = whole
-      bytes[place] ^= 1
+  @Test func `offline verification detects a corrupt tree file`() throws {
+    let fixture = try Fixture(seed: 2)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    try fixture.commit(20)
+    try fixture.close()
+    let path = "\(fixture.directory.ledger)/rows.tree"
+    #expect(TreeFile.finding(in: fixture.directory.ledger) == nil)
+    let intact = TestFiles.read(path)
+    for index in [70, intact.count / 2, intact.count - 60, intact.count - 20, intact.count - 30] {
+      var bytes = intact
+      bytes[index] ^= 1
       try TestFiles.write(bytes, to: path)
-      #expect(TreeFile.finding(in: book.directory.ledger) != nil, "byte \(place)")
+      #expect(TreeFile.finding(in: fixture.directory.ledger) != nil, "byte \(index)")
     }
-    try TreeFile.remove(from: book.directory.ledger)
-    #expect(TreeFile.finding(in: book.directory.ledger) == nil)
+    try TreeFile.remove(from: fixture.directory.ledger)
+    #expect(TreeFile.finding(in: fixture.directory.ledger) == nil)
   }
 
   @Test(arguments: 1...3 as ClosedRange<UInt64>)
-  func `files change no root and no proof, and a start finds the tree after any commit`(
+  func `checkpoints preserve roots and proofs, and the tree recovers after any commit`(
     seed: UInt64
   ) throws {
-    let book = try Book(seed: seed)
-    try book.commit(60)
+    let fixture = try Fixture(seed: seed)
+    try fixture.commit(60)
     // Small ledgers have no file.
-    #expect(try book.start() == nil)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
+    #expect(try fixture.recover() == nil)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
     for _ in 0..<60 {
-      try book.commit(40)
-      let found = try #require(try book.start())
-      #expect(found.root == book.plain.root && found.count == book.plain.count)
-      for place in stride(from: Int64(0), to: 4_000, by: 397) {
-        let key = Row.trieKey(table: TestTables.notes.number, [.integer(place), .bytes([])])
-        #expect(try book.tree.proof(of: key) == book.plain.proof(of: key))
-        #expect(try found.proof(of: key) == book.plain.proof(of: key))
+      try fixture.commit(40)
+      let found = try #require(try fixture.recover())
+      #expect(found.root == fixture.reference.root && found.count == fixture.reference.count)
+      for index in stride(from: Int64(0), to: 4_000, by: 397) {
+        let key = Row.trieKey(table: TestTables.notes.number, [.integer(index), .bytes([])])
+        #expect(try fixture.tree.proof(of: key) == fixture.reference.proof(of: key))
+        #expect(try found.proof(of: key) == fixture.reference.proof(of: key))
       }
     }
-    #expect(book.moves > 1)
-    try book.close()
+    #expect(fixture.adoptionCount > 1)
+    try fixture.close()
   }
 
-  @Test func `a kill between any two steps of writing a file loses nothing`() throws {
-    let book = try Book(seed: 9)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    let first = TestFiles.read("\(book.directory.ledger)/rows.tree")
-    try book.commit(300)
-    let root = book.plain.root
-    // The next file is begun by that commit; here it comes to its name before it is taken up.
-    func expectFound(_ change: (String) throws -> Void = { _ in }) throws {
-      #expect(try book.start(change)?.root == root)
+  @Test func `a crash between any two steps of a checkpoint loses nothing`() throws {
+    let fixture = try Fixture(seed: 9)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    let first = TestFiles.read("\(fixture.directory.ledger)/rows.tree")
+    try fixture.commit(300)
+    let root = fixture.reference.root
+    // That commit starts the next checkpoint, whose file is renamed into place before it is
+    // adopted.
+    func expectRecovered(_ change: (String) throws -> Void = { _ in }) throws {
+      #expect(try fixture.recover(change)?.root == root)
     }
-    try expectFound { try TestFiles.write(first, to: "\($0)/rows.tree") }
-    for share in [0, 1, 2, 3] {
-      try expectFound { directory in
+    try expectRecovered { try TestFiles.write(first, to: "\($0)/rows.tree") }
+    for thirds in [0, 1, 2, 3] {
+      try expectRecovered { directory in
         try TestFiles.write(first, to: "\(directory)/rows.tree")
-        let part = first.prefix(first.count * share / 3)
+        let part = first.prefix(first.count * thirds / 3)
         try TestFiles.write(Array(part), to: "\(directory)/rows.tree.new")
       }
     }
-    try book.waitForFile()
-    #expect(book.moves == 2)
-    #expect(TestFiles.read("\(book.directory.ledger)/rows.tree") != first)
-    try expectFound()
-    // An older file comes back: what it lacks is stored as long as no commit let go of it.
-    try expectFound { try TestFiles.write(first, to: "\($0)/rows.tree") }
-    try book.commit(1)
-    #expect(try book.start()?.root == book.plain.root)
-    #expect(try book.start { try TestFiles.write(first, to: "\($0)/rows.tree") } == nil)
-    try book.close()
+    try fixture.waitForFile()
+    #expect(fixture.adoptionCount == 2)
+    #expect(TestFiles.read("\(fixture.directory.ledger)/rows.tree") != first)
+    try expectRecovered()
+    // An older file reappears. The changes that it lacks stay stored until a commit prunes them.
+    try expectRecovered { try TestFiles.write(first, to: "\($0)/rows.tree") }
+    try fixture.commit(1)
+    #expect(try fixture.recover()?.root == fixture.reference.root)
+    #expect(try fixture.recover { try TestFiles.write(first, to: "\($0)/rows.tree") } == nil)
+    try fixture.close()
   }
 
-  @Test func `a large ledger of version 1 is brought forward, and its rows lead to the tree`()
+  @Test func `a large version 1 ledger is migrated, and its tree must be rebuilt from rows`()
     throws
   {
-    let book = try Book(seed: 6)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    let found = try book.start { directory in
+    let fixture = try Fixture(seed: 6)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    let found = try fixture.recover { directory in
       unlink("\(directory)/rows.tree")
-      // What later versions added, taken away again, is version 1.
+      // Dropping the schema that later versions added yields version 1.
       let connection = try SQLiteFile(path: "\(directory)/ledger.db").open(.writer)
       try connection.execute("DROP TABLE tree_changes")
       try connection.execute("DROP TABLE events")
@@ -330,41 +332,41 @@ import Testing
       try connection.execute("PRAGMA user_version = 1")
     }
     #expect(found == nil)
-    try book.close()
+    try fixture.close()
   }
 
-  @Test func `a file that is not what was written is no tree, or tells when it is read`() throws {
-    let book = try Book(seed: 4)
-    while book.plain.count < 400 { try book.commit(60) }
-    try book.waitForFile()
-    let whole = TestFiles.read("\(book.directory.ledger)/rows.tree")
-    let sections = 64 * book.plain.count
-    #expect(whole.count > sections + 32)
+  @Test func `a corrupt tree file is rejected at startup or throws when it is read`() throws {
+    let fixture = try Fixture(seed: 4)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    let intact = TestFiles.read("\(fixture.directory.ledger)/rows.tree")
+    let sections = 64 * fixture.reference.count
+    #expect(intact.count > sections + 32)
     var faults = 0
-    for place in stride(from: 0, to: whole.count, by: 211) {
-      var bytes = whole
-      bytes[place] ^= 0x10
-      let found = try book.start { try TestFiles.write(bytes, to: "\($0)/rows.tree") }
-      guard place < sections else {
-        // The height may be any but a later one: what comes after it is applied once more.
-        #expect(found == nil || found?.root == book.plain.root)
+    for index in stride(from: 0, to: intact.count, by: 211) {
+      var bytes = intact
+      bytes[index] ^= 0x10
+      let found = try fixture.recover { try TestFiles.write(bytes, to: "\($0)/rows.tree") }
+      guard index < sections else {
+        // Any height but a later one is harmless: the changes after it are reapplied.
+        #expect(found == nil || found?.root == fixture.reference.root)
         continue
       }
-      // A section of one leaf is read at once.
+      // A section with a single leaf is read eagerly.
       guard var tree = found else { continue }
       faults += 1
-      #expect(tree.root == book.plain.root)
-      let key = Digest(whole[(place / 64 * 64)..<(place / 64 * 64 + 32)])
+      #expect(tree.root == fixture.reference.root)
+      let key = Digest(intact[(index / 64 * 64)..<(index / 64 * 64 + 32)])
       let edit = TrieEdit(key: try #require(key), value: nil)
       #expect(throws: TrieFileError.self) { try tree.apply([edit]) }
     }
     #expect(faults > 100)
-    for count in [0, 31, 32, sections, whole.count - 1] {
-      let found = try book.start { directory in
-        try TestFiles.write(Array(whole.prefix(count)), to: "\(directory)/rows.tree")
+    for count in [0, 31, 32, sections, intact.count - 1] {
+      let found = try fixture.recover { directory in
+        try TestFiles.write(Array(intact.prefix(count)), to: "\(directory)/rows.tree")
       }
       #expect(found == nil)
     }
-    try book.close()
+    try fixture.close()
   }
 }

@@ -4,7 +4,7 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The final blocks behind an invalid frame of the write-ahead log. SQLite drops them, and a single
+/// The final blocks after an invalid frame of the write-ahead log. SQLite drops them, and a single
 /// node has no other copy. Executing them again restores the rest.
 struct BlockSalvage {
   private var blocks: [UInt64: FinalBlock] = [:]
@@ -18,7 +18,7 @@ struct BlockSalvage {
       if record.count == 5, record[0] == .null, record[1].blob.count > Digest.byteCount {
         epochRecords.insert(record)
       }
-      // Records of other tables and damaged ones do not decode.
+      // Records of other tables and corrupt ones do not decode.
       guard record.count == 8, seen.insert(record).inserted,
         let header = try? BlockHeader(decoding: record[4].blob),
         case .success(let block) = StoredBlock(
@@ -29,8 +29,8 @@ struct BlockSalvage {
     }
   }
 
-  /// Stores those that continue a ledger. Only a block's successor shows whether it ends an epoch,
-  /// so the last one is left to the vote journal and the peers.
+  /// Stores the blocks that extend the ledger. Only a block's successor shows whether it ends an
+  /// epoch, so the last one is left to the vote journal and the peers.
   func restore(into database: LedgerDatabase) throws(LedgerError) {
     // A ledger that has lost its first epoch has lost its first state too, and is rebuilt.
     guard !blocks.isEmpty, let known = try database.reads.epochs().last?.epoch else { return }

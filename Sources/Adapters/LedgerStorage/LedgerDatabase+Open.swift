@@ -13,19 +13,19 @@ struct OpenedLedger {
 }
 
 extension LedgerDatabase {
-  /// Bytes of a file that is checked whole when it was not closed in good order: some 0.1 s.
+  /// The maximum size of a file that is fully checked after an unclean shutdown, in about 0.1 s.
   private static let checkedBytesMax: UInt64 = 64 << 20
 
-  /// Opens or makes the database of a chain.
+  /// Opens or creates the database of a chain.
   ///
   /// - Parameters:
-  ///   - directory: a directory for it alone, whose parent must exist.
+  ///   - directory: a dedicated directory, whose parent must exist.
   ///   - chain: the chain.
-  ///   - tables: the tables of the rows. A file that was made with fewer takes the others, too; one
-  ///     that holds rows of tables unknown here is refused.
+  ///   - tables: the row schemas. A file created with fewer tables is accepted; one with rows of an
+  ///     unknown table is rejected.
   ///   - options: sizes.
-  /// - Returns: the database, which belongs to the caller's thread.
-  /// - Throws: `LedgerError`; when `isDamage`, `setAside` is the way on.
+  /// - Returns: the database, confined to the caller's thread.
+  /// - Throws: `LedgerError`; if `isCorruption`, recover with `setAside`.
   package static func open(
     directory: String, chain: ChainID, tables: [TableSchema],
     options: LedgerOptions = LedgerOptions()
@@ -35,7 +35,7 @@ extension LedgerDatabase {
       return try DirectoryLock(directory: directory)
     }
     do throws(LedgerError) {
-      // What a program that was killed has not finished only takes up room.
+      // A partial file left by a killed process only wastes space.
       try LedgerError.wrapping(in: directory) { try TreeFile.removeUnfinished(from: directory) }
       let salvage = try LedgerError.wrapping(in: directory) {
         try BlockSalvage(LedgerSchema.database(in: directory))
@@ -50,14 +50,14 @@ extension LedgerDatabase {
     }
   }
 
-  /// Moves a damaged file out of the way, under a name with the time, so that the next opening
-  /// begins with an empty one; its new path.
+  /// Renames a corrupt file with a timestamp, so that the next `open` starts empty. Returns the new
+  /// path.
   @discardableResult
   package static func setAside(_ directory: String) throws(LedgerError) -> String {
     try LedgerError.wrapping(in: directory) {
       let lock = try DirectoryLock(directory: directory)
       defer { lock.release() }
-      // The tree over its rows is of no use to another one.
+      // The stored trie is valid only for this file's rows.
       try TreeFile.remove(from: directory)
       let aside = Quarantine(directory: directory, files: [LedgerSchema.file])
       try aside.move(LedgerSchema.file)
@@ -94,12 +94,12 @@ extension LedgerDatabase {
     let reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
     var opened = OpenedLedger(directory: directory, connection: connection, reads: reads)
     if !connection.isNew { try check(&opened) }
-    try adopt(reads, directory)
+    try markInUse(reads, directory)
     return opened
   }
 
-  /// Checks a file that was there, after an unclean stop all of it unless it is large. What its log
-  /// holds is made durable: a killed program may have left it in the kernel's memory.
+  /// Checks an existing file, fully after an unclean shutdown unless it is large. Also checkpoints
+  /// its write-ahead log, which a killed process may have left only in the page cache.
   private static func check(_ opened: inout OpenedLedger) throws(LedgerError) {
     let (reads, directory) = (opened.reads, opened.directory)
     let wasClosed = try reads.value(LedgerMeta.clean) != nil
@@ -111,14 +111,14 @@ extension LedgerDatabase {
     }
     guard findings.isEmpty else {
       let list = findings.map { LedgerFinding("database", "pages", $0) }
-      throw LedgerError(.damaged(list), directory: directory)
+      throw LedgerError(.corrupt(list), directory: directory)
     }
     try checkHeights(reads, countsAll: !wasClosed && !isLarge, directory)
     opened.isUnchecked = !wasClosed && isLarge
   }
 
-  /// Checks that the newest of everything belongs together, and after an unclean stop that nothing
-  /// is missing below, which takes reading all of an index.
+  /// Checks that the block and execution tips are consistent. With `countsAll`, also checks for
+  /// gaps below them, which scans a whole index.
   private static func checkHeights(
     _ reads: LedgerReads, countsAll: Bool, _ directory: String
   ) throws(LedgerError) {
@@ -141,11 +141,11 @@ extension LedgerDatabase {
     if let count = counts.first?[1].unsigned, count + below != max(executed, below) {
       findings.append(LedgerFinding("executed", "\(executed)", "heights below it are missing"))
     }
-    guard findings.isEmpty else { throw LedgerError(.damaged(findings), directory: directory) }
+    guard findings.isEmpty else { throw LedgerError(.corrupt(findings), directory: directory) }
   }
 
-  /// Notes whose file it is and that it is in use.
-  private static func adopt(_ reads: LedgerReads, _ directory: String) throws(LedgerError) {
+  /// Records the file's chain and clears the clean-shutdown flag.
+  private static func markInUse(_ reads: LedgerReads, _ directory: String) throws(LedgerError) {
     let chain = reads.chain.digest.bytes
     if let found = try reads.value(LedgerMeta.chain), found != chain, let other = Digest(found) {
       throw LedgerError(.otherChain(found: ChainID(digest: other)), directory: directory)
@@ -169,12 +169,12 @@ extension LedgerDatabase {
     }
   }
 
-  /// Refuses rows of tables that this program does not know: a newer one has written them.
+  /// Rejects rows of unknown tables, which a newer release must have written.
   private static func checkTables(
     _ reads: LedgerReads, _ directory: String
   ) throws(LedgerError) {
     var last: Int64 = -1
-    // One step per table: the numbers lead the index over all rows.
+    // One seek per table: the table number is the index's first column.
     while let row = try reads.select(
       "SELECT min(table_number) FROM rows WHERE table_number > ?", [.integer(last)]
     ).first, case .integer(let number) = row[0] {

@@ -5,15 +5,15 @@ package import Platform
 
 /// The limits of the ledger's database.
 package struct LedgerOptions: Sendable {
-  /// SQLite's page cache of the connection that writes, in bytes.
+  /// The size of the writer connection's page cache.
   package var cacheBytes = 16 * 1_048_576
-  /// Pages in the write-ahead log from which on they are moved into the database.
+  /// The write-ahead log size that triggers a checkpoint.
   package var checkpointPages = 16_384
-  /// How many heights there are whose events are kept.
+  /// The number of heights whose events are retained.
   package var eventHeights: UInt64 = 65_536
-  /// Bytes of events beyond which the oldest go; the block that goes beyond stays.
+  /// The size beyond which the oldest events are pruned; the block that crosses it is retained.
   package var eventBytes: Int64 = 64 << 20
-  /// Where writes wait when the disk is full; without it they fail, and the ledger with them.
+  /// The reserve on which writes wait while the disk is full; without it, a full disk is fatal.
   package var reserve: DiskReserve?
 
   package init() {}
@@ -21,28 +21,26 @@ package struct LedgerOptions: Sendable {
 
 /// The executed ledger on disk: blocks, certificates, rows, outcomes, epochs.
 ///
-/// One connection writes, on the thread of its owner. Blocks may be stored ahead of what they
-/// change, which goes into one transaction together with the height that it has executed, so that
-/// what is found after a crash is the state after some height, whole
-/// (docs/protocol/finality-storage.md).
+/// One connection writes, on its owner's thread. Blocks may be stored ahead of their execution.
+/// State changes commit atomically with the executed height, so a crash leaves the complete state
+/// of some height (docs/protocol/finality-storage.md).
 ///
-/// Everything in it can be had again: blocks from others, the rest by executing them. So a damaged
-/// file is set aside, not repaired, and only commits that others rely on have to be durable.
+/// Everything is recoverable: blocks from peers, the rest by executing them. So a corrupt file is
+/// set aside, not repaired, and only commits that others rely on must be durable.
 ///
 /// Invariants:
-/// - L1: heights are without gaps from 1, or from the height of the snapshot that the ledger was
-///   made from; each block names the hash of the one before.
-/// - L2: what is executed is final: heights without gaps from the first that do not exceed the last
-///   block, and height 0 where the chain begins with a state.
+/// - L1: heights are contiguous from 1, or from the height of the imported snapshot; each block
+///   contains its parent's hash.
+/// - L2: only final blocks are executed: executed heights are contiguous from the first and do not
+///   exceed the last block, plus height 0 if the chain has an initial state.
 /// - L3: a lane's cut only moves forward.
 /// - L4: after a failed commit nothing more is written.
 package final class LedgerDatabase {
-  /// The directory.
   package let directory: String
-  /// Whether the file was not closed in good order and is too large to be checked at once: it wants
-  /// a scrub.
+  /// Whether the file needs a scrub: it was not closed cleanly and was too large to check at
+  /// startup.
   package let isUnchecked: Bool
-  /// Everything that can be read, as of the last commit.
+  /// Queries as of the last commit.
   package let reads: LedgerReads
   private let connection: SQLiteConnection
   private let lock: DirectoryLock
@@ -53,7 +51,6 @@ package final class LedgerDatabase {
   private var mark: JournalMark?
   private var isStopped = false
 
-  /// Takes what opening has checked.
   init(
     _ opened: OpenedLedger, lock: DirectoryLock, options: LedgerOptions
   ) throws(LedgerError) {
@@ -72,13 +69,13 @@ package final class LedgerDatabase {
 
   deinit { checkpointer.stop() }
 
-  /// Stores all of a transaction or nothing.
+  /// Commits a transaction atomically.
   ///
   /// - Parameters:
-  ///   - transaction: what changes; breaking L1 to L3 is a bug of the caller.
-  ///   - durable: whether it is on the disk when this returns, with all before it. Otherwise a
-  ///     crash of the machine may lose it, and everything after it, but never a part of it.
-  /// - Throws: `LedgerError`; nothing was stored, and no later commit is taken.
+  ///   - transaction: the changes; violating L1 to L3 is a bug in the caller.
+  ///   - durable: whether this and all earlier commits are synced on return. Otherwise a machine
+  ///     crash may lose it and all later ones, but never a part of it.
+  /// - Throws: `LedgerError`; nothing was stored, and all later commits fail.
   package func commit(_ transaction: LedgerTransaction, durable: Bool) throws(LedgerError) {
     guard !isStopped else { throw LedgerError(.stopped, directory: directory) }
     writer.check(transaction)
@@ -90,7 +87,7 @@ package final class LedgerDatabase {
       try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
         try connection.transaction { () throws(SQLiteError) in try writer.store(transaction) }
       }
-      // Salvaged blocks are of no use without the first state, so it must not stay in the log.
+      // Salvaged blocks are useless without the initial state, so checkpoint it out of the log.
       if transaction.epochs.contains(where: { $0.parent.height == 0 }) {
         try connection.checkpointUnlessBlocked(truncating: true)
       }
@@ -110,8 +107,8 @@ package final class LedgerDatabase {
   /// Syncs the mark if that is due, and returns the next such time.
   package func syncMarkIfDue() throws(IOError) -> UInt64? { try mark?.syncIfDue() }
 
-  /// Makes every commit durable and lets the directory go. Without it the next opening checks all
-  /// pages, or the file `isUnchecked` when it is large.
+  /// Makes every commit durable and unlocks the directory. Otherwise the next `open` checks all
+  /// pages, or sets `isUnchecked` for a large file.
   package func close() throws(LedgerError) {
     defer { lock.release() }
     checkpointer.stop()

@@ -3,31 +3,29 @@ internal import Platform
 internal import Primitives
 package import Records
 
-/// Why the ledger's database could not be opened or used.
+/// A failure to open or use the ledger's database.
 package struct LedgerError: Error, Hashable, Sendable {
-  /// What is wrong.
+  /// The kinds of failure.
   package enum Reason: Hashable, Sendable {
-    /// Another process holds the directory; `nil` when it did not say which.
+    /// Another process holds the directory lock; `nil` if its PID is unknown.
     case locked(processIdentifier: Int32?)
-    /// The file was written by a newer program.
+    /// The file was written by a newer release.
     case newerVersion(found: Int64, known: Int64)
-    /// The file has rows of a table that this program does not know.
+    /// The file has rows of a table unknown to this release.
     case unknownTable(Int64)
-    /// The file is that of another chain.
+    /// The file belongs to another chain.
     case otherChain(found: ChainID)
-    /// The file is not what was written. It can be set aside and rebuilt from blocks of others.
-    case damaged([LedgerFinding])
-    /// The operating system refused an operation.
+    /// The file is corrupt. It can be set aside and rebuilt from peers' blocks.
+    case corrupt([LedgerFinding])
+    /// A system call failed.
     case system(code: Int32, operation: String)
     /// SQLite failed for another reason: a full disk, an I/O error.
     case database(SQLiteError)
-    /// An earlier commit failed: nobody knows what the disk holds before the file is opened anew.
+    /// An earlier commit failed, so the on-disk state is unknown until the file is reopened.
     case stopped
   }
 
-  /// What is wrong.
   package let reason: Reason
-  /// The directory.
   package let directory: String
 
   init(_ reason: Reason, directory: String) {
@@ -35,17 +33,17 @@ package struct LedgerError: Error, Hashable, Sendable {
     self.directory = directory
   }
 
-  /// Whether setting the file aside and building it anew is the way on.
-  package var isDamage: Bool {
+  /// Whether the remedy is to set the file aside and rebuild it.
+  package var isCorruption: Bool {
     switch reason {
-    case .damaged: true
+    case .corrupt: true
     case .locked, .newerVersion, .unknownTable, .otherChain, .system, .database, .stopped: false
     }
   }
 }
 
 extension LedgerError: CustomStringConvertible {
-  /// What is wrong and what to do about it.
+  /// The problem and its remedy.
   package var description: String {
     switch reason {
     case .locked(let holder):
@@ -68,7 +66,7 @@ extension LedgerError: CustomStringConvertible {
         \(directory)/ledger.db belongs to chain \(found.digest.short); use a separate directory \
         for each chain
         """
-    case .damaged(let findings):
+    case .corrupt(let findings):
       let list = findings.map(\.description).joined(separator: "; ")
       return "\(directory)/ledger.db is corrupt (\(list)); it will be set aside and rebuilt"
     case .system(let code, let operation):
@@ -82,7 +80,7 @@ extension LedgerError: CustomStringConvertible {
 }
 
 extension LedgerError {
-  /// What SQLite's answer means.
+  /// Classifies a SQLite error.
   init(_ error: SQLiteError, directory: String) {
     if let versions = error.newerVersion {
       self.init(.newerVersion(found: versions.found, known: versions.known), directory: directory)
@@ -90,7 +88,7 @@ extension LedgerError {
     }
     let finding = LedgerFinding("database", error.context, error.message)
     self.init(
-      error.isCorruption ? .damaged([finding]) : .database(error), directory: directory)
+      error.isCorruption ? .corrupt([finding]) : .database(error), directory: directory)
   }
 
   /// Runs `body`, which uses the ledger's files in `directory`, and classifies its failure.

@@ -1,12 +1,9 @@
 internal import Database
 internal import Records
 
-/// What executing a block led to, as whoever follows the ledger is told; the execution core knows
-/// the form.
+/// The events of an executed block, for subscribers. The execution core defines their encoding.
 package struct BlockEvents: Hashable, Sendable {
-  /// The height of the block.
   package let height: UInt64
-  /// Its events.
   package let bytes: [UInt8]
 
   package init(height: UInt64, bytes: [UInt8]) {
@@ -18,10 +15,10 @@ package struct BlockEvents: Hashable, Sendable {
 /// The table of events, which is a history of bounded length.
 enum LedgerEvents {
   static let columns = "height, total, bytes, checksum"
-  /// The oldest records, which each commit looks at to let go of them: more than it adds.
-  private static let lookedAtMax = 256
+  /// The number of oldest records that a commit considers for pruning; more than a commit adds.
+  private static let prunedPerCommitMax = 256
 
-  /// Adds the events of blocks in ascending order, and lets go of some that are too old.
+  /// Appends the events of blocks in ascending order, and prunes some expired ones.
   static func store(
     _ events: [BlockEvents], keeping options: LedgerOptions, _ connection: SQLiteConnection
   ) throws(SQLiteError) {
@@ -40,7 +37,7 @@ enum LedgerEvents {
       """
       DELETE FROM events WHERE height IN (
         SELECT height FROM
-          (SELECT height, total FROM events ORDER BY height LIMIT \(lookedAtMax))
+          (SELECT height, total FROM events ORDER BY height LIMIT \(prunedPerCommitMax))
         WHERE height <= ? OR total <= ?)
       """
     ).run([
@@ -49,7 +46,6 @@ enum LedgerEvents {
     ])
   }
 
-  /// Reads a record.
   static func decoded(_ values: [ColumnValue]) -> Result<BlockEvents, LedgerFinding> {
     let (height, bytes) = (values[0].unsigned, values[2].blob)
     guard LedgerChecksum.events(height, values[1].unsigned, bytes) == values[3].blob else {
@@ -60,8 +56,7 @@ enum LedgerEvents {
 }
 
 extension LedgerReads {
-  /// What the first block above a height has led to of which that is kept; `nil` when there is
-  /// none.
+  /// Returns the first retained block's events above a height; `nil` if there are none.
   package func events(after height: UInt64) throws(LedgerError) -> BlockEvents? {
     try select(
       "SELECT \(LedgerEvents.columns) FROM events WHERE height > ? ORDER BY height LIMIT 1",

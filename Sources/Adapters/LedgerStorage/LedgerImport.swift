@@ -4,11 +4,10 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// Makes the ledger of a chain from a state, without what led there: that of a snapshot, or the one
-/// with which the chain begins.
+/// Builds a ledger from a snapshot or a chain's initial state, without the preceding blocks.
 ///
-/// Nothing is durable before `finish`, so the caller works in a directory of another name and
-/// renames it then. It checks nothing of what it is given but its form: the caller has.
+/// Nothing is durable before `finish`, so the caller uses a temporary directory and renames it
+/// afterwards. Only the input's structure is checked; the caller must have verified it.
 package final class LedgerImport {
   private let connection: SQLiteConnection
   private let directory: String
@@ -16,8 +15,7 @@ package final class LedgerImport {
   private let keyColumnCounts: [UInt16: Int]
   private var pending = RowRuns()
 
-  /// Makes the directory, whose parent must exist, and the file; what stands there under its name
-  /// is removed.
+  /// Creates the directory, whose parent must exist, and the database, replacing an existing one.
   package init(directory: String, tables: [TableSchema]) throws {
     self.directory = directory
     self.tables = tables
@@ -28,9 +26,9 @@ package final class LedgerImport {
       .bulk, cacheBytes: RowRuns.cacheBytes)
   }
 
-  /// Adds rows of the tables, each key once.
+  /// Adds rows with unique keys.
   ///
-  /// - Throws: `SQLiteError` when a key comes twice or the disk fails, for earlier rows too.
+  /// - Throws: `SQLiteError` on a duplicate key or disk failure, possibly for rows added earlier.
   package func add(_ rows: [Row]) throws {
     if pending.append(rows) { try flush() }
   }
@@ -51,16 +49,16 @@ package final class LedgerImport {
     }
   }
 
-  /// Adds the rest and makes everything durable.
+  /// Adds the remaining data and makes everything durable.
   ///
   /// - Parameters:
   ///   - chain: the chain.
-  ///   - block: the last block that is executed in the state; `nil` when the chain begins with it.
+  ///   - block: the state's last executed block; `nil` for a chain's initial state.
   ///   - state: its roots.
-  ///   - cut: the end of every lane below the cut.
+  ///   - cut: the last final bundle of every lane.
   ///   - epochs: all epochs up to the block's, or the one that follows it.
-  ///   - values: named values.
-  /// - Throws: `SQLiteError` or `IOError`; the directory is to be removed then.
+  ///   - values: metadata.
+  /// - Throws: `SQLiteError` or `IOError`; the caller must then remove the directory.
   package func finish(
     chain: ChainID, block: Block?, state: ExecutedState, cut: [CutAdvance],
     epochs: [LedgerEpoch], values: [(name: String, bytes: [UInt8]?)] = []

@@ -1,19 +1,19 @@
 internal import Database
 package import Records
 
-/// The ledger as it was at one commit, held while later ones go on: what a snapshot is made from.
+/// A read transaction pinned to one commit of the ledger, used to write a snapshot.
 ///
-/// As long as it lives the write-ahead log cannot be emptied, so it is to be let go of soon, and in
-/// any case before the ledger is closed.
+/// It blocks truncation of the write-ahead log, so release it promptly, and always before the
+/// ledger is closed.
 package final class LedgerReadView {
-  /// Everything that could be read at that moment.
+  /// Queries as of the pinned commit.
   package let reads: LedgerReads
-  /// What was executed then.
+  /// The executed state at that commit.
   package let executed: ExecutedState
   private let connection: SQLiteConnection
 
-  /// Holds the present moment of a ledger that `LedgerDatabase` has opened; `nil` when nothing is
-  /// executed in it.
+  /// Pins the latest commit of a ledger that `LedgerDatabase` has opened; `nil` if nothing has been
+  /// executed.
   package init?(directory: String, chain: ChainID, tables: [TableSchema]) throws {
 
     connection = try LedgerSchema.database(in: directory).open(.reader, cacheBytes: 4 * 1_048_576)

@@ -2,16 +2,16 @@ internal import Database
 package import Records
 internal import Synchronization
 
-/// A connection that only reads, beside the one that writes; for threads that answer requests.
+/// A read-only connection for threads that serve requests.
 ///
-/// Works take turns: a thread has a reader of its own, or few share one.
+/// Reads are serialized, so a reader should be shared by few threads at most.
 package final class LedgerReader: Sendable {
   private let connection: Mutex<SQLiteConnection>
   private let directory: String
   private let chain: ChainID
   private let tables: [TableSchema]
 
-  /// Opens the database that `LedgerDatabase` has opened or made.
+  /// Connects to a database that `LedgerDatabase` has opened.
   package init(
     directory: String, chain: ChainID, tables: [TableSchema], cacheBytes: Int = 2_097_152
   ) throws(LedgerError) {
@@ -26,7 +26,7 @@ package final class LedgerReader: Sendable {
     }
   }
 
-  /// Runs `body`, all whose reads see the ledger after one and the same commit.
+  /// Runs `body` on one consistent snapshot of the ledger.
   package func snapshot<Value: Sendable>(
     _ body: @Sendable (LedgerReads) throws(LedgerError) -> Value
   ) throws(LedgerError) -> Value {

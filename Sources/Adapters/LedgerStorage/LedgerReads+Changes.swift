@@ -16,12 +16,12 @@ extension LedgerReads {
   /// Bytes of rows after which a page ends.
   private static let pageBytesMax = 4 << 20
 
-  /// The height at which the rows are reported that have none: that of the import or migration.
+  /// Returns the height reported for rows without one: the height of the import or migration.
   package func floor() throws(LedgerError) -> UInt64 {
     (try value(LedgerMeta.floor) ?? []).reversed().reduce(0) { $0 << 8 | UInt64($1) }
   }
 
-  /// Up to `limit` rows of some tables behind a cursor; they may be abridged.
+  /// Returns up to `limit` rows of `tables` after a cursor; they may be abridged.
   package func changes(after cursor: ChangeCursor, in tables: [UInt16], limit: Int)
     throws(LedgerError) -> ChangePage
   {
@@ -42,7 +42,7 @@ extension LedgerReads {
           + packedEntries(table, lowest..<end, after: key, limit)
       entries.sort { ($0.height, $0.position) < ($1.height, $1.position) }
       entries.removeLast(max(0, entries.count - limit))
-      // Later tables come behind this one in each height.
+      // Within a height, later tables sort after this one.
       if entries.count == limit { end = entries[limit - 1].height }
     }
     var byteCount = 0
@@ -95,15 +95,15 @@ extension LedgerReads {
       guard let commit = packs.first?[2].unsigned else { break }
       var rows: [UInt64: [Row]] = [:]
       for pack in packs {
-        for (row, height) in try RowPack.entries(pack, in: heights).mapError(damaged).get()
+        for (row, height) in try RowPack.entries(pack, in: heights).mapError(corruption).get()
         where row.table == table { rows[height, default: []].append(row) }
       }
-      for (height, some) in rows.sorted(by: { $0.key < $1.key }) where entries.count < limit {
-        for row in some {
-          let name = RowCoding.key((0..<schema.keyColumnCount).lazy.map { row[$0] })
-          guard height > heights.lowerBound || key.lexicographicallyPrecedes(name) else { continue }
+      for (height, rowsAtHeight) in rows.sorted(by: { $0.key < $1.key }) where entries.count < limit {
+        for row in rowsAtHeight {
+          let rowKey = RowCoding.key((0..<schema.keyColumnCount).lazy.map { row[$0] })
+          guard height > heights.lowerBound || key.lexicographicallyPrecedes(rowKey) else { continue }
           entries.append(
-            Entry(height: height, position: .init(table: table, key: name), source: .packed(row)))
+            Entry(height: height, position: .init(table: table, key: rowKey), source: .packed(row)))
         }
       }
       next = commit + 1
@@ -129,10 +129,10 @@ extension LedgerReads {
     case .packed(let row): return row
     case .stored(let id):
       if let row = try rows("WHERE rowid = ?", [id]).first { return row }
-      throw damaged(LedgerFinding("rows", id.name, "it has vanished"))
+      throw corruption(LedgerFinding("rows", id.name, "it has vanished"))
     case .block(let height):
       guard let header = try header(at: height), let executed = try executed(at: height) else {
-        throw damaged(LedgerFinding("blocks", "\(height)", "it is missing"))
+        throw corruption(LedgerFinding("blocks", "\(height)", "it is missing"))
       }
       let proposer = try epoch(header.epoch)?.validators.members.dropFirst(Int(header.proposer))
         .first

@@ -3,14 +3,14 @@ package import Merkle
 internal import Primitives
 package import Records
 
-/// What executing blocks has led to.
+/// Queries for execution results.
 extension LedgerReads {
-  /// What executing the blocks up to a height led to.
+  /// Returns the executed state at a height.
   package func executed(at height: UInt64) throws(LedgerError) -> ExecutedState? {
     try executed("WHERE height = ?", [.integer(Int64(clamping: height))])
   }
 
-  /// What executing all that was executed led to.
+  /// Returns the latest executed state.
   package func executedTip() throws(LedgerError) -> ExecutedState? {
     try executed("ORDER BY height DESC LIMIT 1", [])
   }
@@ -24,15 +24,15 @@ extension LedgerReads {
 
   /// The row of a table with the values `key` in its key columns; it may be abridged.
   package func row(table: UInt16, key: [ColumnValue]) throws(LedgerError) -> Row? {
-    let whole = try rows(
+    let unabridged = try rows(
       "WHERE table_number = ? AND key = ?",
       [.integer(Int64(table)), .bytes(RowCoding.key(key))]
     )
-    return whole.isEmpty ? try packedRows(table: table, key: key).first : whole.first
+    return unabridged.isEmpty ? try packedRows(table: table, key: key).first : unabridged.first
   }
 
-  /// Rows of a table in the order of their keys, at most `limit`: those after the one with the key
-  /// `after`, or the first ones. The key may be a prefix. Abridged rows are left out.
+  /// Returns up to `limit` rows of a table in key order, starting after the key or key prefix
+  /// `after`. Abridged rows are omitted.
   package func rows(
     table: UInt16, after: [ColumnValue] = [], limit: Int
   ) throws(LedgerError) -> [Row] {
@@ -41,11 +41,12 @@ extension LedgerReads {
       [.integer(Int64(table)), .bytes(RowCoding.key(after)), .integer(Int64(limit))])
   }
 
-  /// All rows of a table with a value in their first key column, abridged ones too, in any order.
+  /// Returns all rows of a table whose first key column equals `first`, including abridged ones, in
+  /// any order.
   package func rows(
     table: UInt16, beginningWith first: ColumnValue
   ) throws(LedgerError) -> [Row] {
-    // What follows the value in a key is one of the types of a column.
+    // The next byte of a key is a column type tag, which is below 255.
     let start = RowCoding.key([first])
     return try rows(
       "WHERE table_number = ? AND key >= ? AND key < ?",
@@ -53,33 +54,33 @@ extension LedgerReads {
       + packedRows(table: table, key: [first])
   }
 
-  /// Calls `body` with the rows of all tables but some, in the order in which they are stored.
+  /// Calls `body` with every row outside `tables`, in storage order.
   package func forEachRow(
-    exceptOf tables: [UInt16], _ body: (Row) throws -> Void
+    excluding tables: [UInt16], _ body: (Row) throws -> Void
   ) throws {
-    var places: [Int64] = []
+    var rowIDs: [Int64] = []
     for table in self.tables where !tables.contains(table.number) {
-      // The index alone says where they stand.
+      // An index-only scan.
       for values in try select(
         "SELECT rowid FROM rows WHERE table_number = ?", [.integer(Int64(table.number))])
       {
-        if case .integer(let place) = values[0] { places.append(place) }
+        if case .integer(let rowID) = values[0] { rowIDs.append(rowID) }
       }
     }
-    places.sort()
-    for place in places {
-      guard let row = try rows("WHERE rowid = ?", [.integer(place)]).first else {
-        throw damaged(LedgerFinding("rows", "\(place)", "it has vanished"))
+    rowIDs.sort()
+    for rowID in rowIDs {
+      guard let row = try rows("WHERE rowid = ?", [.integer(rowID)]).first else {
+        throw corruption(LedgerFinding("rows", "\(rowID)", "it has vanished"))
       }
       try body(row)
     }
   }
 
-  /// How many rows the index over them has, by which they are found. O(rows), some 100 ns for each.
+  /// Counts the rows by scanning their index. O(rows), about 100 ns each.
   ///
-  /// - Returns: the count; `nil` when it `isGivenUp`, which is asked after each step.
+  /// - Returns: the count; `nil` if `isCancelled`, which is polled after each step.
   package func rowCount(
-    inSteps step: Int = 65_536, unless isGivenUp: () -> Bool = { false }
+    inSteps step: Int = 65_536, unless isCancelled: () -> Bool = { false }
   ) throws(LedgerError) -> Int? {
     var last: [ColumnValue] = [.integer(-1), .bytes([])]
     var count = try packedRowCount()
@@ -89,7 +90,7 @@ extension LedgerReads {
       ORDER BY table_number, key LIMIT 1 OFFSET ?
       """, last + [.integer(Int64(step - 1))]
     ).first {
-      if isGivenUp() { return nil }
+      if isCancelled() { return nil }
       last = next
       count += step
     }
@@ -98,34 +99,33 @@ extension LedgerReads {
     return count + Int(clamping: rest.first?[0].unsigned ?? 0)
   }
 
-  /// Calls `body` with all rows, or those committed after a height, some at a time. They may be
-  /// abridged.
+  /// Calls `body` with all rows, or those committed after a height, in pages. They may be abridged.
   package func forEachPage(changedAfter height: UInt64? = nil, _ body: ([Row]) throws -> Void)
     throws
   {
     let lowest = height.map { $0 + 1 } ?? 0
-    var place = ColumnValue.integer(.min)
+    var rowID = ColumnValue.integer(.min)
     while true {
       let stored = try select(
         "SELECT key, value, digest, rowid FROM rows WHERE rowid > ? AND height >= ? "
-          + "ORDER BY rowid LIMIT 1024", [place, .integer(Int64(clamping: lowest))])
+          + "ORDER BY rowid LIMIT 1024", [rowID, .integer(Int64(clamping: lowest))])
       guard let last = stored.last else { break }
-      try body(stored.map { try row($0).mapError(damaged).get() })
-      place = last[3]
+      try body(stored.map { try row($0).mapError(corruption).get() })
+      rowID = last[3]
     }
     try forEachPackedPage(from: lowest, body)
   }
 
   private func forEachPackedPage(from lowest: UInt64, _ body: ([Row]) throws -> Void) throws {
     // Packs are only appended, so their heights ascend.
-    var place = ColumnValue.integer(.max)
+    var rowID = ColumnValue.integer(.max)
     while true {
       let stored = try select(
-        "SELECT \(RowPack.columns), id FROM packs WHERE id < ? ORDER BY id DESC LIMIT 64", [place]
+        "SELECT \(RowPack.columns), id FROM packs WHERE id < ? ORDER BY id DESC LIMIT 64", [rowID]
       ).filter { $0[2].unsigned >= lowest }
       guard let last = stored.last else { return }
-      try body(stored.flatMap { try RowPack.decoded($0).mapError(damaged).get() })
-      place = last[5]
+      try body(stored.flatMap { try RowPack.decoded($0).mapError(corruption).get() })
+      rowID = last[5]
     }
   }
 
@@ -139,7 +139,7 @@ extension LedgerReads {
     try select("SELECT key, value, digest FROM rows \(clause)", values, row)
   }
 
-  /// What became of a bundle's operations.
+  /// Returns the results of a bundle's operations.
   package func outcome(
     ofLane lane: LaneID, number: UInt64
   ) throws(LedgerError) -> BundleOutcome? {
@@ -149,7 +149,7 @@ extension LedgerReads {
     ).first
   }
 
-  /// How many changes of the tree over the rows are stored of commits after a height.
+  /// Returns the number of stored trie edits after a height.
   package func treeChangeCount(after height: UInt64) throws(LedgerError) -> Int {
     let sizes = try select(
       "SELECT sum(length(edits)) FROM tree_changes WHERE height > ?",
@@ -160,17 +160,17 @@ extension LedgerReads {
       + Int(clamping: packed[0][0].unsigned)
   }
 
-  /// What commits after a height changed in the tree over the rows, one after the other.
+  /// Returns the trie edits after a height, in commit order.
   package func treeChanges(after height: UInt64) throws -> [TrieEdit] {
     let stored = try select(
       "SELECT edits, height FROM tree_changes WHERE height > ? ORDER BY height",
       [.integer(Int64(clamping: height))])
     var edits: [TrieEdit] = []
     for values in stored {
-      guard let some = TreeChanges.decode(values[0].blob) else {
-        throw damaged(LedgerFinding("tree_changes", values[1].name, "it cannot be decoded"))
+      guard let decoded = TreeChanges.decode(values[0].blob) else {
+        throw corruption(LedgerFinding("tree_changes", values[1].name, "it cannot be decoded"))
       }
-      edits += some
+      edits += decoded
     }
     guard try has(table: "packs") else { return edits }
     // These rows are current, so they come last.

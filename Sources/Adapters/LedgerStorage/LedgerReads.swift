@@ -3,17 +3,14 @@ package import Primitives
 package import Records
 internal import Wire
 
-/// What can be read from the ledger's database; used by one thread at a time.
+/// Queries on the ledger's database, for one thread at a time.
 ///
-/// Every function throws `LedgerError`, with the reason `damaged` when a record is not what was
-/// written.
+/// Every function throws `LedgerError`, with the reason `corrupt` if a record fails its checks.
 package struct LedgerReads {
-  /// The most blocks that one call reads.
+  /// The maximum number of blocks per call.
   package static let blocksMax: UInt64 = 64
 
-  /// The chain.
   package let chain: ChainID
-  /// The tables of the rows.
   package let tables: [TableSchema]
   let connection: SQLiteConnection
   let directory: String
@@ -27,7 +24,8 @@ package struct LedgerReads {
     self.tables = tables
   }
 
-  /// Runs many reads in one transaction, which saves two lock calls for each. None may be open.
+  /// Runs many reads in one transaction, which saves two lock calls for each. No transaction may be
+  /// open already.
   package func inTransaction<Value>(_ body: () throws -> Value) throws -> Value {
     try LedgerError.wrapping(in: directory) { try connection.beginRead() }
     defer { connection.endRead() }
@@ -55,9 +53,9 @@ package struct LedgerReads {
       let header = try BlockHeader(decoding: values[0].blob)
       if header.hash.bytes == values[1].blob, header.height == height { return header }
     } catch {
-      // Named below, like a header that has another hash.
+      // Reported below, like a hash mismatch.
     }
-    throw damaged(LedgerFinding("blocks", "\(height)", "its header differs from the stored one"))
+    throw corruption(LedgerFinding("blocks", "\(height)", "its header differs from the stored one"))
   }
 
   /// The block with a hash.
@@ -77,7 +75,7 @@ package struct LedgerReads {
       ])
   }
 
-  /// The first block of an epoch that is of a view or a later one; `nil` when none is held.
+  /// Returns an epoch's first block at or after a view; `nil` if none is stored.
   ///
   /// - Complexity: O(log n) in the number of blocks.
   package func block(
@@ -89,7 +87,7 @@ package struct LedgerReads {
     while low < high {
       let middle = low + (high - low) / 2
       guard let header = try header(at: middle) else {
-        throw damaged(LedgerFinding("blocks", "\(middle)", "it is missing"))
+        throw corruption(LedgerFinding("blocks", "\(middle)", "it is missing"))
       }
       let isBefore = header.epoch < epoch || header.epoch == epoch && header.view < view
       if isBefore { low = middle + 1 } else { high = middle }
@@ -98,7 +96,7 @@ package struct LedgerReads {
     return found
   }
 
-  /// The first block from a height on that has a certificate of its own.
+  /// Returns the first block at or above a height that has its own certificate.
   package func certifiedBlock(
     atOrAbove height: UInt64
   ) throws(LedgerError) -> FinalBlock? {
@@ -108,7 +106,7 @@ package struct LedgerReads {
     ).first
   }
 
-  /// The last block of an epoch, or of one before it, that has a certificate of its own.
+  /// Returns the last block in or before an epoch that has its own certificate.
   package func certifiedBlock(
     throughEpoch epoch: UInt64
   ) throws(LedgerError) -> FinalBlock? {
@@ -126,12 +124,12 @@ package struct LedgerReads {
     }
   }
 
-  /// The first height that is held: 1, or that of the snapshot which the ledger was made from.
+  /// Returns the first stored height: 1, or the height of the imported snapshot.
   package func firstHeight() throws(LedgerError) -> UInt64 {
     guard let bytes = try value(LedgerMeta.first) else { return 1 }
     let height = bytes.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
     guard bytes.count == 8, height > 0 else {
-      throw damaged(LedgerFinding("meta", LedgerMeta.first, "it is not a valid height"))
+      throw corruption(LedgerFinding("meta", LedgerMeta.first, "it is not a valid height"))
     }
     return height
   }
@@ -148,13 +146,13 @@ package struct LedgerReads {
     return rows.first?.first?.unsigned
   }
 
-  /// The end of every lane below the cut, in ascending order of lane.
+  /// Returns the last final bundle of every lane, sorted by lane.
   package func cut() throws(LedgerError) -> [CutAdvance] {
     let rows = try select("SELECT lane, number, digest FROM cut ORDER BY lane", [])
     var advances: [CutAdvance] = []
     for values in rows {
       guard let lane = Digest(values[0].blob), let digest = Digest(values[2].blob) else {
-        throw damaged(LedgerFinding("cut", values[0].name, "a name has the wrong length"))
+        throw corruption(LedgerFinding("cut", values[0].name, "a name has the wrong length"))
       }
       advances.append(
         CutAdvance(lane: LaneID(digest: lane), number: values[1].unsigned, digest: digest))
@@ -162,8 +160,8 @@ package struct LedgerReads {
     return advances
   }
 
-  /// How far every lane was below the cut of an earlier block. Reads what has moved since, so it is
-  /// for heights not far below the newest one.
+  /// Returns the cut at an earlier height. Scans the advances since then, so use it only for recent
+  /// heights.
   package func cut(at height: UInt64) throws(LedgerError) -> Frontier {
     var frontier = Frontier()
     for end in try cut() {
@@ -177,14 +175,14 @@ package struct LedgerReads {
     return frontier
   }
 
-  // MARK: Epochs and values
+  // MARK: Epochs and metadata
 
-  /// All epochs that are known, in order.
+  /// Returns all known epochs, in order.
   package func epochs() throws(LedgerError) -> [LedgerEpoch] {
     try select("SELECT \(StoredEpoch.columns) FROM epochs ORDER BY epoch", [], StoredEpoch.decoded)
   }
 
-  /// One epoch.
+  /// Returns an epoch; `nil` if it is unknown.
   package func epoch(_ number: UInt64) throws(LedgerError) -> LedgerEpoch? {
     try select(
       "SELECT \(StoredEpoch.columns) FROM epochs WHERE epoch = ?",
@@ -192,17 +190,17 @@ package struct LedgerReads {
     ).first
   }
 
-  /// A named value of the owner.
+  /// Reads a metadata value.
   package func value(_ name: String) throws(LedgerError) -> [UInt8]? {
     let rows = try select("SELECT bytes, checksum FROM meta WHERE name = ?", [.text(name)])
     guard let values = rows.first else { return nil }
     guard LedgerChecksum.value(name, values[0].blob) == values[1].blob else {
-      throw damaged(LedgerFinding("meta", name, "it fails its checksum"))
+      throw corruption(LedgerFinding("meta", name, "it fails its checksum"))
     }
     return values[0].blob
   }
 
-  // MARK: Records as they are stored
+  // MARK: Raw records
 
   /// All records that a statement returns.
   func select(
@@ -215,17 +213,17 @@ package struct LedgerReads {
     }
   }
 
-  /// All records that a statement returns, decoded; the first finding is thrown as damage.
+  /// All records that a statement returns, decoded; the first finding is thrown as corruption.
   func select<Record>(
     _ sql: String, _ values: [ColumnValue],
     _ decode: ([ColumnValue]) -> Result<Record, LedgerFinding>
   ) throws(LedgerError) -> [Record] {
     try select(sql, values).map { (values) throws(LedgerError) in
-      try decode(values).mapError(damaged).get()
+      try decode(values).mapError(corruption).get()
     }
   }
 
-  func damaged(_ finding: LedgerFinding) -> LedgerError {
-    LedgerError(.damaged([finding]), directory: directory)
+  func corruption(_ finding: LedgerFinding) -> LedgerError {
+    LedgerError(.corrupt([finding]), directory: directory)
   }
 }

@@ -6,11 +6,10 @@ internal import Wire
 
 /// The tables of `ledger.db`.
 enum LedgerSchema {
-  /// The file's name.
   static let file = "ledger.db"
 
-  /// The tables. Rows stand in the order they came, beside a unique index: their keys are random,
-  /// and a tree of whole rows in their order would write a page for nearly each.
+  /// Rows are stored in arrival order, with a unique index: their keys are random, so a table
+  /// clustered by key would write a page for nearly every row.
   static let migrations = [
     Migration(
       version: 1,
@@ -51,13 +50,13 @@ enum LedgerSchema {
           validators BLOB NOT NULL, handover BLOB, checksum BLOB NOT NULL) STRICT
         """,
       ]),
-    // Nothing of it has a checksum: with the tree's file it leads to the root that was executed.
+    // No checksum is needed: applied to the tree file, the edits must yield the executed root.
     Migration(
       version: 2,
       statements: [
         "CREATE TABLE tree_changes (height INTEGER PRIMARY KEY, edits BLOB NOT NULL) STRICT"
       ]),
-    // The total is that of the bytes through this height.
+    // `total` is the cumulative byte count through this height.
     Migration(
       version: 3,
       statements: [
@@ -86,8 +85,8 @@ enum LedgerSchema {
     SQLiteFile(path: "\(directory)/\(file)", migrations: migrations)
   }
 
-  /// The tables with which a file is made. All rows stand in one table, so later ones change
-  /// nothing; programs of the first rules compare it with their own.
+  /// Encodes the tables that a file is created with. All rows share one SQL table, so adding tables
+  /// changes nothing; only releases of protocol version 1 compare this with their own.
   static func definition(of tables: [TableSchema]) -> [UInt8] {
     var writer = WireWriter()
     for table in tables.sorted(by: { $0.number < $1.number }) {
@@ -108,31 +107,27 @@ enum LedgerSchema {
   }
 }
 
-/// The first half of a digest over a record and its place, stored beside what no hash in a block or
-/// a row protects.
+/// A 16-byte digest of a record and its key, stored with records that no block or row hash
+/// protects.
 struct LedgerChecksum {
   private var writer = WireWriter()
 
-  /// Begins with the table.
   init(_ table: String) {
     writer.writeText(table)
   }
 
-  /// With more bytes.
   func adding(_ bytes: [UInt8]) -> LedgerChecksum {
     var next = self
     next.writer.writeBytes(bytes)
     return next
   }
 
-  /// With a number.
   func adding(_ number: UInt64) -> LedgerChecksum {
     var next = self
     next.writer.write(number)
     return next
   }
 
-  /// The checksum's bytes.
   var bytes: [UInt8] { Array(Blake2b.hash(writer.bytes, .ledgerRecord).bytes.prefix(16)) }
 
   static func value(_ name: String, _ bytes: [UInt8]) -> [UInt8] {
@@ -165,17 +160,17 @@ struct LedgerChecksum {
   }
 }
 
-/// The named values of the database: storage's own begin with a dot, the owner's do not.
+/// The database's metadata. Storage's own keys start with a dot; the owner's do not.
 enum LedgerMeta {
-  /// The chain's name.
+  /// The chain ID.
   static let chain = ".chain"
-  /// The tables of the rows.
+  /// The row schemas.
   static let tables = ".tables"
-  /// There after an orderly close.
+  /// Present after a clean shutdown.
   static let clean = ".clean"
-  /// The first height, when the ledger was made from a snapshot: eight little-endian bytes.
+  /// The first height of a ledger imported from a snapshot: eight little-endian bytes.
   static let first = ".first"
-  /// The executed height from which rows have heights, likewise.
+  /// The executed height from which rows have heights, in the same encoding.
   static let floor = ".floor"
 
   static func write(

@@ -3,7 +3,7 @@ internal import Merkle
 internal import Primitives
 internal import Records
 
-/// The checks of single records.
+/// The checks of individual records.
 extension LedgerScrub {
   mutating func check(
     _ values: [ColumnValue], of table: Table, _ reads: LedgerReads, _ result: inout LedgerScrubStep
@@ -82,15 +82,15 @@ extension LedgerScrub {
     guard let advance = last.first, advance[0] == values[1] else {
       return LedgerFinding("cut", values[0].name, "it is not the last advance of the lane")
     }
-    // What a snapshot brought is that of many blocks, which are not held. Nor are those that led to
-    // the state with which a chain begins, at height 0.
+    // An imported cut comes from blocks that are not stored. So does the cut of a chain's initial
+    // state, at height 0.
     let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
     let isImported = try reads.value(LedgerMeta.first) != nil
     if height == 0 || isImported && height == first { return nil }
-    let isNamed = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
+    let isInBlock = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
       $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob
     }
-    return isNamed == true
+    return isInBlock == true
       ? nil : LedgerFinding("cut", values[0].name, "its block has a different digest")
   }
 

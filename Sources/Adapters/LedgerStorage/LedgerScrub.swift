@@ -3,36 +3,35 @@ package import Merkle
 internal import Primitives
 internal import Records
 
-/// What one step of a scrub did.
+/// The result of one scrub step.
 package struct LedgerScrubStep: Hashable, Sendable {
-  /// Records that are not what was written.
+  /// The corrupt records.
   package internal(set) var findings: [LedgerFinding] = []
   /// Records that were checked.
   package internal(set) var recordCount = 0
-  /// What the rows among them are in the tree over all rows: only that tells which row is the last.
+  /// The trie leaves of the checked rows; only the trie can show that a row is current.
   package internal(set) var leaves: [TrieSummary.Leaf] = []
 }
 
-/// Reads everything again while the ledger is in use, a little at a time, so that a disk that
-/// forgets is found out while other nodes still have what is lost.
+/// An incremental scrub of the live ledger, which detects corruption while peers still have the
+/// lost data.
 ///
-/// Rows and blocks are hashed and compared with their digests, blocks with their predecessors and
-/// with what stands in other tables because of them; the rest carries checksums. Records may change
-/// between steps. That a row is the newest one, only the root over all rows tells, which whoever
-/// writes a snapshot compares.
+/// Rows and blocks are checked against their digests, and blocks also against their parents and
+/// their derived records in other tables; the rest has checksums. Records may change between steps.
+/// Only the rows root shows that a row is current, and the snapshot writer checks that.
 package struct LedgerScrub: Sendable {
-  /// The tables in the order of a pass, by their names.
+  /// The SQL tables, in scrub order.
   enum Table: String, CaseIterable {
     case blocks, cut, executed, rows, packs, outcomes, events, epochs, meta
   }
 
   private var table = Table.blocks
   private var scan = Table.blocks.scan
-  /// The hash of the last block that was checked, if it was sound.
+  /// The hash of the last block that was checked, if it was valid.
   var lastHash: Digest?
   /// The last executed height that was checked.
   var lastHeight: UInt64?
-  /// Passes over everything that have ended.
+  /// The number of completed passes.
   package private(set) var passCount: UInt64 = 0
 
   package init() {}
@@ -40,10 +39,10 @@ package struct LedgerScrub: Sendable {
   /// Checks at most `limit` records, all of one table.
   ///
   /// - Parameters:
-  ///   - reads: the ledger, at the same moment for the whole step.
-  ///   - limit: the most records to check; blocks count like other records.
-  /// - Returns: what was found and whether a pass has ended.
-  /// - Throws: `LedgerError` for other reasons than damage, which is a finding.
+  ///   - reads: one snapshot of the ledger for the whole step.
+  ///   - limit: the maximum number of records; a block counts as one.
+  /// - Returns: the findings; `passCount` increases when a pass ends.
+  /// - Throws: `LedgerError` for anything but corruption, which is a finding.
   package mutating func step(
     _ reads: LedgerReads, limit: Int
   ) throws(LedgerError) -> LedgerScrubStep {
@@ -61,8 +60,8 @@ package struct LedgerScrub: Sendable {
         for values in rows { try check(values, of: table, reads, &result) }
       }
     } catch {
-      guard case .damaged(let findings) = error.reason else { throw error }
-      // The pages of the table cannot be read on: what is behind them is not checked in this pass.
+      guard case .corrupt(let findings) = error.reason else { throw error }
+      // A page is unreadable, so skip the rest of the table in this pass.
       result.findings += findings
       result.recordCount = 0
     }
@@ -70,7 +69,7 @@ package struct LedgerScrub: Sendable {
     return result
   }
 
-  /// Goes on to the next table.
+  /// Advances to the next table.
   private mutating func advance() {
     let tables = Table.allCases
     let next = (tables.firstIndex(of: table) ?? 0) + 1
@@ -94,7 +93,7 @@ extension LedgerScrub.Table {
       case .epochs: (StoredEpoch.columns, ["epoch"])
       case .meta: ("name, bytes, checksum", ["name"])
       }
-    // Height 0 is the state with which a chain begins, which no block has led to.
+    // Height 0 is the chain's initial state, which has no block.
     let start: [ColumnValue] = self == .blocks || self == .executed ? [.integer(0)] : []
     return TableScan(rawValue, columns: columns, key: key, after: start)
   }

@@ -3,7 +3,7 @@ internal import Database
 internal import Primitives
 package import Records
 
-/// What an offline check of a ledger found.
+/// The result of an offline check of a ledger.
 package struct LedgerReport: Hashable, Sendable {
   /// The height of the last block.
   package internal(set) var height: UInt64 = 0
@@ -11,21 +11,20 @@ package struct LedgerReport: Hashable, Sendable {
   package internal(set) var certifiedHeight: UInt64 = 0
   /// Certificates whose signatures were checked.
   package internal(set) var certificates = 0
-  /// The first height that is held: 1, unless the ledger was made from a snapshot.
+  /// The first stored height: 1, unless the ledger was imported from a snapshot.
   package internal(set) var firstHeight: UInt64 = 1
   /// The last height that was executed.
   package internal(set) var executedHeight: UInt64 = 0
-  /// Epochs after the first whose validators no certificate of those before vouches for: the node
-  /// knows them from executing the blocks alone.
+  /// Epochs after the first without a handover certificate; the node knows their validators only
+  /// from executing the blocks.
   package internal(set) var epochsWithoutHandover = 0
   /// The last epoch.
   package internal(set) var epoch: UInt64 = 0
   /// Records that were read by the scrub.
   package internal(set) var records: UInt64 = 0
-  /// What is wrong, at most `findingsMax`; empty for a sound ledger.
+  /// At most `findingsMax` findings; empty for an intact ledger.
   package internal(set) var findings: [LedgerFinding] = []
 
-  /// The most findings that are listed.
   package static let findingsMax = 100
 
   mutating func add(_ finding: LedgerFinding) {
@@ -33,12 +32,12 @@ package struct LedgerReport: Hashable, Sendable {
   }
 }
 
-/// Checks a ledger by itself, from nothing but the chain's name and its first validators: that the
-/// blocks are a chain, that quorums have finalized it, and that what is stored beside them fits.
+/// The offline check of a ledger, given only the chain ID and the genesis validators: that the
+/// blocks form a chain, that quorums finalized it, and that the derived records match.
 ///
-/// A block counts as final when it or one above it in its epoch has a quorum's certificate. An
-/// epoch's last block may have become final through a block that does not outlive the epoch: then
-/// the certificate by which the epoch handed over names it.
+/// A block is final if it or a later block of its epoch has a quorum certificate. An epoch's last
+/// block may have been finalized through a block that was discarded with the epoch; the handover
+/// certificate then covers it.
 package struct LedgerVerification {
   private let chain: ChainID
   private let reads: LedgerReads
@@ -48,7 +47,7 @@ package struct LedgerVerification {
   private var last: BlockHeader?
   private var lastHash: Digest
   private var cut: [LaneID: UInt64] = [:]
-  /// Boundary blocks that a certificate of handing over names.
+  /// The heights of boundary blocks that a handover certificate covers.
   private var provenBoundaries: Set<UInt64> = []
 
   private init(_ reads: LedgerReads) {
@@ -57,15 +56,15 @@ package struct LedgerVerification {
     lastHash = reads.chain.digest
   }
 
-  /// Checks the ledger in `directory`, which no program has open, without changing it.
+  /// Checks a closed ledger without modifying it.
   ///
   /// - Parameters:
-  ///   - directory: that of `ledger.db`.
-  ///   - genesis: the first validators.
+  ///   - directory: the directory of `ledger.db`.
+  ///   - genesis: the initial validators.
   ///   - chain: the chain.
-  ///   - tables: the tables of the rows.
-  /// - Returns: what was found.
-  /// - Throws: `LedgerError` when the file cannot be read at all.
+  ///   - tables: the row schemas.
+  /// - Returns: the counters and findings.
+  /// - Throws: `LedgerError` if the file cannot be read at all.
   package static func run(
     directory: String, genesis: ValidatorSet, chain: ChainID, tables: [TableSchema]
   ) throws(LedgerError) -> LedgerReport {
@@ -92,7 +91,7 @@ package struct LedgerVerification {
     return check.report
   }
 
-  /// Hashes everything once.
+  /// Runs one full scrub pass.
   private mutating func scrub() throws(LedgerError) {
     var scrub = LedgerScrub()
     while scrub.passCount == 0 {
@@ -102,7 +101,7 @@ package struct LedgerVerification {
     }
   }
 
-  /// The epochs that can be read; the scrub has named the others.
+  /// Returns the epochs that decode; the scrub has reported the others.
   private func decodedEpochs() throws(LedgerError) -> [LedgerEpoch] {
     try reads.select("SELECT \(StoredEpoch.columns) FROM epochs ORDER BY epoch", [])
       .compactMap { try? StoredEpoch.decoded($0).get() }  // the scrub has reported the failure
@@ -132,9 +131,9 @@ package struct LedgerVerification {
 
   private mutating func checkHandover(_ before: LedgerEpoch, _ next: LedgerEpoch) {
     let name = "\(next.epoch)"
-    // A snapshot leads over epochs in which the validators stay the same.
-    let isLeap = next.parent.height < report.firstHeight
-    if next.epoch != before.epoch + 1, !isLeap {
+    // A snapshot skips epochs in which the validator set did not change.
+    let isBeforeSnapshot = next.parent.height < report.firstHeight
+    if next.epoch != before.epoch + 1, !isBeforeSnapshot {
       report.add(LedgerFinding("epochs", name, "it follows epoch \(before.epoch)"))
     }
     guard let handover = next.handover else {
@@ -177,7 +176,7 @@ package struct LedgerVerification {
         height = stored.height
         report.height = height
         switch stored.decoded() {
-        // The scrub has named what is wrong with it.
+        // The scrub has reported the failure.
         case .failure: (last, lastHash) = (nil, .zero)
         case .success(let final): check(final)
         }
@@ -208,7 +207,7 @@ package struct LedgerVerification {
     lastHash = final.block.hash
   }
 
-  /// What is wrong between a header, the one before and its epoch.
+  /// Returns a header's inconsistencies with its parent and its epoch.
   private func problems(of header: BlockHeader) -> [String] {
     var problems: [String] = []
     if header.chain != chain { problems.append("it belongs to another chain") }
@@ -253,10 +252,9 @@ package struct LedgerVerification {
     return []
   }
 
-  // MARK: The end
+  // MARK: Final checks
 
-  /// Checks that the blocks of an epoch up to its last one, or to the last that there is, are
-  /// covered.
+  /// Checks that certificates cover all blocks up to `height`, an epoch's last block or the tip.
   private mutating func checkCovered(_ height: UInt64) {
     if provenBoundaries.contains(height) { report.certifiedHeight = height }
     guard report.certifiedHeight < height else { return }

@@ -3,7 +3,7 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Stores transactions and holds what the next one has to follow.
+/// Stores transactions and tracks the state that the next one must extend.
 final class LedgerWriter {
   private let connection: SQLiteConnection
   private let chain: ChainID
@@ -27,7 +27,7 @@ final class LedgerWriter {
       try opened.reads.cut().map { ($0.lane, $0.number) }, uniquingKeysWith: { $1 })
   }
 
-  /// Fills a file that is made from a snapshot.
+  /// Creates a writer for a snapshot import.
   init(importing connection: SQLiteConnection, chain: ChainID, tables: [TableSchema]) {
     self.connection = connection
     self.chain = chain
@@ -38,7 +38,7 @@ final class LedgerWriter {
     cut = [:]
   }
 
-  /// Refuses what breaks L1 to L3.
+  /// Asserts L1 to L3.
   func check(_ transaction: LedgerTransaction) {
     var last = tip
     var moved: [LaneID: UInt64] = [:]
@@ -75,7 +75,7 @@ final class LedgerWriter {
     }
   }
 
-  /// Notes that a transaction is stored.
+  /// Advances the tracked state past a committed transaction.
   func advance(past transaction: LedgerTransaction) {
     for block in transaction.blocks {
       for advance in block.block.body.advances { cut[advance.lane] = advance.number }
@@ -84,7 +84,7 @@ final class LedgerWriter {
     executedHeight = transaction.executed.last?.height ?? executedHeight
   }
 
-  /// Writes everything, inside a transaction of the caller.
+  /// Writes all changes, inside the caller's SQL transaction.
   func store(_ transaction: LedgerTransaction) throws(SQLiteError) {
     for block in transaction.blocks { try store(block) }
     for certificate in transaction.certificates { try store(certificate) }
@@ -163,7 +163,7 @@ final class LedgerWriter {
     guard !rows.isEmpty else { return }
     // By index: copying a row touches its buffer, which has long left the CPU cache.
     let abridged = rows.indices.filter { rows[$0].isAbridged }.map { rows[$0] }
-    let whole = abridged.isEmpty ? rows : rows.filter { !$0.isAbridged }
+    let unabridged = abridged.isEmpty ? rows : rows.filter { !$0.isAbridged }
     try RowPack.store(abridged, heights, at: height, connection)
     try RowPack.remove(rows.indices.filter { rows[$0].isRemoval }.map { rows[$0] }, connection)
     let upsert = try connection.cached(
@@ -171,7 +171,7 @@ final class LedgerWriter {
       INSERT INTO rows VALUES (?, ?, ?, ?, ?) ON CONFLICT (table_number, key)
       DO UPDATE SET value = excluded.value, digest = excluded.digest, height = excluded.height
       """)
-    for row in RowOrder.sorted(whole, keyColumnCounts: keyColumnCounts) {
+    for row in RowOrder.sorted(unabridged, keyColumnCounts: keyColumnCounts) {
       let key = (0..<(keyColumnCounts[row.table] ?? 0)).map { row[$0] }
       if row.isRemoval {
         try connection.run(
@@ -192,7 +192,7 @@ final class LedgerWriter {
         "DELETE FROM tree_changes WHERE height <= ?", [.integer(Int64(clamping: height))])
     }
     guard !transaction.treeChanges.isEmpty, let last = transaction.executed.last else { return }
-    // The packs imply the others.
+    // The edits of abridged rows can be derived from the packs.
     let edits = zip(transaction.rows, transaction.treeChanges).compactMap {
       $0.isAbridged ? nil : $1
     }
@@ -233,7 +233,7 @@ final class LedgerWriter {
 }
 
 extension LedgerEpoch {
-  /// The parent as it is stored.
+  /// Encodes a parent for storage.
   static func encode(_ parent: BlockReference) -> [UInt8] {
     var writer = WireWriter()
     for number in [parent.epoch, parent.view, parent.height] { writer.write(number) }

@@ -2,13 +2,13 @@ package import Primitives
 package import Records
 package import Wire
 
-/// How rows stand in the ledger's database.
+/// The encoding of rows in the ledger's database.
 ///
-/// The value is what `Row.digest` hashes, so that a stored row can be hashed as it is. The key's
-/// bytes order like the key's columns.
+/// The value is the preimage of `Row.digest`, so a stored row can be hashed directly. The key
+/// encoding is order-preserving.
 package enum RowCoding {
-  /// The key of `values`, the key columns in order. Integers are eight big-endian bytes with the
-  /// sign turned; texts and bytes end with two zeros, a zero inside is followed by 255.
+  /// Encodes key columns. Integers are eight big-endian bytes with the sign bit flipped; strings
+  /// and blobs end with two zeros, and an inner zero is escaped by a following 255.
   package static func key(_ values: some Sequence<ColumnValue>) -> [UInt8] {
     var bytes: [UInt8] = []
     // Most keys are one identifier or two.
@@ -18,9 +18,9 @@ package enum RowCoding {
       case .null: bytes.append(0)
       case .integer(let number):
         bytes.append(1)
-        let turned = UInt64(bitPattern: number) ^ (1 << 63)
+        let flipped = UInt64(bitPattern: number) ^ (1 << 63)
         for shift in stride(from: UInt64(56), through: 0, by: -8) {
-          bytes.append(UInt8(truncatingIfNeeded: turned >> shift))
+          bytes.append(UInt8(truncatingIfNeeded: flipped >> shift))
         }
       case .text(let text):
         bytes.append(2)
@@ -41,7 +41,7 @@ package enum RowCoding {
     bytes.append(contentsOf: [0, 0])
   }
 
-  /// The row of one of `tables` that `bytes` stand for; `digest` is the row's, when it is known.
+  /// Decodes a row of one of `tables`; pass its `digest` if known.
   package static func row(
     decoding bytes: [UInt8], tables: [TableSchema], digest: Digest? = nil
   ) throws(WireError) -> Row {
@@ -55,7 +55,7 @@ package enum RowCoding {
     values.reserveCapacity(schema.columns.count)
     for _ in schema.columns { values.append(try value(span, at: &cursor, limit: bytes.count)) }
     try cursor.expectEnd(span)
-    // Each field has one form alone, so these bytes are what encoding the row would give.
+    // The encoding is canonical, so re-encoding the row would yield these bytes.
     guard let row = Row(checking: values, of: schema, encoded: bytes, digest: digest) else {
       throw .invalid("a value that its column does not take")
     }

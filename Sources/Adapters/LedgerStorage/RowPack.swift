@@ -50,7 +50,7 @@ enum RowPack {
     return forEach(values, in: 0..<UInt64.max) { row, _ in rows.append(row) }.map { rows }
   }
 
-  /// The same for the rows of some heights.
+  /// Decodes the rows of a record that are within `heights`.
   static func entries(_ values: [ColumnValue], in heights: Range<UInt64>) -> Result<
     [(row: Row, height: UInt64)], LedgerFinding
   > {
@@ -145,12 +145,12 @@ enum RowPack {
 }
 
 extension LedgerReads {
-  /// Whether the file has a table; one that only older programs have opened lacks some.
+  /// Whether the file has a table; one that only older releases have opened lacks some.
   func has(table name: String) throws(LedgerError) -> Bool {
     try LedgerError.wrapping(in: directory) { try connection.has(table: name) }
   }
 
-  /// The abridged rows whose keys begin with some columns, of which there is at least one.
+  /// Returns the abridged rows with a non-empty key prefix.
   package func packedRows(table: UInt16, key: [ColumnValue]) throws(LedgerError) -> [Row] {
     guard let first = key.first, let last = key.last,
       tables.contains(where: { $0.number == table && $0.archive != nil }), try has(table: "packs")
@@ -168,7 +168,7 @@ extension LedgerReads {
     return key.count == 1 ? rows : rows.filter { $0.encoded.starts(with: start) }
   }
 
-  /// The number of abridged rows, by the index that finds them.
+  /// Counts the abridged rows from their lookup index.
   func packedRowCount() throws(LedgerError) -> Int {
     guard try has(table: "packs") else { return 0 }
     return Int(

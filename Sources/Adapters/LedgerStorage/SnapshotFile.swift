@@ -2,89 +2,88 @@ internal import Journal
 package import Platform
 internal import Synchronization
 
-/// The parts of a snapshot in one file, in the order in which they came.
+/// The parts of a snapshot in one file, in arrival order.
 ///
 /// ```
 /// index 4 little-endian | byte count 4 little-endian | bytes
 /// ```
 ///
-/// It says nothing of whether a part is right: who reads one checks it against the manifest. So an
-/// unfinished record at the end, as a crash leaves it, is passed over, and nothing needs a sync
-/// before all is there.
+/// There are no checksums: readers verify each part against the manifest. So a torn last record is
+/// ignored, and no sync is needed until the file is complete.
 package final class SnapshotFile: Sendable {
   private static let headerBytes = 8
 
   private let file: StoredFile
-  private let state = Mutex(Places())
+  private let state = Mutex(Layout())
 
-  /// Where parts stand, and where the next one goes.
-  private struct Places {
+  /// The extent of each part, and the append offset.
+  private struct Layout {
     var parts: [Int: (offset: Int, count: Int)] = [:]
     var end = 0
   }
 
-  /// Opens a file, which is made when it is absent, or made anew.
+  /// Opens a file for writing. It is created if missing, and replaced if `isNew`.
   package init(path: String, isNew: Bool) throws(IOError) {
     file = try StoredFile(path: path, isNew: isNew)
     try scan()
   }
 
-  /// Opens a file that is only read, also by who may not write it.
+  /// Opens a file read-only; no write permission is needed.
   package init(reading path: String) throws(IOError) {
     file = try StoredFile(reading: path)
     try scan()
   }
 
-  /// The parts that are there, in ascending order.
+  /// The indexes of the stored parts, ascending.
   package var indexes: [Int] { state.withLock { $0.parts.keys.sorted() } }
 
-  /// Adds a part; one that comes twice counts as it came last.
+  /// Appends a part; for a duplicate index the last one wins.
   package func append(_ index: Int, _ bytes: [UInt8]) throws(IOError) {
     precondition(
       (0..<(1 << 31)).contains(index) && bytes.count < 1 << 31,
       "part \(index) of \(bytes.count) bytes")
     var record = SnapshotFile.encoded(UInt32(index)) + SnapshotFile.encoded(UInt32(bytes.count))
     record += bytes
-    try state.withLock { (places) throws(IOError) in
-      try file.append(record, at: places.end)
-      places.parts[index] = (places.end + SnapshotFile.headerBytes, bytes.count)
-      places.end += record.count
+    try state.withLock { (layout) throws(IOError) in
+      try file.append(record, at: layout.end)
+      layout.parts[index] = (layout.end + SnapshotFile.headerBytes, bytes.count)
+      layout.end += record.count
     }
   }
 
-  /// A part, or `nil` when it is not there, or not whole.
+  /// Reads a part; `nil` if it is missing or incomplete.
   package func part(_ index: Int) -> [UInt8]? {
-    guard let place = state.withLock({ $0.parts[index] }) else { return nil }
-    return file.read(at: place.offset, count: place.count)
+    guard let extent = state.withLock({ $0.parts[index] }) else { return nil }
+    return file.read(at: extent.offset, count: extent.count)
   }
 
-  /// Some bytes of a part, or `nil` when they are not there.
+  /// Reads a range of a part; `nil` if it is missing.
   func part(_ index: Int, bytes range: Range<Int>) -> [UInt8]? {
-    guard let place = state.withLock({ $0.parts[index] }), range.upperBound <= place.count else {
+    guard let extent = state.withLock({ $0.parts[index] }), range.upperBound <= extent.count else {
       return nil
     }
-    return range.isEmpty ? [] : file.read(at: place.offset + range.lowerBound, count: range.count)
+    return range.isEmpty ? [] : file.read(at: extent.offset + range.lowerBound, count: range.count)
   }
 
   /// The bytes of all records.
   var byteCount: Int { state.withLock { $0.end } }
 
-  /// Makes all that was added durable.
+  /// Makes the appended parts durable.
   package func sync() throws(IOError) { try file.sync() }
 
-  /// Finds the records; what follows the last whole one is written over.
+  /// Indexes the records. The next append overwrites anything after the last complete one.
   private func scan() throws(IOError) {
     let size = try file.byteCount()
-    var places = Places()
-    while let header = file.read(at: places.end, count: SnapshotFile.headerBytes) {
+    var layout = Layout()
+    while let header = file.read(at: layout.end, count: SnapshotFile.headerBytes) {
       let index = SnapshotFile.number(header[0..<4])
       let count = SnapshotFile.number(header[4..<8])
-      let next = places.end + SnapshotFile.headerBytes + count
+      let next = layout.end + SnapshotFile.headerBytes + count
       guard next <= size else { break }
-      places.parts[index] = (places.end + SnapshotFile.headerBytes, count)
-      places.end = next
+      layout.parts[index] = (layout.end + SnapshotFile.headerBytes, count)
+      layout.end = next
     }
-    let found = places
+    let found = layout
     state.withLock { $0 = found }
   }
 

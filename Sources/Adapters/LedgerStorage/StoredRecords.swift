@@ -6,7 +6,7 @@ internal import Wire
 extension LedgerFinding: Error {}
 
 extension ColumnValue {
-  /// The number; zero for other types and for what no number of ours is.
+  /// The integer value; zero for negative numbers and other types.
   var unsigned: UInt64 {
     switch self {
     case .integer(let number): UInt64(clamping: number)
@@ -14,7 +14,7 @@ extension ColumnValue {
     }
   }
 
-  /// How findings name a record with this key.
+  /// The label for this key in findings.
   var name: String {
     switch self {
     case .null: "null"
@@ -45,7 +45,7 @@ struct StoredBlock {
     certificateChecksum = values[5].blob
   }
 
-  /// The block, when all its parts belong together.
+  /// Decodes the block and checks that its columns are consistent.
   func decoded() -> Result<FinalBlock, LedgerFinding> {
     func finding(_ text: String) -> Result<FinalBlock, LedgerFinding> {
       .failure(LedgerFinding("blocks", "\(height)", text))
@@ -87,7 +87,7 @@ struct StoredRow {
   let value: ColumnValue
   let digest: ColumnValue
 
-  /// The row, when its digest and its key are those of its bytes.
+  /// Decodes the row and checks its digest and key.
   func decoded(_ tables: [TableSchema]) -> Result<Row, LedgerFinding> {
     do throws(WireError) {
       let row = try RowCoding.row(decoding: value.blob, tables: tables)

@@ -2,7 +2,7 @@ internal import Merkle
 internal import Primitives
 internal import Wire
 
-/// How edits of the tree over the rows are stored: key, 1 and value, or key and 0.
+/// The encoding of trie edits: key, 1 and value, or key and 0 for a removal.
 enum TreeChanges {
   /// Bytes of an edit that sets a value.
   static let byteCount = 65
@@ -18,7 +18,7 @@ enum TreeChanges {
     return writer.bytes
   }
 
-  /// The edits; `nil` when the bytes are none.
+  /// Decodes edits; `nil` if the bytes are malformed.
   static func decode(_ bytes: [UInt8]) -> [TrieEdit]? {
     let span = bytes.span.bytes
     var cursor = WireCursor()
@@ -32,7 +32,7 @@ enum TreeChanges {
     return edits
   }
 
-  /// The first edit; `nil` when the bytes begin with none.
+  /// Decodes the first edit; `nil` if it is truncated.
   static func first(in bytes: [UInt8]) -> TrieEdit? {
     var cursor = WireCursor()
     // The only error is that the bytes end early.

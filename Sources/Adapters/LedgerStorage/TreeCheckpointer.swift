@@ -3,69 +3,69 @@ internal import Platform
 internal import Synchronization
 package import Telemetry
 
-/// Keeps the tree over the rows of a large ledger in a file, so that memory holds only hashes of
-/// its lower parts.
+/// Checkpoints the row trie of a large ledger to a file, so that memory holds only hashes of its
+/// lower parts.
 ///
 /// ```
-/// many changes ─► copy ─► a thread writes the next file ─► what changed meanwhile ─► in its place
+/// many changes ─► copy ─► a thread writes the next file ─► apply newer changes ─► swap
 /// ```
 ///
-/// Every commit stores what it changes in the tree until a file has that, too. So a start finds the
-/// tree by the file and what is stored, whatever two steps a crash came between, and the root says
-/// whether it has. When it has not, the rows lead to it.
+/// Every commit stores its trie edits until a file includes them. So after a crash at any step,
+/// startup restores the trie from the file and the stored edits, and verifies its root. On a
+/// mismatch it rebuilds the trie from the rows.
 ///
-/// Small ledgers have no file, and store nothing for it.
+/// Small ledgers have no file, and store no edits.
 package struct TreeCheckpointer {
-  /// When files are written.
+  /// The checkpoint thresholds.
   package struct Options: Sendable {
-    /// Rows from which on there is a file.
+    /// The minimum row count for using a file.
     package var rowsMin = SparseMerkleTrie.residentLeavesMax
-    /// The changes that a start has to apply, in all but the largest ledgers.
+    /// The maximum number of changes that startup replays, in all but the largest ledgers.
     package var changesMax = 393_216
-    /// Bytes of the disk that a file leaves to others.
-    package var roomLeft = TreeFile.roomLeft
+    /// The disk space that a checkpoint must leave free.
+    package var freeBytesMin = TreeFile.freeBytesMin
 
     package init() {}
 
-    /// The changes after which the next file is written. That writes all leaves again, so each
-    /// change pays for at least two, and in the largest ledgers for 64.
-    func changesDue(rows: Int) -> Int {
+    /// Returns the number of changes that triggers a checkpoint. A checkpoint rewrites all leaves,
+    /// so the write amplification is at least 2, and 64 in the largest ledgers.
+    func changeThreshold(rows: Int) -> Int {
       min(rows / 2, max(changesMax, rows / 64))
     }
   }
 
   /// Commits after a failure until the next attempt.
-  private static let pause = 64
+  private static let retryDelayCommits = 64
 
-  private struct GivenUp: Error {}
+  private struct Cancelled: Error {}
 
-  /// A file on its way, as its thread sees it.
+  /// The state shared with the checkpoint thread.
   private final class Attempt: Sendable {
     let result = Mutex<Result<SparseMerkleTrie, any Error>?>(nil)
-    let isGivenUp = Atomic(false)
+    let isCancelled = Atomic(false)
   }
 
-  private struct Writing {
+  private struct PendingWrite {
     let height: UInt64
     let attempt: Attempt
     let thread: WorkerThread
-    /// What changed since the copy was taken.
+    /// The edits since the copy was taken.
     var changes: [TrieEdit] = []
   }
 
-  /// Called when a file is written, on its thread.
+  /// Called on the checkpoint thread when a write ends.
   package var onWritten: @Sendable () -> Void = {}
   private let directory: String
   private let options: Options
   private let logger: Logger
-  private var writing: Writing?
-  /// Changes that are stored beside the file.
+  private var pending: PendingWrite?
+  /// The number of stored changes that the file lacks.
   private var changeCount: Int
-  private var pausedCommits = 0
-  /// A file's height up to which no stored change is needed.
-  private var settledHeight: UInt64?
+  private var commitsUntilRetry = 0
+  /// The height of a new checkpoint, up to which stored changes can be deleted.
+  private var checkpointHeight: UInt64?
 
-  /// Takes care of the ledger in a directory, which has stored so many changes beside its file.
+  /// `changeCount` is the number of changes stored since the last checkpoint.
   package init(
     directory: String, changeCount: Int, options: Options = Options(), logger: Logger
   ) {
@@ -75,11 +75,11 @@ package struct TreeCheckpointer {
     self.logger = logger
   }
 
-  /// Finds the tree that was executed; `nil` when there is no file, or none that leads to it.
+  /// Restores the executed trie; `nil` if the file is missing or does not yield its root.
   package static func tree(
     in directory: String, _ executed: ExecutedState, _ reads: LedgerReads
   ) throws -> SparseMerkleTrie? {
-    // Whatever is wrong with the file, the rows lead to the tree.
+    // After any error the trie is rebuilt from the rows.
     guard var tree = try? TreeFile.tree(in: directory), let file = tree.file as? TreeFile,
       file.height <= executed.height
     else { return nil }
@@ -90,31 +90,31 @@ package struct TreeCheckpointer {
 
   // MARK: Commits
 
-  /// Adds to a commit what it has to store of the tree, which is still the one before it.
+  /// Adds the trie's records to a transaction. `tree` is the trie before that transaction.
   package mutating func complete(
     _ transaction: inout LedgerTransaction, _ changes: [TrieEdit], of tree: SparseMerkleTrie
   ) {
-    transaction.treeHeight = settledHeight
-    settledHeight = nil
-    if writing != nil || tree.file is TreeFile { transaction.treeChanges = changes }
+    transaction.treeHeight = checkpointHeight
+    checkpointHeight = nil
+    if pending != nil || tree.file is TreeFile { transaction.treeChanges = changes }
   }
 
-  /// Takes note of a commit that is stored, and of the ledger after it.
+  /// Records a stored commit, and starts or finishes a checkpoint if one is due.
   ///
-  /// - Returns: the same tree from a newer file, to take its place; `nil` most of the time.
-  /// - Throws: `TrieFileError` when the file is damaged.
+  /// - Returns: an equal trie backed by a newer file, to replace `tree`; usually `nil`.
+  /// - Throws: `TrieFileError` if the file is corrupt.
   package mutating func committed(
     _ transaction: LedgerTransaction, _ tree: SparseMerkleTrie, rows: Int, height: UInt64
   ) throws(TrieFileError) -> SparseMerkleTrie? {
     changeCount += transaction.treeChanges.count
-    writing?.changes += transaction.treeChanges
-    pausedCommits = max(0, pausedCommits - 1)
-    if writing != nil { return try takeUp(tree) }
+    pending?.changes += transaction.treeChanges
+    commitsUntilRetry = max(0, commitsUntilRetry - 1)
+    if pending != nil { return try finishCheckpoint(tree) }
     let isLarge = rows >= options.rowsMin
     // The scratch file has an edit per block for a row that a commit changes once.
     let editCount = (tree.file as? TreeFile)?.edits.count ?? 0
-    let isBehind = max(changeCount, editCount / 4) >= options.changesDue(rows: rows)
-    if pausedCommits == 0, tree.file is TreeFile ? isBehind : isLarge { begin(tree, height) }
+    let isDue = max(changeCount, editCount / 4) >= options.changeThreshold(rows: rows)
+    if commitsUntilRetry == 0, tree.file is TreeFile ? isDue : isLarge { begin(tree, height) }
     return nil
   }
 
@@ -122,35 +122,35 @@ package struct TreeCheckpointer {
     let attempt = Attempt()
     let thread = WorkerThread(isBackground: true) { [directory, options, onWritten] in
       let result = Result {
-        try TreeFile.write(tree, height: height, in: directory, roomLeft: options.roomLeft) {
-          if attempt.isGivenUp.load(ordering: .relaxed) { throw GivenUp() }
+        try TreeFile.write(tree, height: height, in: directory, freeBytesMin: options.freeBytesMin) {
+          if attempt.isCancelled.load(ordering: .relaxed) { throw Cancelled() }
         }
       }
       attempt.result.withLock { $0 = result }
       onWritten()
     }
-    writing = Writing(height: height, attempt: attempt, thread: thread)
+    pending = PendingWrite(height: height, attempt: attempt, thread: thread)
   }
 
-  /// Gives the present tree from the file that was being written; `nil` while it is.
-  package mutating func takeUp(
+  /// Returns the current trie backed by the new file; `nil` while the write runs, or if it failed.
+  package mutating func finishCheckpoint(
     _ tree: SparseMerkleTrie
   ) throws(TrieFileError) -> SparseMerkleTrie? {
-    guard let writing, let result = writing.attempt.result.withLock({ $0 }) else { return nil }
-    writing.thread.join()
-    self.writing = nil
+    guard let pending, let result = pending.attempt.result.withLock({ $0 }) else { return nil }
+    pending.thread.join()
+    self.pending = nil
     switch result {
     case .success(var next):
-      try next.apply(inOrder: writing.changes)
+      try next.apply(inOrder: pending.changes)
       guard next.root == tree.root else {
-        throw TrieFileError("the file of height \(writing.height) contains a different tree")
+        throw TrieFileError("the file of height \(pending.height) contains a different tree")
       }
-      changeCount = writing.changes.count
-      settledHeight = writing.height
+      changeCount = pending.changes.count
+      checkpointHeight = pending.height
       return next
     case .failure(let fault as TrieFileError): throw fault
     case .failure(let error):
-      pausedCommits = TreeCheckpointer.pause
+      commitsUntilRetry = TreeCheckpointer.retryDelayCommits
       logger.log(
         .warning, "cannot write the ledger's Merkle tree; keeping it in memory",
         ["reason": "\(error)"])
@@ -158,10 +158,10 @@ package struct TreeCheckpointer {
     }
   }
 
-  /// Gives up the file that is being written: before the ledger is closed.
+  /// Cancels the write in flight. Call it before closing the ledger.
   package mutating func stop() {
-    writing?.attempt.isGivenUp.store(true, ordering: .relaxed)
-    writing?.thread.join()
-    writing = nil
+    pending?.attempt.isCancelled.store(true, ordering: .relaxed)
+    pending?.thread.join()
+    pending = nil
   }
 }

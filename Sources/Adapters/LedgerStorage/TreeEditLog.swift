@@ -3,16 +3,16 @@ internal import Merkle
 internal import Platform
 internal import Synchronization
 
-/// The edits since a `TreeFile` was written, in an unlinked scratch file that is never synced: a
-/// start finds them in the database.
+/// The edits since a `TreeFile` was written, in an unlinked scratch file that is never synced:
+/// startup reads them from the database.
 final class TreeEditLog: TrieEditLog {
   /// The edits of one write. As many written ones stay in memory, because a failed append to an
-  /// encrypted file can damage the block before it.
+  /// encrypted file can corrupt the block before it.
   private static let chunkCount = 4_096
 
   private struct State {
     var file: StoredFile?
-    /// The last edits, all unwritten ones among them.
+    /// The latest edits, including all unwritten ones.
     var recent: [TrieEdit] = []
     var count = 0
     var writtenCount = 0
@@ -60,7 +60,7 @@ final class TreeEditLog: TrieEditLog {
   private func write(_ state: inout State) throws(IOError) -> Bool {
     let bytes = TreeChanges.encode(
       state.recent.suffix(state.count - state.writtenCount), isPadded: true)
-    guard DiskSpace(of: directory).bytes >= TreeFile.roomLeft + UInt64(bytes.count) else {
+    guard DiskSpace(of: directory).bytes >= TreeFile.freeBytesMin + UInt64(bytes.count) else {
       return false
     }
     if state.file == nil {

@@ -5,8 +5,8 @@ package import Platform
 internal import Primitives
 internal import Wire
 
-/// The tree over the rows of a ledger as it was after one height, in a file that never changes: the
-/// next one takes its name, and who still reads this one goes on.
+/// An immutable file with a ledger's row trie at one height. The next file replaces it by a rename,
+/// which does not affect open readers.
 ///
 /// ```
 /// leaf      key 32 | value 32                             ascending
@@ -14,29 +14,28 @@ internal import Wire
 /// end       "so.tree1" | height 8 | leaves 8 | sections 8
 /// ```
 ///
-/// Numbers are little-endian. Nothing has a checksum: sections lead to the root over all rows, and
-/// leaves to the hash of their section.
+/// Numbers are little-endian. Nothing has a checksum: sections are verified against the rows root,
+/// and leaves against their section's hash.
 package final class TreeFile: TrieFile {
   /// The file's name beside `ledger.db`.
   static let name = "rows.tree"
-  private static let mark = Array("so.tree1".utf8)
+  private static let magic = Array("so.tree1".utf8)
   private static let leafBytes = 64
   private static let sectionBytes = 36
   private static let endBytes = 32
-  /// Bytes that are written at once.
+  /// The size of one write.
   private static let blockBytes = 1 << 20
-  /// Bytes after which what was written is made durable: others who do the same wait for it.
-  private static let syncedBytes = 16 << 20
-  /// Bytes of the disk that a file leaves to what cannot do without.
-  package static let roomLeft: UInt64 = 64 << 20
+  /// The bytes between syncs, bounded because other files' syncs wait for them.
+  private static let syncIntervalBytes = 16 << 20
+  /// The disk space left free for essential writes.
+  package static let freeBytesMin: UInt64 = 64 << 20
 
-  /// The height after which the rows were these.
+  /// The executed height of the trie.
   package let height: UInt64
   /// The number of leaves.
   package let count: Int
-  /// The number of sections.
   package let sectionCount: Int
-  /// The edits of its trees.
+  /// The edits of the tries that this file backs.
   package var editLog: (any TrieEditLog)? { edits }
   let edits: TreeEditLog
   private let file: StoredFile
@@ -49,27 +48,27 @@ package final class TreeFile: TrieFile {
     self.height = height
   }
 
-  /// Where the file of a ledger is.
+  /// Returns the file's path in a ledger's directory.
   package static func path(in directory: String) -> String { "\(directory)/\(name)" }
 
-  /// Where it stands while it is written.
+  /// Returns the temporary path used while writing.
   private static func unfinishedPath(in directory: String) -> String {
     "\(path(in: directory)).new"
   }
 
-  /// The leaves at some places.
-  package func leaves(at places: Range<Int>) throws(TrieFileError) -> [TrieSummary.Leaf] {
+  /// Reads a range of leaves.
+  package func leaves(at indexes: Range<Int>) throws(TrieFileError) -> [TrieSummary.Leaf] {
     let bytes = file.read(
-      at: places.lowerBound * TreeFile.leafBytes, count: places.count * TreeFile.leafBytes)
+      at: indexes.lowerBound * TreeFile.leafBytes, count: indexes.count * TreeFile.leafBytes)
     guard let bytes else { throw TrieFileError("\(file.path) cannot be read") }
-    return (0..<places.count).map { index in
-      let place = index * TreeFile.leafBytes
+    return (0..<indexes.count).map { index in
+      let offset = index * TreeFile.leafBytes
       return TrieSummary.Leaf(
-        key: TreeFile.digest(bytes, at: place), value: TreeFile.digest(bytes, at: place + 32))
+        key: TreeFile.digest(bytes, at: offset), value: TreeFile.digest(bytes, at: offset + 32))
     }
   }
 
-  /// The sections at some indexes.
+  /// Reads a range of sections.
   package func sections(at indexes: Range<Int>) throws(TrieFileError) -> [TrieSection] {
     let size = TreeFile.sectionBytes
     let bytes = file.read(
@@ -78,11 +77,11 @@ package final class TreeFile: TrieFile {
     return (0..<indexes.count).map { TreeFile.section(bytes, at: $0 * size) }
   }
 
-  static func digest(_ bytes: [UInt8], at place: Int) -> Digest {
+  static func digest(_ bytes: [UInt8], at start: Int) -> Digest {
     bytes.withUnsafeBytes { buffer in
       func word(_ offset: Int) -> UInt64 {
         UInt64(
-          bigEndian: unsafe buffer.loadUnaligned(fromByteOffset: place + offset, as: UInt64.self))
+          bigEndian: unsafe buffer.loadUnaligned(fromByteOffset: start + offset, as: UInt64.self))
       }
       return Digest(words: word(0), word(8), word(16), word(24))
     }
@@ -90,7 +89,7 @@ package final class TreeFile: TrieFile {
 
   // MARK: Reading
 
-  /// The tree in a ledger's directory; `nil` when there is none. Whoever takes it compares its
+  /// Opens the trie in a ledger's directory; `nil` if there is none. The caller must verify its
   /// root.
   package static func tree(in directory: String) throws(TrieFileError) -> SparseMerkleTrie? {
     let path = path(in: directory)
@@ -104,10 +103,10 @@ package final class TreeFile: TrieFile {
       throw TrieFileError("\(error)")
     }
     guard size >= endBytes, let end = file.read(at: size - endBytes, count: endBytes),
-      end.starts(with: mark)
+      end.starts(with: magic)
     else { throw TrieFileError("\(path) is not a tree file") }
-    func number(_ place: Int) -> UInt64 {
-      end[place..<(place + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
+    func number(_ offset: Int) -> UInt64 {
+      end[offset..<(offset + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
     let (leaves, sections) = (Int(clamping: number(16)), Int(clamping: number(24)))
     guard leaves <= size / leafBytes, sections <= size / sectionBytes,
@@ -117,37 +116,36 @@ package final class TreeFile: TrieFile {
       in: TreeFile(file, height: number(8), count: leaves, sectionCount: sections))
   }
 
-  private static func section(_ bytes: [UInt8], at place: Int) -> TrieSection {
-    func number(_ place: Int) -> Int { Int(bytes[place]) | Int(bytes[place + 1]) << 8 }
+  private static func section(_ bytes: [UInt8], at offset: Int) -> TrieSection {
+    func number(_ offset: Int) -> Int { Int(bytes[offset]) | Int(bytes[offset + 1]) << 8 }
     return TrieSection(
-      depth: number(place), count: number(place + 2), hash: digest(bytes, at: place + 4))
+      depth: number(offset), count: number(offset + 2), hash: digest(bytes, at: offset + 4))
   }
 
   // MARK: Writing
 
-  /// Writes a tree that is that of a ledger after a height, durably and in the place of the one
-  /// before.
+  /// Durably writes the trie of a height, replacing the previous file.
   ///
-  /// - Returns: the same tree, from the file.
-  /// - Throws: `TrieFileError` when a part cannot be read, `IOError`, also when the disk would have
-  ///   less than `roomLeft` left, or what `checkAbort` throws, which is asked now and then. What
-  ///   was begun is removed then, and the file before stays until another is whole.
+  /// - Returns: an equal trie backed by the file.
+  /// - Throws: `TrieFileError` if a part cannot be read; `IOError`, also if less than
+  ///   `freeBytesMin` would remain; or the error of `checkAbort`, which is polled periodically. The
+  ///   partial file is then removed; the previous one stays until a new one is complete.
   package static func write(
     _ tree: SparseMerkleTrie, height: UInt64, in directory: String,
-    roomLeft: UInt64 = TreeFile.roomLeft, mayGoOn: () throws -> Void = {}
+    freeBytesMin: UInt64 = TreeFile.freeBytesMin, checkAbort: () throws -> Void = {}
   ) throws -> SparseMerkleTrie {
     // Sections have about five leaves each.
     let byteCount = tree.count * (leafBytes + sectionBytes / 5)
     do {
-      return try write(tree, height, in: directory) { place in
-        try mayGoOn()
-        let room = DiskSpace(of: directory).bytes
-        guard room >= roomLeft, room - roomLeft >= UInt64(max(0, byteCount - place)) else {
+      return try write(tree, height, in: directory) { offset in
+        try checkAbort()
+        let freeBytes = DiskSpace(of: directory).bytes
+        guard freeBytes >= freeBytesMin, freeBytes - freeBytesMin >= UInt64(max(0, byteCount - offset)) else {
           throw IOError(code: ENOSPC, operation: "write \(path(in: directory))")
         }
       }
     } catch {
-      // A disk that does not even remove it has worse to tell; the next opening tries again.
+      // The original error matters more, and the next startup retries the removal.
       try? removeUnfinished(from: directory)
       throw error
     }
@@ -155,17 +153,17 @@ package final class TreeFile: TrieFile {
 
   private static func write(
     _ tree: SparseMerkleTrie, _ height: UInt64, in directory: String,
-    mayGoOn: (_ place: Int) throws -> Void
+    checkAbort: (_ offset: Int) throws -> Void
   ) throws -> SparseMerkleTrie {
     let file = try StoredFile(path: unfinishedPath(in: directory), isNew: true)
     var (sections, count) = (WireWriter(), 0)
     var block = WireWriter(capacity: blockBytes + 2 * TrieSection.leavesMax * leafBytes)
-    var place = 0
+    var offset = 0
     func flush() throws {
-      try mayGoOn(place)
-      try file.append(block.bytes, at: place)
-      if place % syncedBytes + block.bytes.count >= syncedBytes { try file.sync() }
-      place += block.bytes.count
+      try checkAbort(offset)
+      try file.append(block.bytes, at: offset)
+      if offset % syncIntervalBytes + block.bytes.count >= syncIntervalBytes { try file.sync() }
+      offset += block.bytes.count
       block.removeAll()
     }
     try tree.forEachSection { section, leaves in
@@ -182,7 +180,7 @@ package final class TreeFile: TrieFile {
     try flush()
     let sectionCount = sections.bytes.count / sectionBytes
     swap(&block, &sections)
-    block.writeRaw(mark)
+    block.writeRaw(magic)
     block.write(height)
 
     block.write(UInt64(count))
@@ -195,12 +193,12 @@ package final class TreeFile: TrieFile {
       in: TreeFile(file, height: height, count: count, sectionCount: sectionCount))
   }
 
-  /// Removes the file, from which a start would take the tree.
+  /// Removes the file, so that startup rebuilds the trie.
   package static func remove(from directory: String) throws(IOError) {
     try Files.removeIfPresent(path(in: directory))
   }
 
-  /// Removes what was written of a file when its program ended.
+  /// Removes partial files left by an earlier process.
   static func removeUnfinished(from directory: String) throws(IOError) {
     try Files.removeIfPresent(unfinishedPath(in: directory))
     try Files.removeIfPresent(TreeEditLog.path(in: directory))

@@ -5,10 +5,10 @@ package import Wire
 package import Platform
 
 /// The rows of a snapshot as a base and deltas, one immutable file each, which successive snapshots
-/// share through hard links. Of each key the last run counts.
+/// share through hard links. For each key the last run wins.
 ///
-/// A layer has `SnapshotRun`s from record 1 on. It ends with record 0: the size of the rows that
-/// count, with their entries.
+/// A layer has `SnapshotRun`s from record 1 on. It ends with record 0: the size of the live rows,
+/// with their entries.
 package struct SnapshotLayers: Sendable {
   private static let namePrefix = "layer."
   private static let layersMax = 64
@@ -32,11 +32,11 @@ package struct SnapshotLayers: Sendable {
   /// The number of layers.
   package var count: Int { files.count }
 
-  /// Whether a file has lost its end, of which a delta reads nothing.
+  /// Whether a file is truncated, which writing a delta would not detect.
   package var isTruncated: Bool { files.contains { $0.part(0) == nil } }
 
   /// Whether another delta is better than a new base: less than half of the files is obsolete.
-  package var takesDelta: Bool {
+  package var prefersDelta: Bool {
     guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8
     else { return false }
     return files.reduce(0) { $0 + $1.byteCount } / 2
@@ -60,7 +60,7 @@ package struct SnapshotLayers: Sendable {
 
 /// Writes the next layer of a snapshot, with one run in memory at a time.
 package struct SnapshotLayerWriter {
-  /// The finding that the layers lack a row of the trie, or have another version of it.
+  /// The error for layers that lack a row of the trie, or have another version of it.
   package struct Mismatch: Error {}
 
   private static let runBytes = 8 << 20
@@ -83,7 +83,7 @@ package struct SnapshotLayerWriter {
     runs = earlier?.runs ?? []
   }
 
-  /// Adds a whole row under its trie key.
+  /// Adds an unabridged row under its trie key.
   package mutating func add(_ row: Row, at key: Digest) throws(IOError) {
     precondition(!row.isAbridged, "a snapshot takes whole rows")
     pending.append((key, row))

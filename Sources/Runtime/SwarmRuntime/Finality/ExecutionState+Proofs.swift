@@ -5,7 +5,7 @@ internal import Records
 
 /// A state, and what shows that it is final.
 struct LedgerSeal: Sendable {
-  let seal: BlockSeal
+  let seal: CertifiedHeader
   let links: HandoverLinks
   /// The state that the header vouches for.
   let roots: LedgerHistory.Roots
@@ -32,7 +32,7 @@ enum SealAnswer {
 extension ExecutionState {
   /// The newest state that a final block vouches for, if it is that of `height` or a later one.
   func seal(atLeast height: UInt64, _ links: HandoverLinks) throws -> SealAnswer {
-    guard let newest = try database.reads.newestSeal(handovers, links),
+    guard let newest = try database.reads.latestCertifiedHeader(handovers, links),
       newest.header.executedHeight >= max(height, 1)
     else { return .notFinal }
     guard let roots = history.roots(at: newest.header.executedHeight) else { return .overtaken }

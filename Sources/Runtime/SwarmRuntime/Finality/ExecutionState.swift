@@ -411,7 +411,7 @@ struct ExecutionState {
     tree.onWritten = onWritten
     // The checkpointer knows only of committed edits.
     try flush()
-    guard let moved = try tree.takeUp(ledger.trie) else { return }
+    guard let moved = try tree.finishCheckpoint(ledger.trie) else { return }
     replaceTree(moved)
     committedTree.update(ledger)
   }

@@ -22,7 +22,7 @@ struct LedgerDamage: Error, CustomStringConvertible {
   init?(_ error: any Error) {
     switch error {
     case let damage as LedgerDamage: self = damage
-    case let error as LedgerError where error.isDamage: self.init(finding: "\(error)")
+    case let error as LedgerError where error.isCorruption: self.init(finding: "\(error)")
     // Live rows that are wrong are `StorageCorruption` where they are read.
     case let error as RestoreError: self.init(finding: "\(error)")
     case let fault as TrieFileError: self.init(finding: "\(fault)", isOfTree: true)

@@ -126,7 +126,7 @@ struct LedgerOpening {
     for others in [
       Ledger.schemas.map(\.number).filter { $0 != states }, StateRestorer.evictableTables + [states],
     ] {
-      try reads.forEachRow(exceptOf: others) { try restoring.add($0) }
+      try reads.forEachRow(excluding: others) { try restoring.add($0) }
     }
     for question in restoring.openQuestions {
       for row in try reads.rows(of: question) { try restoring.add(row) }

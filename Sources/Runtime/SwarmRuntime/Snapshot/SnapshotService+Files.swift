@@ -67,7 +67,7 @@ extension SnapshotService {
     if let earlier = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }) {
       do {
         if earlier.layers.isTruncated { throw SnapshotError("a layer is truncated") }
-        if earlier.layers.takesDelta { return try write(after: earlier) }
+        if earlier.layers.prefersDelta { return try write(after: earlier) }
       } catch  where !(error is SnapshotExport.GivenUp) {
         logger.log(
           .warning, "cannot extend the last snapshot; writing a full one",

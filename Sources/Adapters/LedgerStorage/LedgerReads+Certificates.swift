@@ -1,33 +1,32 @@
 package import Records
 
-/// A block that a quorum vouches for, and what shows it to whom knows the first validators.
-package struct BlockSeal: Hashable, Sendable {
-  /// The block's header.
+/// A block header with a proof of finality, verifiable from the genesis validators.
+package struct CertifiedHeader: Hashable, Sendable {
   package let header: BlockHeader
-  /// A quorum's `finalize` for the block; `nil` when it ended its epoch and the last handover names
-  /// it.
+  /// A quorum's `finalize` certificate; `nil` if the block ended its epoch and the last handover
+  /// certifies it.
   package let certificate: Certificate?
-  /// Handovers from the first epoch on, as many as were asked for.
+  /// The requested handovers, starting at the first epoch.
   package let handovers: [EpochHandover]
 }
 
-/// How the validators of a chain followed each other, as far as certificates show it to whom knows
-/// the first ones. Bringing it up to date takes time in proportion to what is new.
+/// The succession of a chain's validator sets, as far as certificates prove it from the genesis
+/// validators. An update costs O(new epochs).
 package struct HandoverHistory: Sendable {
-  /// The handovers from the first epoch on, up to one that no certificate shows, and no more than a
-  /// proof can have.
+  /// The handovers from the first epoch up to the first uncertified one, at most
+  /// `LedgerProof.handoversMax`.
   package private(set) var all: [EpochHandover] = []
-  /// The last epoch to which certificates lead from the first without a gap.
+  /// The last epoch reached by an unbroken chain of certificates.
   package private(set) var confirmed = LedgerTrust.firstEpoch
-  /// Those by which the validators changed, up to one that no certificate shows.
+  /// The handovers that changed the validator set, up to the first uncertified one.
   package private(set) var changes: [EpochHandover] = []
-  /// The last epoch whose validators these show.
+  /// The last epoch whose validators `changes` proves.
   package private(set) var epoch = LedgerTrust.firstEpoch
   private var validators: ValidatorSet?
 
   package init() {}
 
-  /// Takes what a ledger has learnt since.
+  /// Adds the epochs stored since the last update.
   package mutating func update(from reads: LedgerReads) throws(LedgerError) {
     while let next = try reads.epoch(confirmed + 1), let handover = EpochHandover(next) {
       if all.count < LedgerProof.handoversMax { all.append(handover) }
@@ -46,7 +45,7 @@ package struct HandoverHistory: Sendable {
 }
 
 extension EpochHandover {
-  /// The handover with which an epoch began; `nil` when no certificate shows it.
+  /// The handover that began an epoch; `nil` if it has no certificate.
   fileprivate init?(_ epoch: LedgerEpoch) {
     guard let certificate = epoch.handover else { return nil }
     self.init(
@@ -54,9 +53,9 @@ extension EpochHandover {
   }
 }
 
-/// Who vouches for blocks.
+/// Queries for certificates and handovers.
 extension LedgerReads {
-  /// The first epoch that is known after another.
+  /// Returns the first known epoch after `number`.
   func nextEpoch(after number: UInt64) throws(LedgerError) -> LedgerEpoch? {
     let rows = try select(
       "SELECT min(epoch) FROM epochs WHERE epoch > ?", [.integer(Int64(clamping: number))])
@@ -64,7 +63,7 @@ extension LedgerReads {
     return try epoch(next)
   }
 
-  /// The first epoch after another that has no certificate of how the one before it ended.
+  /// Returns the first epoch after `number` without a handover certificate.
   package func unconfirmedEpoch(after number: UInt64) throws(LedgerError) -> LedgerEpoch? {
     let rows = try select(
       "SELECT min(epoch) FROM epochs WHERE epoch > ? AND handover IS NULL",
@@ -73,11 +72,11 @@ extension LedgerReads {
     return try epoch(found)
   }
 
-  /// The last block that a quorum vouches for: by a certificate of its own, or, when it ended its
-  /// epoch, by the handover; `nil` while there is none. It has the handovers that `links` names.
-  package func newestSeal(
+  /// Returns the last block certified by its own certificate or, if it ended its epoch, by the
+  /// handover; `nil` if there is none. Includes the handovers that `links` selects.
+  package func latestCertifiedHeader(
     _ history: HandoverHistory, _ links: HandoverLinks
-  ) throws(LedgerError) -> BlockSeal? {
+  ) throws(LedgerError) -> CertifiedHeader? {
     let known = links == .changes ? history.changes : history.all
     let last =
       links == .changes ? history.epoch : LedgerTrust.firstEpoch + UInt64(history.all.count)
@@ -85,18 +84,18 @@ extension LedgerReads {
       "WHERE certificate IS NOT NULL AND epoch BETWEEN ? AND ? ORDER BY height DESC LIMIT 1",
       [.integer(Int64(LedgerTrust.firstEpoch)), .integer(Int64(clamping: last))]
     ).first
-    if let begun = try epoch(last), let handover = EpochHandover(begun),
+    if let lastEpoch = try epoch(last), let handover = EpochHandover(lastEpoch),
       let boundary = try block(named: handover.boundary),
       boundary.height > certified?.height ?? 0
     {
       let isKnown = known.last == handover
-      return BlockSeal(
+      return CertifiedHeader(
         header: boundary.block.header, certificate: nil,
         handovers: isKnown ? known : known + [handover])
     }
     guard let certified else { return nil }
     let header = certified.block.header
-    return BlockSeal(
+    return CertifiedHeader(
       header: header, certificate: certified.certificate,
       handovers: Array(known.prefix { $0.certificate.statement.epoch < header.epoch }))
   }

@@ -4,8 +4,8 @@ internal import Primitives
 internal import Records
 
 extension TreeFile {
-  /// What is wrong with the file in the directory of a ledger that nobody has open; `nil` when it
-  /// is sound or there is none. Reads all of it.
+  /// Reads the whole tree file of a closed ledger and describes any corruption; `nil` if it is
+  /// intact or missing.
   package static func finding(in directory: String) -> String? {
     do {
       guard let tree = try tree(in: directory), let file = tree.file as? TreeFile else {
@@ -18,7 +18,7 @@ extension TreeFile {
         [.integer(Int64(clamping: file.height))])
       return root == tree.root.bytes ? nil : "it is not the tree of height \(file.height)"
     } catch is SQLiteError {
-      // Whoever checks the database tells that.
+      // The database check reports this.
       return nil
     } catch {
       return "\(error)"
