@@ -140,8 +140,8 @@ import Wire
     let (space, memory) = (SpaceID(high: 1, low: 1), MemoryID(high: 1, low: 2))
     let secret = SpaceSecret(seed: Digest(words: 5, 6, 7, 8))
     let text = EncryptedContent(memory: memory, space: space, bytes: [1, 2, 3])
-    try store.keep([(secret, space), (SpaceSecret(seed: .zero), space)])
-    try store.keep([text])
+    try store.insert([(secret, space), (SpaceSecret(seed: .zero), space)])
+    try store.insert([text])
     var request = BackupRequest()
     request.keys = [SpaceKeyName(space: space, publicKey: secret.publicKey)]
     request.texts[memory] = text.digest

@@ -200,7 +200,7 @@ struct CatalogTests {
     try file.execute("UPDATE entry SET sealed = zeroblob(length(sealed))")
     #expect(try shelf.engine.recall("apples", in: space).first == memory(1))
     let sealed = try #require(try shelf.engine.store.catalog.entry(of: memory(1), in: space))
-      .sealed
+      .encrypted
     try shelf.engine.store.drop([memory(1)])
     try shelf.engine.close()
     #expect(try shelf.hasInFiles(Array(sealed.suffix(24))) == false)

@@ -14,7 +14,7 @@ private let writeError = Atomic<Int32>(EDQUOT)
 
 private typealias Write = @convention(c) (Int32, UnsafeRawPointer?, Int, off_t) -> Int
 
-/// The C library's function under its other name.
+/// The C library's `pwrite`, looked up by its alias.
 private let realWrite = unsafeBitCast(dlsym(nil, "pwrite64"), to: Write.self)
 
 /// Replaces `pwrite` in the test process, since a real quota needs a prepared file system.
@@ -30,24 +30,24 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
 }
 
 @Suite(.serialized) struct QuotaTests {
-  @Test func `deferred changes share a commit, and outlive one that fails`() throws {
+  @Test func `deferred changes share a commit and survive a failed one`() throws {
     let directory = try StoreDirectory()
     let store = try directory.open()
-    let outside = try MemoryStore(reading: directory.path, secret: .zero)
+    let reader = try MemoryStore(reading: directory.path, secret: .zero)
     let texts = Sample.texts(0..<10)
     store.beginBatch()
-    for text in texts { try store.note(nil, missing: [(text.memory, text.space)]) }
-    #expect(try [store.missingCount(), outside.missingCount()] == [10, 0])
+    for text in texts { try store.record(nil, missing: [(text.memory, text.space)]) }
+    #expect(try [store.missingCount(), reader.missingCount()] == [10, 0])
     threadOverQuota.store(pthread_self(), ordering: .relaxed)
-    try store.keep([texts[0]])
+    try store.insert([texts[0]])
     #expect(throws: SQLiteError.self) { try store.sync() }
     #expect(throws: SQLiteError.self) { try store.endBatch() }
     threadOverQuota.store(0, ordering: .relaxed)
-    #expect(try store.missingCount() == 9 && !store.isSynced && outside.holding(texts).isEmpty)
+    #expect(try store.missingCount() == 9 && !store.isSynced && reader.intact(texts).isEmpty)
     store.beginBatch()
-    try store.keep([texts[1]])
+    try store.insert([texts[1]])
     try store.sync()
-    #expect(try outside.missingCount() == 8 && outside.holding(texts) == Array(texts[..<2]))
+    #expect(try reader.missingCount() == 8 && reader.intact(texts) == Array(texts[..<2]))
   }
 
   @Test func `cached rows follow deletions and rollbacks`() throws {
@@ -55,16 +55,16 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
     let (store, texts) = (try directory.open(), Sample.texts(0..<300))
     let space = texts[0].space
     store.beginBatch()
-    try store.keep(Array(texts[..<2]))
-    try store.keep([EncryptedContent(memory: texts[0].memory, space: space, bytes: [1])])
+    try store.insert(Array(texts[..<2]))
+    try store.insert([EncryptedContent(memory: texts[0].memory, space: space, bytes: [1])])
     #expect(try store.text(of: texts[0].memory) == texts[0])
     try store.drop([texts[0].memory])
     #expect(try store.text(of: texts[0].memory) == nil)
-    try store.keep([texts[0]])
+    try store.insert([texts[0]])
     #expect(try store.erase(space) && store.text(of: texts[0].memory) == nil)
     // Too many to be deferred, so that they fail at once.
     threadOverQuota.store(pthread_self(), ordering: .relaxed)
-    #expect(throws: SQLiteError.self) { try store.keep(texts) }
+    #expect(throws: SQLiteError.self) { try store.insert(texts) }
     #expect(throws: SQLiteError.self) {
       try store.catalog.change { (writer) throws(SQLiteError) in
         try writer.mark(texts.map(\.memory), in: space, owner: nil)
@@ -78,38 +78,38 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
   @Test func `a deferred key is committed no later than any text`() throws {
     let directory = try StoreDirectory()
     let store = try MemoryStore(directory: directory.path, secret: .zero, reserve: nil)
-    let outside = try MemoryStore(reading: directory.path, secret: .zero)
+    let reader = try MemoryStore(reading: directory.path, secret: .zero)
     let texts = Sample.texts(0..<200)
     store.beginBatch()
-    try store.keep(SpaceSecret(seed: .zero), of: texts[0].space)
-    #expect(try !store.isSynced && outside.secrets(of: texts[0].space).isEmpty)
+    try store.insert(SpaceSecret(seed: .zero), of: texts[0].space)
+    #expect(try !store.isSynced && reader.secrets(of: texts[0].space).isEmpty)
     // Too many to be deferred.
-    try store.keep(texts)
-    #expect(try outside.holding(texts) == texts && outside.secrets(of: texts[0].space).count == 1)
+    try store.insert(texts)
+    #expect(try reader.intact(texts) == texts && reader.secrets(of: texts[0].space).count == 1)
   }
 
   @Test func `nothing is accepted after an IO error of a background commit`() throws {
     let directory = try StoreDirectory()
     let (store, texts) = (try directory.open(), Sample.texts(0..<1))
     store.beginBatch()
-    try store.note(nil, missing: [(texts[0].memory, texts[0].space)])
+    try store.record(nil, missing: [(texts[0].memory, texts[0].space)])
     writeError.store(EIO, ordering: .relaxed)
     threadOverQuota.store(pthread_self(), ordering: .relaxed)
     #expect(throws: SQLiteError.self) { try store.endBatch() }
     threadOverQuota.store(0, ordering: .relaxed)
     writeError.store(EDQUOT, ordering: .relaxed)
-    #expect(throws: SQLiteError.self) { try store.keep(texts) }
+    #expect(throws: SQLiteError.self) { try store.insert(texts) }
   }
 
-  @Test func `an exceeded quota is a full disk, and the write can be repeated`() throws {
+  @Test func `an exceeded quota counts as a full disk, and the write can be retried`() throws {
     let directory = try StoreDirectory()
     let store = try directory.open()
     let texts = Sample.texts(0..<10)
     threadOverQuota.store(pthread_self(), ordering: .relaxed)
-    let error = #expect(throws: SQLiteError.self) { try store.keep(texts) }
+    let error = #expect(throws: SQLiteError.self) { try store.insert(texts) }
     threadOverQuota.store(0, ordering: .relaxed)
     #expect(error?.isDiskFull == true)
-    try store.keep(texts)
-    #expect(try store.holding(texts) == texts)
+    try store.insert(texts)
+    #expect(try store.intact(texts) == texts)
   }
 }

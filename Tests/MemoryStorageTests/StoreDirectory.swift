@@ -7,7 +7,7 @@ import Primitives
 import Records
 import Testing
 
-/// A temporary directory for a store, with the means to inspect and damage its files.
+/// A temporary directory for a store, with helpers to inspect and corrupt its files.
 final class StoreDirectory {
   let path = NSTemporaryDirectory() + "memories-\(UUID().uuidString)"
   var repair: MemoryRepair { MemoryRepair(directory: path) }
@@ -17,7 +17,7 @@ final class StoreDirectory {
   }
 
   deinit {
-    // What is left in a directory for such files hurts nobody.
+    // Leftovers in the temporary directory are harmless.
     try? FileManager.default.removeItem(atPath: path)
   }
 
@@ -28,15 +28,15 @@ final class StoreDirectory {
   /// Stores texts and a key for each of their spaces, and closes the store.
   func fill(_ texts: [EncryptedContent], isCheckpointed: Bool = true) throws {
     let store = try open()
-    try store.keep(texts)
-    try store.keep(Set(texts.map(\.space)).sorted().map { (Sample.secret(of: $0), $0) })
-    try store.note(ScanCheckpoint(row: 7, fingerprint: [1]), missing: [])
+    try store.insert(texts)
+    try store.insert(Set(texts.map(\.space)).sorted().map { (Sample.secret(of: $0), $0) })
+    try store.record(ScanCheckpoint(row: 7, fingerprint: [1]), missing: [])
     try store.sync()
-    if isCheckpointed { try store.emptyLogs() }
+    if isCheckpointed { try store.truncateLogs() }
   }
 
-  /// The same in the format of program 0.7: no checksums, no version, no auto-vacuum.
-  func fillAsReleased(_ texts: [EncryptedContent]) throws {
+  /// Stores texts and keys in the format of release 0.7: no checksums, no version, no auto-vacuum.
+  func fillLegacy(_ texts: [EncryptedContent]) throws {
     let database = try SQLiteFile(path: MemoryFile.texts.path(in: path)).open(.writer)
     try database.execute(
       """
@@ -78,7 +78,7 @@ final class StoreDirectory {
 
   func findings(_ file: MemoryFile) -> [String] { MemoryCheck(file, in: path).findings }
 
-  /// Does what a node does with a marked database when it starts.
+  /// Repairs a database, as a node does at startup when it is marked corrupt.
   @discardableResult
   func repairNow(_ file: MemoryFile) throws -> [MemoryRepair.Salvage] {
     try repair.setAside(file)
@@ -87,13 +87,13 @@ final class StoreDirectory {
 
   var names: [String] { Files.namesIfReadable(in: path).sorted() }
 
-  func setAside(_ file: MemoryFile) -> [String] {
+  func quarantined(_ file: MemoryFile) -> [String] {
     names.filter { $0.hasPrefix(file.rawValue + Quarantine.infix) && $0.hasSuffix("Z") }
   }
 
   var byteCount: UInt64 { names.reduce(0) { $0 + Files.byteCount(of: "\(path)/\($1)") } }
 
-  /// Whether some bytes are in any file.
+  /// Whether any file contains `bytes`.
   func contains(_ bytes: some Sequence<UInt8>) throws -> Bool {
     try names.contains { try data($0).range(of: Data(bytes)) != nil }
   }
@@ -175,8 +175,8 @@ struct Maintainer {
 }
 
 extension MemoryStore {
-  /// Those of some texts that are stored unchanged.
-  func holding(_ texts: [EncryptedContent]) throws -> [EncryptedContent] {
+  /// Returns the elements of `texts` that are stored unchanged.
+  func intact(_ texts: [EncryptedContent]) throws -> [EncryptedContent] {
     try texts.filter { try text(of: $0.memory) == $0 }
   }
 }

@@ -8,7 +8,7 @@ package struct EntryLabels: Equatable, Sendable {
   package var position: ListPosition
   /// The label of its session.
   package var session: Int64 = 0
-  /// The label of its author and key. Only the last written of the entries that have it is ready.
+  /// The label of its author and key. Of the entries that share it, only the last written is ready.
   package var version: Int64 = 0
   /// The labels of its tags and metadata values.
   package var others: [Int64] = []
@@ -24,7 +24,7 @@ package struct CatalogEntry: Sendable {
     case stale = 0
     /// It is current, and its text is not on this node.
     case absent = 1
-    /// Its text is here, and no key opens it.
+    /// Its text is stored, but no key decrypts it.
     case locked = 2
     /// A later memory of its author has the same key.
     case hidden = 3
@@ -37,16 +37,13 @@ package struct CatalogEntry: Sendable {
 
   /// Its row id, which increases with insertion order.
   package let id: Int64
-  /// Its card.
   package let memory: MemoryID
-  /// The card's space.
   package let space: SpaceID
-  /// Its indexing state.
   package let state: State
   /// Its labels, as of its last evaluation.
   package let labels: EntryLabels
   /// The search terms and filter fields of its text, encrypted.
-  package let sealed: [UInt8]
+  package let encrypted: [UInt8]
   /// The model that made `vector`; 0 without one.
   package let model: Int64
   /// The vector of that model, encrypted.
@@ -56,7 +53,7 @@ package struct CatalogEntry: Sendable {
     "id, memory, entry.space, state, entry.time, entry.sequence, session, version, labels, sealed,"
     + " model, vector"
 
-  /// Reads `columns`; `nil` for a damaged row.
+  /// Reads `columns`; `nil` for a corrupt row.
   init?(_ row: [ColumnValue]) {
     guard let memory = MemoryID(row[1].blob), let space = SpaceID(row[2].blob),
       let state = State(rawValue: row[3].number)
@@ -65,7 +62,7 @@ package struct CatalogEntry: Sendable {
     var labels = EntryLabels(ListPosition(time: row[4].number, sequence: row[5].number, of: memory))
     (labels.session, labels.version) = (row[6].number, row[7].number)
     labels.others = row[8].unpacked()
-    (self.labels, sealed, model, vector) = (labels, row[9].blob, row[10].number, row[11].blob)
+    (self.labels, encrypted, model, vector) = (labels, row[9].blob, row[10].number, row[11].blob)
   }
 }
 

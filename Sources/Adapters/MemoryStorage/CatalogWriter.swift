@@ -23,13 +23,13 @@ package final class CatalogWriter {
     statements.append((sql, values))
   }
 
-  // MARK: Marks
+  // MARK: Invalidation
 
   /// Records the last fact that the catalog includes.
-  package func note(_ place: ScanCheckpoint) throws(SQLiteError) {
+  package func record(_ checkpoint: ScanCheckpoint) throws(SQLiteError) {
     try run(
       "INSERT OR REPLACE INTO catalog_place VALUES (1, ?, ?)",
-      [.integer(place.row), .bytes(place.fingerprint)])
+      [.integer(checkpoint.row), .bytes(checkpoint.fingerprint)])
   }
 
   /// Records that the fact in a row mentions a memory.
@@ -37,12 +37,12 @@ package final class CatalogWriter {
     try run("INSERT OR IGNORE INTO mention VALUES (?, ?)", [.bytes(memory.bytes), .integer(row)])
   }
 
-  /// Marks the entries of some cards as stale, and adds those that are not there.
+  /// Marks the entries of cards as stale, and adds the missing ones.
   package func mark(_ memories: [MemoryID], in space: SpaceID, owner: AgentID?) throws(SQLiteError)
   {
     var id = try catalog.integer("SELECT max(id) FROM entry") ?? 0
     guard id < Posting.entryLimit / 2 else {
-      throw catalog.store.texts.noteDamage("a catalog entry has the invalid id \(id)")
+      throw catalog.store.texts.recordCorruption("a catalog entry has the invalid id \(id)")
     }
     var added = 0
     for memory in memories {
@@ -58,7 +58,7 @@ package final class CatalogWriter {
     }
     guard added > 0 else { return }
     let known = try catalog.summary(of: space)
-    try note(count: known.count + added, of: space, owner: known.count == 0 ? owner : known.owner)
+    try record(count: known.count + added, of: space, owner: known.count == 0 ? owner : known.owner)
   }
 
   /// Marks an entry as stale.
@@ -70,16 +70,16 @@ package final class CatalogWriter {
   package func markAll(in space: SpaceID, owner: AgentID?) throws(SQLiteError) {
     try run(
       "UPDATE entry SET state = 0 WHERE state IN (1, 2, 3, 4) AND space = ?", [.bytes(space.bytes)])
-    try note(count: try catalog.summary(of: space).count, of: space, owner: owner)
+    try record(count: try catalog.summary(of: space).count, of: space, owner: owner)
   }
 
-  /// Marks the entries as stale that a new key may open.
+  /// Marks the locked entries as stale, since a new key may decrypt them.
   package func markLocked(in space: SpaceID?) throws(SQLiteError) {
     guard let space else { return try run("UPDATE entry SET state = 0 WHERE state = 2") }
     try run("UPDATE entry SET state = 0 WHERE state = 2 AND space = ?", [.bytes(space.bytes)])
   }
 
-  /// Marks some of the entries as stale that expired before a time.
+  /// Marks up to `limit` entries that expired before `time` as stale.
   package func markExpired(before time: UInt64, limit: Int) throws(SQLiteError) {
     let expired = try catalog.entries(
       "entry INDEXED BY entry_expiry WHERE expires > 0 AND expires < ? LIMIT ?",
@@ -96,7 +96,7 @@ package final class CatalogWriter {
       "UPDATE entry SET state = 0, session = NULL, version = NULL, labels = NULL, terms = NULL")
   }
 
-  private func note(count: Int, of space: SpaceID, owner: AgentID?) throws(SQLiteError) {
+  private func record(count: Int, of space: SpaceID, owner: AgentID?) throws(SQLiteError) {
     let name = ColumnValue.bytes(space.bytes)
     catalog.store.texts.recent.insert(count > 0 ? (count, owner) : (0, nil), of: space)
     guard count > 0 else { return try run("DELETE FROM cataloged WHERE space = ?", [name]) }
@@ -109,41 +109,41 @@ package final class CatalogWriter {
 
   /// Deletes the entry of a card that is not current.
   package func remove(_ entry: CatalogEntry) throws(SQLiteError) {
-    try unlist(entry)
+    try removeLabels(entry)
     try unpost(entry)
     try run("DELETE FROM entry WHERE id = ?", [.integer(entry.id)])
     let known = try catalog.summary(of: entry.space)
-    try note(count: known.count - 1, of: entry.space, owner: known.owner)
+    try record(count: known.count - 1, of: entry.space, owner: known.owner)
   }
 
   /// Records that the text of a current card cannot be read here.
   package func setUnreadable(
     _ entry: CatalogEntry, isLocked: Bool, expires: UInt64
   ) throws(SQLiteError) {
-    try unlist(entry)
+    try removeLabels(entry)
     try unpost(entry)
-    try blank(entry.id, state: isLocked ? .locked : .absent, expires: expires)
+    try clear(entry.id, state: isLocked ? .locked : .absent, expires: expires)
   }
 
   /// Stores the labels and terms of a text; returns whether the entry is ready, not hidden (K2).
   package func setReadable(
-    _ entry: CatalogEntry, _ labels: EntryLabels, sealed: [UInt8], expires: UInt64
+    _ entry: CatalogEntry, _ labels: EntryLabels, encrypted: [UInt8], expires: UInt64
   ) throws(SQLiteError) -> Bool {
-    try unlist(entry)
+    try removeLabels(entry)
     var (labels, isLast) = (labels, true)
     if labels.version != 0 {
-      let former = try last(labels.version, in: entry.space)
+      let previous = try last(labels.version, in: entry.space)
       try insert(labels.version, labels.versionPosition, entry)
       isLast = try last(labels.version, in: entry.space)?.id == entry.id
-      if isLast, let former, former.state == .ready { try mark(former.id) }
+      if isLast, let previous, previous.state == .ready { try mark(previous.id) }
     }
     if !isLast { (labels.session, labels.others) = (0, []) }
     for label in labels.others { try insert(label, labels.position, entry) }
     if labels.session != 0 {
-      let former = try last(labels.session, in: entry.space)
+      let previous = try last(labels.session, in: entry.space)
       try insert(labels.session, labels.position, entry)
-      if former.map({ $0.labels.position < labels.position }) ?? true {
-        if let former { try delete(MemoryCatalog.sessionHeads, former.labels.position, former) }
+      if previous.map({ $0.labels.position < labels.position }) ?? true {
+        if let previous { try delete(MemoryCatalog.sessionHeads, previous.labels.position, previous) }
         try insert(MemoryCatalog.sessionHeads, labels.position, entry)
       }
     }
@@ -156,29 +156,29 @@ package final class CatalogWriter {
       "UPDATE entry SET state = ?, expires = ?, time = ?, sequence = ?, session = ?, version = ?,"
         + " labels = ?, sealed = ? WHERE id = ?",
       numbers.map { .integer($0) } + [
-        ColumnValue(packing: labels.others), .bytes(sealed), .integer(entry.id),
+        ColumnValue(packing: labels.others), .bytes(encrypted), .integer(entry.id),
       ])
     return isLast
   }
 
   /// Stores the vector of a model.
-  package func setVector(_ sealed: [UInt8], model: Int64, of id: Int64) throws(SQLiteError) {
+  package func setVector(_ encrypted: [UInt8], model: Int64, of id: Int64) throws(SQLiteError) {
     try run(
       "UPDATE entry SET model = ?, vector = ? WHERE id = ?",
-      [.integer(model), .bytes(sealed), .integer(id)])
+      [.integer(model), .bytes(encrypted), .integer(id)])
   }
 
   /// Deletes all that was derived from a text, and marks its entries as stale.
   func clearEntries(of memory: ColumnValue) throws(SQLiteError) {
     for entry in try catalog.entries("entry INDEXED BY entry_memory WHERE memory = ?", [memory]) {
-      try unlist(entry)
+      try removeLabels(entry)
       try unpost(entry)
-      try blank(entry.id)
+      try clear(entry.id)
     }
   }
 
   /// Empties an entry whose labels and postings are deleted.
-  func blank(
+  func clear(
     _ id: Int64, state: CatalogEntry.State = .stale, expires: UInt64 = 0
   ) throws(SQLiteError) {
     try run(
@@ -191,7 +191,7 @@ package final class CatalogWriter {
   // MARK: Labels
 
   /// Deletes the labels of an entry (K1, K2).
-  private func unlist(_ entry: CatalogEntry) throws(SQLiteError) {
+  private func removeLabels(_ entry: CatalogEntry) throws(SQLiteError) {
     let labels = entry.labels
     for label in labels.others { try delete(label, labels.position, entry) }
     if labels.session != 0 {

@@ -19,7 +19,7 @@ struct CommitMark {
 
   /// Describes the durable commits that a database lacks. A writer may be running.
   static func loss(at path: String) -> String? {
-    // An unreadable database is a finding of its own.
+    // An unreadable database is reported separately.
     guard let marked = JournalMark.read(of: path)?.first,
       let found = try? count(in: SQLiteFile(path: path).open(.reader))
     else { return nil }

@@ -3,7 +3,7 @@ internal import Primitives
 package import Records
 
 /// The inverted index on disk. Ready entries are posted in batches; until then their `terms` are
-/// NULL. A row of `posting` has consecutive postings of one bucket, and is named by the last.
+/// NULL. A row of `posting` has consecutive postings of one bucket, and is keyed by the last.
 extension MemoryCatalog {
   private static let unposted =
     "entry INDEXED BY entry_unposted WHERE state = 4 AND terms IS NULL AND space = ?"
@@ -31,7 +31,7 @@ extension MemoryCatalog {
     ).flatMap { $0[0].unpacked().lazy.map(Posting.init).filter(term.matches) }
   }
 
-  /// The entry that a posting names, if it is ready.
+  /// Returns the entry of a posting, if it is ready.
   package func readyEntry(_ id: Int64, in space: SpaceID) throws(SQLiteError) -> CatalogEntry? {
     try entries("entry WHERE id = ?", [.integer(id)]).first {
       $0.state == .ready && $0.space == space
@@ -46,7 +46,7 @@ struct PostingChanges {
     let number: Int64
   }
 
-  /// For each posting whether it is added.
+  /// True for an added posting, false for a removed one.
   var buckets: [Bucket: [Posting: Bool]] = [:]
 
   mutating func set(_ terms: [PostedTerm], of entry: CatalogEntry, isPosted: Bool) {
@@ -77,20 +77,20 @@ extension CatalogWriter {
   func writePostings() throws(SQLiteError) {
     // order: buckets are independent of each other
     for (bucket, changes) in postings.buckets {
-      let name = [ColumnValue.bytes(bucket.space.bytes), .integer(bucket.number)]
+      let key = [ColumnValue.bytes(bucket.space.bytes), .integer(bucket.number)]
       var rest = changes.keys.sorted()[...]
       while let first = rest.first {
-        let covering = try chunk("AND last >= ? ORDER BY last", name + [.integer(first.raw)])
-        let row = covering == nil ? try chunk("ORDER BY last DESC", name) : covering
+        let covering = try chunk("AND last >= ? ORDER BY last", key + [.integer(first.raw)])
+        let row = covering == nil ? try chunk("ORDER BY last DESC", key) : covering
         let changed = rest.prefix { $0.raw <= covering?.last ?? .max }
         rest = rest.dropFirst(changed.count)
         if let row {
           try run(
             "DELETE FROM posting WHERE space = ? AND bucket = ? AND last = ?",
-            name + [.integer(row.last)])
+            key + [.integer(row.last)])
         }
         let kept = (row?.list ?? []).filter { changes[$0] == nil }
-        try insert((kept + changed.filter { changes[$0] == true }).sorted(), into: name)
+        try insert((kept + changed.filter { changes[$0] == true }).sorted(), into: key)
       }
     }
     postings = PostingChanges()

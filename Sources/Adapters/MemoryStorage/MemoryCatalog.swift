@@ -5,17 +5,17 @@ package import Records
 
 /// The persistent index of memories: an entry for every current card, at every node.
 ///
-/// It follows from the facts and the texts, and lives in the texts' database, so that a text and
-/// all that was derived from it are deleted in one transaction. Whatever changes a card or a text
-/// only marks its entry as stale; `MemoryEngine` evaluates stale entries in bounded steps. A crash
-/// loses at most the last marks together with `place`, from which they are made again.
+/// It is derived from the facts and the texts, and lives in the texts' database, so that a text and
+/// all that was derived from it are deleted in one transaction. A change to a card or a text only
+/// marks its entry as stale; `MemoryEngine` evaluates stale entries in bounded steps. A crash loses
+/// at most the last marks together with `checkpoint`, from which they are recreated.
 ///
 /// | Table | Holds |
 /// |---|---|
 /// | `entry` | the state, and for a readable text its labels, its search terms and its vector |
 /// | `label` | the entries in list order, for each session, key, tag and metadata value |
 /// | `posting` | the entries that have each term |
-/// | `mention` | the facts that name a memory without being filed under it |
+/// | `mention` | the facts that refer to a memory without being keyed by it |
 /// | `cataloged` | the number of entries of a space, and the owner that they were evaluated for |
 package struct MemoryCatalog {
   /// The label of the latest entry of each session.
@@ -23,7 +23,7 @@ package struct MemoryCatalog {
   /// The label of every ready entry.
   package static let everything: Int64 = 4
   /// Entries that one transaction of an erasure clears.
-  private static let clearedAtOnce = 1_024
+  private static let clearBatchSize = 1_024
 
   static let statements = [
     """
@@ -65,10 +65,10 @@ package struct MemoryCatalog {
 
   let store: MemoryStore
 
-  /// The label for some bytes. It is keyed by this node's secret, so that nobody can make two
-  /// values collide.
+  /// The label for some bytes. It is keyed by this node's secret, so that clients cannot force
+  /// collisions.
   package func label(_ bytes: [UInt8]) -> Int64 {
-    let digest = Blake2b.hash(store.ownSecret.seed.bytes + bytes, .storedValues)
+    let digest = Blake2b.hash(store.nodeSecret.seed.bytes + bytes, .storedValues)
     // Never 0, `sessionHeads` or `everything`.
     return Int64(bitPattern: digest.words.0 | 2)
   }
@@ -78,10 +78,10 @@ package struct MemoryCatalog {
     try store.changeCatalog(body)
   }
 
-  /// Deletes all that was derived from the texts of a space, and marks those entries as stale.
-  /// The entries without a text stay: a node that is no replica comes here after each write.
+  /// Deletes all that was derived from the texts of a space, and marks those entries as stale. The
+  /// entries without a text stay: a node that is not a replica calls this after each write.
   func clear(_ space: SpaceID) throws(SQLiteError) {
-    let (name, limit) = ([ColumnValue.bytes(space.bytes)], MemoryCatalog.clearedAtOnce)
+    let (name, limit) = ([ColumnValue.bytes(space.bytes)], MemoryCatalog.clearBatchSize)
     for (table, key) in [("label", "name, time, sequence, tie"), ("posting", "bucket, last")] {
       while try integer("SELECT 1 FROM \(table) WHERE space = ? LIMIT 1", name) != nil {
         try change { (writer) throws(SQLiteError) in
@@ -97,7 +97,7 @@ package struct MemoryCatalog {
         let end = found.last
       {
         try change { (writer) throws(SQLiteError) in
-          for entry in found { try writer.blank(entry.id) }
+          for entry in found { try writer.clear(entry.id) }
         }
         last = end.id
       }
@@ -107,7 +107,7 @@ package struct MemoryCatalog {
   // MARK: Facts
 
   /// The last fact that is cataloged; `nil` in a new, repaired or migrated database.
-  package func place() throws(SQLiteError) -> ScanCheckpoint? {
+  package func checkpoint() throws(SQLiteError) -> ScanCheckpoint? {
     try store.texts.rows("SELECT row, mark FROM catalog_place").first.map {
       ScanCheckpoint(row: $0[0].number, fingerprint: $0[1].blob)
     }
@@ -123,7 +123,7 @@ package struct MemoryCatalog {
 
   /// The number of entries of a space, and the owner that they were evaluated for.
   package func summary(of space: SpaceID) throws(SQLiteError) -> (count: Int, owner: AgentID?) {
-    if store.texts.isBatching, let known = store.texts.recent.summaries[space] { return known }
+    if store.texts.isBatching, let cached = store.texts.recent.summaries[space] { return cached }
     let row = try store.texts.rows(
       "SELECT count, owner FROM cataloged WHERE space = ?", [.bytes(space.bytes)]
     ).first
@@ -132,7 +132,7 @@ package struct MemoryCatalog {
     return summary
   }
 
-  /// Up to `limit` spaces with more than some entries, the largest first.
+  /// Returns up to `limit` spaces with more than `count` entries, largest first.
   package func spaces(above count: Int, limit: Int) throws(SQLiteError) -> [SpaceID] {
     try store.texts.rows(
       "SELECT space FROM cataloged WHERE count > ? ORDER BY count DESC LIMIT ?",
@@ -140,7 +140,7 @@ package struct MemoryCatalog {
     ).compactMap { SpaceID($0[0].blob) }
   }
 
-  /// The first stale entries of the spaces after one, by space and number.
+  /// Returns the first stale entries of the spaces after `last`, ordered by space and id.
   package func staleEntries(after last: SpaceID?, limit: Int) throws(SQLiteError) -> [CatalogEntry]
   {
     try entries(
@@ -161,7 +161,7 @@ package struct MemoryCatalog {
     ).first
   }
 
-  /// The next entries of a space that are in a state, by number.
+  /// Returns the next entries of a space that are in a state, ordered by id.
   package func entries(
     _ state: CatalogEntry.State, in space: SpaceID, after id: Int64 = 0, limit: Int
   ) throws(SQLiteError) -> [CatalogEntry] {
@@ -250,7 +250,7 @@ package struct MemoryCatalog {
     var found: [CatalogEntry] = []
     for row in try store.texts.rows("SELECT \(CatalogEntry.columns) FROM \(source)", values) {
       guard let entry = CatalogEntry(row) else {
-        throw store.texts.noteDamage("an entry of the catalog is malformed")
+        throw store.texts.recordCorruption("an entry of the catalog is malformed")
       }
       found.append(entry)
     }
@@ -270,14 +270,14 @@ extension MemoryStore {
   /// The index of the memories.
   package var catalog: MemoryCatalog { MemoryCatalog(store: self) }
 
-  /// Changes the texts' database by statements that may depend on what it holds. The copy of a
-  /// rewrite lacks rows, so it gets the same statements instead of running `body` itself.
+  /// Changes `texts.db` with statements that may depend on its contents. A rewrite's copy lacks
+  /// rows, so the statements are replayed on it instead of running `body` again.
   func changeCatalog(
-    isReliedOn: Bool = false, _ body: (CatalogWriter) throws(SQLiteError) -> Void
+    needsSync: Bool = false, _ body: (CatalogWriter) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     let writer = CatalogWriter(catalog)
     let replay = { writer.statements }
-    try change(texts, isReliedOn: isReliedOn, replay: replay) { (connection) throws(SQLiteError) in
+    try change(texts, needsSync: needsSync, replay: replay) { (connection) throws(SQLiteError) in
       if connection === texts.connection {
         (writer.statements, writer.postings) = ([], PostingChanges())
         try body(writer)

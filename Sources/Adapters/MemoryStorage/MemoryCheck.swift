@@ -6,13 +6,12 @@ internal import Records
 ///
 /// It changes nothing, and the node may be running.
 package struct MemoryCheck: Sendable {
-  /// The database.
   package let file: MemoryFile
   /// The number of texts or keys.
   package private(set) var count = 0
-  /// How many of them an earlier program wrote without a checksum.
+  /// The number of rows that an earlier release wrote without a checksum.
   package private(set) var uncheckedCount = 0
-  /// What is wrong; empty when the database is sound, or does not exist yet.
+  /// Empty if the database is intact or does not exist yet.
   package private(set) var findings: [String] = []
 
   /// Checks a database of a directory.
@@ -22,7 +21,7 @@ package struct MemoryCheck: Sendable {
     if let finding = repair.markedFinding(file) {
       findings.append("reported by the node: \(finding)")
     }
-    if let finding = repair.findingOfLoss(file) { findings.append(finding) }
+    if let finding = repair.lossFinding(file) { findings.append(finding) }
     let path = file.path(in: directory)
     guard Files.byteCount(of: path) > 0 else { return }
     do throws(SQLiteError) {

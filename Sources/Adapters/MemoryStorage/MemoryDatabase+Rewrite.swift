@@ -3,10 +3,10 @@ internal import Platform
 
 /// The online migration of a file that was made without auto-vacuum.
 ///
-/// SQLite can turn auto-vacuum on only by a `VACUUM`, which blocks for as long as the file is
-/// large. Instead the rows are copied in batches to a new file, which also receives every change
-/// meanwhile and then replaces the old one by a rename. Until then the old file alone counts: after
-/// a crash or any failure the copy is deleted and begun again.
+/// SQLite can turn auto-vacuum on only by a `VACUUM`, which blocks for a time proportional to the
+/// file's size. Instead the rows are copied in batches to a new file, which also receives every
+/// change meanwhile and then replaces the old one by a rename. Until then only the old file is
+/// authoritative: after a crash or any failure the copy is deleted and restarted.
 extension MemoryDatabase {
   /// A copy in progress.
   struct Rewrite {
@@ -67,13 +67,13 @@ extension MemoryDatabase {
     rewrite = nil
     connection = try SQLiteFile(path: path).open(.memory)
     do {
-      // The index of a log describes the file that it was made for.
+      // A write-ahead log's index is valid only for its original file.
       for path in [path, rewritePath] { try SQLiteFile(path: path).removeLog() }
       try Files.moveIfPresent(rewritePath, to: path)
       connection = try MemoryDatabase.connect(file, at: path)
     } catch {
-      // Without a connection nothing can be stored: the node restarts, as after damage.
-      throw noteDamage("\(path) could not be replaced: \(error)")
+      // Without a connection nothing can be stored: the node restarts, as after corruption.
+      throw recordCorruption("\(path) could not be replaced: \(error)")
     }
   }
 
@@ -84,7 +84,7 @@ extension MemoryDatabase {
     }
   }
 
-  /// Uses the copy, if there is one, and gives it up if that fails.
+  /// Runs `body` on the copy, if there is one, and abandons the rewrite on failure.
   func withRewrite(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) {
     guard let copy = rewrite?.copy else { return }
     do throws(SQLiteError) { try body(copy) } catch { removeRewrite() }

@@ -2,21 +2,21 @@ internal import Database
 internal import Platform
 internal import Records
 
-/// The connection to one memory database: transactions, checkpoints, and detection of damage.
+/// The connection to one memory database: transactions, checkpoints, and corruption detection.
 ///
-/// Changes can be *deferred*: they stay in the open transaction until the next commit. Any
-/// error rolls that back, and the next transaction replays them, so queries always see them.
+/// Changes can be *deferred*: they stay in the open transaction until the next commit. Any error
+/// rolls that back, and the next transaction replays them, so queries always see them.
 final class MemoryDatabase {
   typealias Statement = (sql: String, values: [ColumnValue])
 
   private enum Transaction { case reading, writing }
 
-  /// The most deferred statements; their pages fit the cache.
+  /// The maximum number of deferred statements; their pages fit the cache.
   private static let deferredMax = 256
-  /// Pages in a write-ahead log from which on it is checkpointed.
+  /// The write-ahead log size that triggers a checkpoint.
   private static let checkpointPages = 4_096
 
-  /// Room for the pages that a batch touches in the indexes by id, which are scattered.
+  /// Large enough for the scattered pages that a batch touches in the id indexes.
   private static let cacheBytes = 16 << 20
 
   let file: MemoryFile
@@ -28,11 +28,11 @@ final class MemoryDatabase {
   var connection: SQLiteConnection
   /// `nil` in a read-only database.
   var mark: CommitMark?
-  /// The first sign of damage; the file has to be repaired before it is used again.
-  private(set) var damage: SQLiteError?
+  /// The first corruption detected; the file must be repaired before it is used again.
+  private(set) var corruption: SQLiteError?
   /// The copy that is to replace a file without auto-vacuum, while it is being made.
   var rewrite: Rewrite?
-  /// Whether something may be in the write-ahead log, including what was deleted since.
+  /// Whether the write-ahead log may hold data, including rows deleted since.
   private var hasLog = true
   /// Whether queries and changes share a transaction. Nothing else writes, so queries see
   /// the same either way.
@@ -60,7 +60,7 @@ final class MemoryDatabase {
     }
     version = try MemoryDatabase.version(of: connection, file)
     removeRewrite()
-    // What a killed process wrote but did not sync is visible again, so it has to be durable.
+    // A killed process's unsynced writes are still visible, so make them durable.
     try connection.syncLog()
     mark = try CommitMark(connection)
     do throws(SQLiteError) {
@@ -70,7 +70,7 @@ final class MemoryDatabase {
     }
   }
 
-  /// Opens a database without changing it, also beside a running node.
+  /// Opens a database read-only; the node may be running.
   init(reading file: MemoryFile, in directory: String) throws(SQLiteError) {
     self.file = file
     self.directory = directory
@@ -95,7 +95,7 @@ final class MemoryDatabase {
     return found
   }
 
-  /// Runs queries, and takes note if they meet damage.
+  /// Runs queries, and records any corruption that they hit.
   func read<Value>(
     _ body: (SQLiteConnection) throws(SQLiteError) -> Value
   ) throws(SQLiteError) -> Value {
@@ -117,7 +117,7 @@ final class MemoryDatabase {
     }
     try guarded { () throws(SQLiteError) in
       if !deferred.isEmpty {
-        if let damage { throw damage }
+        if let corruption { throw corruption }
         try beginWrite()
       }
       // The count wraps.
@@ -150,12 +150,12 @@ final class MemoryDatabase {
       return try body()
     } catch {
       rollBack()
-      if error.isCorruption { note(damage: error) }
+      if error.isCorruption { record(corruption: error) }
       throw error
     }
   }
 
-  /// All rows of a query that bounds their number.
+  /// Returns all rows of a query, which must bound their number.
   func rows(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> [[ColumnValue]] {
     try read { (connection) throws(SQLiteError) in try connection.rows(sql, values) }
   }
@@ -165,12 +165,12 @@ final class MemoryDatabase {
     try read { (connection) throws(SQLiteError) in try connection.integer(sql, values) }
   }
 
-  func note(damage error: SQLiteError) { damage = damage ?? error }
+  func record(corruption error: SQLiteError) { corruption = corruption ?? error }
 
-  /// Takes note of damage that SQLite does not see, and returns the error to throw.
-  func noteDamage(_ finding: String) -> SQLiteError {
+  /// Records corruption that SQLite cannot detect, and returns the error to throw.
+  func recordCorruption(_ finding: String) -> SQLiteError {
     let error = connection.corruption(finding)
-    note(damage: error)
+    record(corruption: error)
     return error
   }
 
@@ -179,8 +179,8 @@ final class MemoryDatabase {
   func change(
     replay: (() -> [Statement])? = nil, _ body: (SQLiteConnection) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
-    // A write to a damaged file might not be salvaged, so it must not be acknowledged.
-    if let damage { throw damage }
+    // A write to a corrupt file might not be salvaged, so it must not be acknowledged.
+    if let corruption { throw corruption }
     try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
       do throws(SQLiteError) {
         try guarded { () throws(SQLiteError) in
@@ -200,7 +200,7 @@ final class MemoryDatabase {
     try checkpointIfDue()
   }
 
-  /// Checkpoints a long write-ahead log. Without room it stays: its transactions are committed.
+  /// Checkpoints a long write-ahead log. A full disk is ignored: the transactions are committed.
   func checkpointIfDue() throws(SQLiteError) {
     guard transaction == nil, connection.walPages > MemoryDatabase.checkpointPages else { return }
     do throws(SQLiteError) {
@@ -210,7 +210,7 @@ final class MemoryDatabase {
     }
   }
 
-  /// Moves the write-ahead log into the database, syncs that, and empties the log.
+  /// Checkpoints and truncates the write-ahead log.
   func truncateLog() throws(SQLiteError) {
     guard hasLog else { return }
     do throws(SQLiteError) {
@@ -225,12 +225,12 @@ final class MemoryDatabase {
     hasLog = false
   }
 
-  /// Returns up to `pagesMax` free pages to the file system; how many bytes those were.
+  /// Releases up to `pagesMax` free pages to the file system, and returns their size.
   func vacuum(pagesMin: Int64, pagesMax: Int64) throws(SQLiteError) -> Int {
     let free = try integer("PRAGMA freelist_count") ?? 0
     guard free >= pagesMin else { return 0 }
     hasLog = true
-    // Not by `change`: nobody is to wait for room because of housekeeping.
+    // Bypasses `change`, because housekeeping must not block on a full disk.
     try read { (connection) throws(SQLiteError) in
       try connection.execute("PRAGMA incremental_vacuum(\(pagesMax))")
     }

@@ -33,20 +33,20 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   func tables(version: Int64) -> [MemoryTable] {
     switch self {
     case .texts:
-      [.text, .missing, .ending, .place] + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
+      [.text, .missing, .expiry, .checkpoint] + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
     case .keys: [.secret] + (version > 0 ? [.salvaged] : [])
     }
   }
 
-  /// Version 0, written by programs up to 0.7, has the tables but no checksums.
+  /// Version 0, written by releases up to 0.7, has the tables but no checksums.
   private var migrations: [Migration] {
     let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
     let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
     let catalog = self == .texts ? MemoryCatalog.statements : []
-    return [Migration(version: 1, statements: firstStatements + [checksum, salvaged] + catalog)]
+    return [Migration(version: 1, statements: initialStatements + [checksum, salvaged] + catalog)]
   }
 
-  private var firstStatements: [String] {
+  private var initialStatements: [String] {
     switch self {
     case .texts:
       [
@@ -88,12 +88,12 @@ package enum MemoryFile: String, CaseIterable, Sendable {
 struct MemoryTable: Sendable {
   static let text = MemoryTable(
     "text", key: ["id"], others: ["memory", "space", "sealed", "checksum"], checksummed: [1, 2, 3])
-  /// The public key is left out of the checksum: it follows from the secret.
+  /// The public key is left out of the checksum: it is derived from the secret.
   static let secret = MemoryTable(
     "secret", key: ["space", "public"], others: ["sealed", "checksum"], checksummed: [0, 2])
   static let missing = MemoryTable("missing", key: ["memory"], others: ["space"])
-  static let ending = MemoryTable("ending", key: ["expires", "memory"])
-  static let place = MemoryTable("place", key: ["id"], others: ["row", "mark"])
+  static let expiry = MemoryTable("ending", key: ["expires", "memory"])
+  static let checkpoint = MemoryTable("place", key: ["id"], others: ["row", "mark"])
   /// The names of set-aside files whose rows are in this database.
   static let salvaged = MemoryTable("salvaged", key: ["name"])
   /// The tables of `MemoryCatalog`.
@@ -119,7 +119,7 @@ struct MemoryTable: Sendable {
   let columns: [String]
   /// The statement that adds a whole row unless its key is taken.
   let insertion: String
-  /// The columns that the last one is the checksum of; empty when the table has none.
+  /// The columns that the checksum in the last column covers; empty if the table has none.
   private let checksummed: [Int]
 
   private init(_ name: String, key: [String], others: [String] = [], checksummed: [Int] = []) {
@@ -127,8 +127,8 @@ struct MemoryTable: Sendable {
     self.key = key
     columns = key + others
     self.checksummed = checksummed
-    let marks = columns.map { _ in "?" }.joined(separator: ", ")
-    insertion = "INSERT INTO \(name) VALUES (\(marks)) ON CONFLICT DO NOTHING"
+    let placeholders = columns.map { _ in "?" }.joined(separator: ", ")
+    insertion = "INSERT INTO \(name) VALUES (\(placeholders)) ON CONFLICT DO NOTHING"
   }
 
   /// The columns for a `SELECT` of whole rows from a file of a version.
@@ -144,8 +144,8 @@ struct MemoryTable: Sendable {
 
   /// Whether a row matches its checksum, if it has one.
   ///
-  /// Either half of the checksum suffices, so that damage to the checksum alone does not cost what
-  /// may be the only copy of a row.
+  /// Either half of the checksum suffices, so that corruption of the checksum alone does not cost
+  /// what may be the only copy of a row.
   func isIntact(_ row: [ColumnValue]) -> Bool {
     guard !checksummed.isEmpty, let last = row.last, last != .null else { return true }
     let (stored, expected) = (last.blob, checksum(of: row))

@@ -7,28 +7,29 @@ package import Primitives
 ///
 /// The store's thread calls `step` between requests. A step reads or moves about 1 MiB at most.
 package struct MemoryMaintenance {
-  /// Something that the owner of the store has to log, count or act on.
+  /// An event for the store's owner to log, count or act on.
   package enum Event: Hashable, Sendable {
     /// A database has to be repaired; the store accepts no more changes to it.
-    case damaged(MemoryFile, finding: String)
+    case corrupt(MemoryFile, finding: String)
     /// This many texts were corrupt. They count as missing.
     case corruptRows(Int)
     /// A scrub has read both databases, of this many bytes.
     case scrubbed(bytes: UInt64)
-    /// A step has failed for another reason than damage, and is retried later.
+    /// A step failed for a reason other than corruption, and is retried later.
     case failed(String)
   }
 
-  /// Free pages from which on a database is vacuumed, and how many one step returns.
+  /// The free pages that trigger a vacuum, and the most that one step releases.
   private static let vacuumPages: (min: Int64, max: Int64) = (64, 256)
   /// Durations in nanoseconds.
   private static let firstScrubDelay: UInt64 = 10_000_000_000
-  private static let idlePause: UInt64 = 1_000_000_000
-  private static let retryPause: UInt64 = 60_000_000_000
-  private static let stepPause: UInt64 = 5_000_000
-  private static let scrubPause: UInt64 = 10_000_000
+  private static let idleDelay: UInt64 = 1_000_000_000
+  private static let retryDelay: UInt64 = 60_000_000_000
+  private static let stepDelay: UInt64 = 5_000_000
+  private static let scrubDelay: UInt64 = 10_000_000
 
-  /// A scrub in progress. It has connections of its own: the store's cache could hide damage.
+  /// A scrub in progress. It has its own connections, since the store's cache could hide
+  /// corruption.
   private struct Scrub {
     var files = MemoryFile.allCases[...]
     var reading: (database: MemoryDatabase, scan: MemoryScan)?
@@ -36,30 +37,29 @@ package struct MemoryMaintenance {
   }
 
   private let store: MemoryStore
-  private let scrubPeriod: UInt64
+  private let scrubInterval: UInt64
   private var scrub: Scrub?
   private var scrubDue: UInt64
   private var compactionDue: UInt64
-  private var reportedDamage: Set<MemoryFile> = []
-  /// When `step` has something to do next, on the clock of `now`.
+  private var reportedCorruption: Set<MemoryFile> = []
+  /// The time at which `step` is next due, on the clock of `now`.
   package private(set) var nextStep: UInt64
-  /// The counters.
   package private(set) var statistics = MemoryStoreStatistics()
 
-  /// Plans the work on a store. `now` is in nanoseconds of a monotonic clock.
+  /// `now` is in nanoseconds of a monotonic clock.
   package init(_ store: MemoryStore, scrubSeconds: Int, at now: UInt64) {
     self.store = store
-    scrubPeriod = UInt64(scrubSeconds) * 1_000_000_000
-    scrubDue = now + min(scrubPeriod, MemoryMaintenance.firstScrubDelay)
+    scrubInterval = UInt64(scrubSeconds) * 1_000_000_000
+    scrubDue = now + min(scrubInterval, MemoryMaintenance.firstScrubDelay)
     compactionDue = now
     nextStep = now
   }
 
-  /// When `step` has something to do next, if the store is not used until then.
+  /// Returns the time at which `step` is next due if the store stays idle.
   package func nextIdleStep(at now: UInt64) -> UInt64 {
-    let hasJustRested = nextStep > now + MemoryMaintenance.idlePause * 9 / 10
-    return hasJustRested
-      ? max(nextStep, min(scrubDue, now + 10 * MemoryMaintenance.idlePause)) : nextStep
+    let wasJustIdle = nextStep > now + MemoryMaintenance.idleDelay * 9 / 10
+    return wasJustIdle
+      ? max(nextStep, min(scrubDue, now + 10 * MemoryMaintenance.idleDelay)) : nextStep
   }
 
   /// Begins a scrub at the next step, in place of one that is in progress.
@@ -68,11 +68,11 @@ package struct MemoryMaintenance {
     (scrubDue, nextStep) = (0, 0)
   }
 
-  /// Does one step if it is due, and returns what the store has found since the last call.
+  /// Runs one step if it is due, and returns the events since the last call.
   package mutating func step(at now: UInt64) -> [Event] {
     var events: [Event] = []
     if now >= nextStep {
-      nextStep = now + MemoryMaintenance.idlePause
+      nextStep = now + MemoryMaintenance.idleDelay
       if store.isUsable { work(at: now, &events) }
       statistics.bytes = store.texts.byteCount + store.keys.byteCount
     }
@@ -80,10 +80,10 @@ package struct MemoryMaintenance {
     if corruptCount > 0 { events.append(.corruptRows(corruptCount)) }
     statistics.corruptRows = UInt64(store.corruptCount)
     for database in [store.texts, store.keys] {
-      guard let damage = database.damage, reportedDamage.insert(database.file).inserted else {
+      guard let corruption = database.corruption, reportedCorruption.insert(database.file).inserted else {
         continue
       }
-      events.append(.damaged(database.file, finding: "\(damage)"))
+      events.append(.corrupt(database.file, finding: "\(corruption)"))
     }
     return events
   }
@@ -92,24 +92,24 @@ package struct MemoryMaintenance {
     do {
       for database in [store.keys, store.texts] { try database.mark?.sync() }
       if now >= compactionDue, try compact(at: now) {
-        nextStep = now + MemoryMaintenance.stepPause
+        nextStep = now + MemoryMaintenance.stepDelay
         return
       }
     } catch {
-      compactionDue = now + MemoryMaintenance.retryPause
+      compactionDue = now + MemoryMaintenance.retryDelay
       if store.isUsable { events.append(.failed("disk space was not reclaimed: \(error)")) }
     }
     guard now >= scrubDue, store.isUsable else { return }
     do throws(SQLiteError) {
       guard let byteCount = try continueScrub() else {
-        nextStep = now + MemoryMaintenance.scrubPause
+        nextStep = now + MemoryMaintenance.scrubDelay
         return
       }
       statistics.scrubRounds += 1
-      scrubDue = now + scrubPeriod
+      scrubDue = now + scrubInterval
       events.append(.scrubbed(bytes: byteCount))
     } catch {
-      scrubDue = now + min(scrubPeriod, MemoryMaintenance.retryPause)
+      scrubDue = now + min(scrubInterval, MemoryMaintenance.retryDelay)
       if store.isUsable { events.append(.failed("the scrub was interrupted: \(error)")) }
     }
     scrub = nil
@@ -124,7 +124,7 @@ package struct MemoryMaintenance {
         guard try database.continueRewrite() else {
           throw IOError(code: ENOSPC, operation: "rewrite \(database.path)")
         }
-        // Its connection would outlive the file.
+        // The scrub's connection would outlive the file.
         scrub = nil
         statistics.reclaimedBytes += before - min(before, database.byteCount)
         return true
@@ -142,13 +142,13 @@ package struct MemoryMaintenance {
     var round = scrub ?? Scrub()
     defer { scrub = round }
     guard let file = round.files.first else { return round.byteCount }
-    let own = file == .texts ? store.texts : store.keys
+    let live = file == .texts ? store.texts : store.keys
     do throws(SQLiteError) {
       var reading =
         if let reading = round.reading { reading } else {
           (
-            database: try MemoryDatabase(reading: file, in: own.directory),
-            scan: MemoryScan(file, version: own.version)
+            database: try MemoryDatabase(reading: file, in: live.directory),
+            scan: MemoryScan(file, version: live.version)
           )
         }
       guard let batch = try reading.scan.next(from: reading.database.connection) else {
@@ -162,7 +162,7 @@ package struct MemoryMaintenance {
       if batch.table.name == file.content.name { try check(batch, of: reading.database) }
       return nil
     } catch {
-      if error.isCorruptOrMismatched { own.note(damage: error) }
+      if error.isCorruptOrMismatched { live.record(corruption: error) }
       throw error
     }
   }

@@ -6,7 +6,7 @@ internal import Records
 /// The repair of memory databases that no process has open.
 ///
 /// ```
-/// marker ─► set aside ─► marker removed ─► new database ─► rows salvaged ─► file noted as salvaged
+/// marker ─► set aside ─► marker removed ─► new database ─► rows salvaged ─► file marked as salvaged
 /// ```
 ///
 /// A crash can follow any step: the next run salvages every set-aside file that the database does
@@ -30,7 +30,7 @@ package struct MemoryRepair: Sendable {
     self.directory = directory
   }
 
-  // MARK: Finding damage
+  // MARK: Detecting corruption
 
   private func markerPath(_ file: MemoryFile) -> String { file.path(in: directory) + ".repair" }
 
@@ -48,7 +48,7 @@ package struct MemoryRepair: Sendable {
   }
 
   /// Describes the loss of a database or of its last commits.
-  func findingOfLoss(_ file: MemoryFile) -> String? {
+  func lossFinding(_ file: MemoryFile) -> String? {
     let path = file.path(in: directory)
     guard Files.byteCount(of: path) == 0 else { return CommitMark.loss(at: path) }
     // A crash can separate the creation of the two. Files before format 10 have no marks.
@@ -66,18 +66,18 @@ package struct MemoryRepair: Sendable {
     } catch { return true }
   }
 
-  /// The damage that keeps a database from being opened, if any. It reads only header, schema and
-  /// write-ahead log, and keeps the rows that SQLite would drop with the end of that.
-  package func findingAtOpening(_ file: MemoryFile) throws -> String? {
+  /// Describes corruption that prevents opening a database, if any. Reads only the header, schema
+  /// and write-ahead log, and restores the rows that SQLite would drop with the log's tail.
+  package func startupFinding(_ file: MemoryFile) throws -> String? {
     let path = file.path(in: directory)
     guard Files.byteCount(of: path) > 0 else {
-      // A repair that a crash interrupted is no new damage: `salvage` completes it.
+      // A repair that a crash interrupted is not new corruption: `salvage` completes it.
       let isInterrupted =
         !Quarantine.paths(of: file.rawValue, in: directory).isEmpty
         && Files.byteCount(of: path + "-wal") == 0 && JournalMark.read(of: path) == nil
-      return isInterrupted ? nil : findingOfLoss(file)
+      return isInterrupted ? nil : lossFinding(file)
     }
-    var batch = try rowsBehindInvalidFrame(file)
+    var batch = try rowsAfterInvalidFrame(file)
     let loss = CommitMark.loss(at: path)
     // Opening lowers the mark.
     if let loss { try mark(file, finding: loss) }
@@ -93,13 +93,13 @@ package struct MemoryRepair: Sendable {
     }
   }
 
-  private func rowsBehindInvalidFrame(_ file: MemoryFile) throws -> MemoryScan.Batch {
+  private func rowsAfterInvalidFrame(_ file: MemoryFile) throws -> MemoryScan.Batch {
     var (batch, seen) = (MemoryScan.Batch(table: file.content), Set<[ColumnValue]>())
     let path = file.path(in: directory)
     guard SQLiteFile(path: path).hasInvalidFrame else { return batch }
     try PageScan(path, readsLog: true).forEachRecord(inIndexes: file == .keys, of: [.logged]) {
       record in
-      // Without a checksum, a row of a damaged page proves nothing.
+      // Without a checksum, a row from a corrupt page cannot be trusted.
       guard let row = MemoryRepair.row(of: file, in: record), row.last != .null,
         seen.insert(row).inserted, batch.table.isIntact(row)
       else { return }
@@ -110,7 +110,7 @@ package struct MemoryRepair: Sendable {
 
   // MARK: Repairing
 
-  /// Renames a damaged database, and removes its marker.
+  /// Renames a corrupt database, and removes its marker.
   package func setAside(_ file: MemoryFile) throws {
     let path = file.path(in: directory)
     if !Files.exists(path), Quarantine.paths(of: file.rawValue, in: directory).isEmpty {
@@ -125,7 +125,8 @@ package struct MemoryRepair: Sendable {
   }
 
   /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
-  /// they may hold the only copies, and erasure has to reach them. `mark` is the time of that.
+  /// they may hold the only copies, and erasure has to reach them. `mark` is the set-aside
+  /// timestamp.
   package func adopt(_ other: String, mark: String) throws {
     guard Files.exists(directory) else {
       try Files.moveIfPresent(other, to: directory)
@@ -206,7 +207,7 @@ package struct MemoryRepair: Sendable {
     batch = MemoryScan.Batch(table: table)
   }
 
-  /// The row of the content table that a record is; `nil` for records of other tables.
+  /// Converts a record to a row of the content table; `nil` for records of other tables.
   private static func row(of file: MemoryFile, in record: [ColumnValue]) -> [ColumnValue]? {
     let count = file.content.columns.count
     // A row that was written before the checksum column existed ends before it.

@@ -13,11 +13,10 @@ struct MemoryScan {
   static let rowsMax = 128
   static let bytesMax = 1 << 20
 
-  /// The tables that are not yet read to their end.
-  private var rest: ArraySlice<(table: MemoryTable, scan: TableScan)>
+  private var remaining: ArraySlice<(table: MemoryTable, scan: TableScan)>
 
   init(_ file: MemoryFile, version: Int64) {
-    rest =
+    remaining =
       file.tables(version: version).map { table in
         (table, TableScan(table.name, columns: table.selection(version: version), key: table.key))
       }[...]
@@ -25,10 +24,10 @@ struct MemoryScan {
 
   /// Reads the next batch; `nil` after the last table.
   mutating func next(from connection: SQLiteConnection) throws(SQLiteError) -> Batch? {
-    guard let table = rest.first?.table else { return nil }
-    let (rows, byteCount) = try rest[rest.startIndex].scan.next(
+    guard let table = remaining.first?.table else { return nil }
+    let (rows, byteCount) = try remaining[remaining.startIndex].scan.next(
       from: connection, rowsMax: MemoryScan.rowsMax, bytesMax: MemoryScan.bytesMax)
-    if rest[rest.startIndex].scan.isFinished { rest.removeFirst() }
+    if remaining[remaining.startIndex].scan.isFinished { remaining.removeFirst() }
     return Batch(table: table, rows: rows, byteCount: byteCount)
   }
 }

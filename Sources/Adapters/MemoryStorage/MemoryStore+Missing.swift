@@ -2,41 +2,40 @@ package import Database
 internal import Primitives
 package import Records
 
-/// The bookkeeping of replication, which follows from the cards: missing texts, expiry times, and
-/// the position of the scan.
+/// Replication state derived from the cards: missing texts, expiry times and the scan checkpoint.
 extension MemoryStore {
 
-  /// The last place that was noted; `nil` in a new, repaired or migrated database.
-  package func place() throws(SQLiteError) -> ScanCheckpoint? {
+  /// Returns the last recorded checkpoint; `nil` in a new, repaired or migrated database.
+  package func checkpoint() throws(SQLiteError) -> ScanCheckpoint? {
     guard let row = try texts.rows("SELECT row, mark FROM place WHERE id = 1").first,
       case .integer(let number) = row[0]
     else { return nil }
     return ScanCheckpoint(row: number, fingerprint: row[1].blob)
   }
 
-  /// Notes whose texts were found to be missing, which memories end when, in milliseconds since
-  /// 1970, and up to where facts were scanned, if that has changed.
-  package func note(
-    _ place: ScanCheckpoint?, missing: [(memory: MemoryID, space: SpaceID)],
-    ending: [(memory: MemoryID, milliseconds: UInt64)] = []
+  /// Records missing texts, expiry times in Unix milliseconds, and the scan checkpoint if it
+  /// changed.
+  package func record(
+    _ checkpoint: ScanCheckpoint?, missing: [(memory: MemoryID, space: SpaceID)],
+    expiring: [(memory: MemoryID, milliseconds: UInt64)] = []
   ) throws(SQLiteError) {
-    // To scan everything again is decided once; how far a scan has come is found out again.
-    try changeCatalog(isReliedOn: place?.row == 0) { (writer) throws(SQLiteError) in
+    // A full rescan is requested only once, so it must be synced; lost progress is just redone.
+    try changeCatalog(needsSync: checkpoint?.row == 0) { (writer) throws(SQLiteError) in
       for (memory, space) in missing {
         try writer.run(MemoryTable.missing.insertion, [.bytes(memory.bytes), .bytes(space.bytes)])
       }
-      for (memory, time) in ending {
+      for (memory, time) in expiring {
         try writer.run(
-          MemoryTable.ending.insertion, [.integer(Int64(clamping: time)), .bytes(memory.bytes)])
+          MemoryTable.expiry.insertion, [.integer(Int64(clamping: time)), .bytes(memory.bytes)])
       }
-      guard let place else { return }
+      guard let checkpoint else { return }
       try writer.run(
-        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(place.row), .bytes(place.fingerprint)])
+        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(checkpoint.row), .bytes(checkpoint.fingerprint)])
     }
   }
 
-  /// Deletes some of the texts that ended before a time; whether there may be more.
-  package func dropEnded(before milliseconds: UInt64, limit: Int) throws(SQLiteError) -> Bool {
+  /// Deletes up to `limit` texts that expired before a time; returns whether there may be more.
+  package func dropExpired(before milliseconds: UInt64, limit: Int) throws(SQLiteError) -> Bool {
     let found = try texts.rows(
       "SELECT expires, memory FROM ending WHERE expires < ? ORDER BY expires LIMIT ?",
       [.integer(Int64(clamping: milliseconds)), .integer(Int64(limit))])
@@ -49,7 +48,7 @@ extension MemoryStore {
     return found.count == limit
   }
 
-  /// Some memories after one whose texts are missing, ascending.
+  /// Returns up to `limit` memories after `last` whose texts are missing, ascending.
   package func missing(
     after last: MemoryID?, limit: Int
   ) throws(SQLiteError) -> [(memory: MemoryID, space: SpaceID)] {
@@ -62,7 +61,7 @@ extension MemoryStore {
     }
   }
 
-  /// How many texts are missing.
+  /// Returns the number of missing texts.
   package func missingCount() throws(SQLiteError) -> Int {
     Int(try texts.integer("SELECT count(*) FROM missing") ?? 0)
   }

@@ -4,42 +4,41 @@ package import Platform
 package import Primitives
 package import Records
 
-/// The encrypted texts of memories and the keys that open them, on disk: two databases, so that
-/// destroying a key touches no text, and a copy of the texts holds no key.
+/// The on-disk store of encrypted memory texts and their keys. They are in two databases, so that
+/// destroying a key touches no text, and a copy of the texts contains no key.
 ///
-/// Texts and keys are on the disk once `sync` has returned, which serves many calls at once. A
-/// crash before that loses the last ones, whole, but no key without all later texts. After a failed
-/// sync nothing more is accepted: the kernel may have dropped what it could not write.
+/// Texts and keys are durable once `sync` returns; one sync covers many writes. An earlier crash
+/// loses the last writes atomically, and never a key without all later texts. After a failed sync
+/// nothing more is accepted: the kernel may have dropped the unwritten pages.
 ///
-/// Every read checks the row's checksum. A corrupt text is deleted and counts as missing; any other
-/// damage is reported by `MemoryMaintenance` and repaired by `MemoryRepair`. Used by one thread at
-/// a time.
+/// Every read checks the row's checksum. A corrupt text is deleted and counts as missing; other
+/// corruption is reported by `MemoryMaintenance` and repaired by `MemoryRepair`. Used by one thread
+/// at a time.
 package final class MemoryStore {
-  /// Spaces whose secrets are cached, at most.
-  private static let secretsKnownMax = 16_384
+  /// The maximum number of spaces whose secrets are cached.
+  private static let cachedSecretsMax = 16_384
   /// Texts that one transaction of an erasure deletes, which bounds the write-ahead log.
-  private static let erasedAtOnce = 256
+  private static let eraseBatchSize = 256
 
   let texts: MemoryDatabase
   let keys: MemoryDatabase
   private var setAside: SetAsideFiles
-  /// Encrypts the secrets of spaces: a copy of the file alone opens nothing.
-  let ownSecret: SpaceSecret
-  /// What `keys` holds of some spaces: deriving a public half takes longer than all else that is
-  /// done for a request.
-  private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
-  /// Whether no change that somebody relies on has yet to come to the disk.
+  /// Encrypts the secrets of spaces, so that a copy of the file alone decrypts nothing.
+  let nodeSecret: SpaceSecret
+  /// A cache of `keys`: deriving a public key takes longer than the rest of a request.
+  private var cachedSecrets: [SpaceID: [SpaceSecret]] = [:]
+  /// Whether every change that needs a sync is durable.
   package private(set) var isSynced = true
   /// The number of transactions so far, by which a reader knows that nothing has changed.
   package private(set) var changeCount: UInt64 = 0
-  /// Why nothing more is accepted.
+  /// The error that stopped the store.
   private var failure: SQLiteError?
   /// Corrupt texts that were deleted since the store was opened.
   private(set) var corruptCount = 0
 
   /// Opens or creates both databases in a directory that exists. `secret` is the node's own.
   package init(directory: String, secret: Digest, reserve: DiskReserve?) throws(SQLiteError) {
-    ownSecret = SpaceSecret(seed: secret)
+    nodeSecret = SpaceSecret(seed: secret)
     texts = try MemoryDatabase(.texts, in: directory, reserve: reserve)
     keys = try MemoryDatabase(.keys, in: directory, reserve: reserve)
     texts.prerequisite = keys
@@ -48,19 +47,19 @@ package final class MemoryStore {
 
   /// Opens both databases for reading only; the node may be running.
   package init(reading directory: String, secret: Digest) throws(SQLiteError) {
-    ownSecret = SpaceSecret(seed: secret)
+    nodeSecret = SpaceSecret(seed: secret)
     texts = try MemoryDatabase(reading: .texts, in: directory)
     keys = try MemoryDatabase(reading: .keys, in: directory)
     setAside = SetAsideFiles(directory: directory)
   }
 
-  /// Whether the disk has lately had no room for a change.
+  /// Whether a recent write found the disk full.
   package var isDiskFull: Bool { texts.reserve?.isReleased == true }
 
-  /// Whether no sync has failed and no database is known to be damaged.
-  package var isUsable: Bool { failure == nil && texts.damage == nil && keys.damage == nil }
+  /// Whether no sync has failed and no database is known to be corrupt.
+  package var isUsable: Bool { failure == nil && texts.corruption == nil && keys.corruption == nil }
 
-  /// Brings to the disk what was stored since the last time.
+  /// Makes the changes since the last sync durable.
   package func sync() throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
@@ -85,7 +84,7 @@ package final class MemoryStore {
     try commit()
   }
 
-  /// Whether neither a later commit nor a repair makes up for a failed commit.
+  /// Whether a commit error is one that neither a later commit nor a repair can recover from.
   package static func isFatal(_ error: SQLiteError) -> Bool {
     !error.isDiskFull && !error.isBusy && !error.isCorruption
   }
@@ -102,34 +101,33 @@ package final class MemoryStore {
     }
   }
 
-  /// Changes a database. What nobody relies on is found out again when a crash loses it.
+  /// Changes a database. A change without `needsSync` is recomputed if a crash loses it.
   func change(
-    _ database: MemoryDatabase, isReliedOn: Bool = true,
+    _ database: MemoryDatabase, needsSync: Bool = true,
     replay: (() -> [MemoryDatabase.Statement])? = nil,
     _ body: (SQLiteConnection) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     if let failure { throw failure }
-    if isReliedOn, database === texts || database.isBatching { isSynced = false }
+    if needsSync, database === texts || database.isBatching { isSynced = false }
     changeCount += 1
     try database.change(replay: replay, body)
   }
 
-  /// Moves what was written into the databases, and empties the write-ahead logs.
-  package func emptyLogs() throws(SQLiteError) {
+  /// Checkpoints and truncates both write-ahead logs.
+  package func truncateLogs() throws(SQLiteError) {
     if let failure { throw failure }
-    // Keys first: an erasure destroys them even if the texts' log finds no room.
+    // Keys first: an erasure destroys them even if the disk is too full to checkpoint the texts.
     try keys.truncateLog()
     try texts.truncateLog()
     isSynced = true
   }
 
-  /// Destroys the keys of a space, then deletes its texts, and leaves nothing of either in a
-  /// set-aside file or a write-ahead log, also of what was deleted before; whether there was
-  /// anything.
+  /// Destroys a space's keys, then deletes its texts. No trace of them, or of earlier deletions,
+  /// remains in a set-aside file or write-ahead log. Returns whether anything was stored.
   package func erase(_ space: SpaceID) throws(SQLiteError) -> Bool {
     let name = [ColumnValue.bytes(space.bytes)]
     try removeSetAsideFiles(containing: [space.bytes])
-    secretsKnown[space] = nil
+    cachedSecrets[space] = nil
     texts.recent.removeTexts()
     var hadAnything = false
     // `missing` has no index by space, so batches would each scan it; its rows are small.
@@ -137,7 +135,7 @@ package final class MemoryStore {
       (keys, "secret", "space = ?1"), (texts, "missing", "space = ?1"),
       (
         texts, "text",
-        "id IN (SELECT id FROM text WHERE space = ?1 LIMIT \(MemoryStore.erasedAtOnce))"
+        "id IN (SELECT id FROM text WHERE space = ?1 LIMIT \(MemoryStore.eraseBatchSize))"
       ),
     ]
     for (database, table, condition) in deletions {
@@ -152,13 +150,13 @@ package final class MemoryStore {
       }
     }
     try catalog.clear(space)
-    try emptyLogs()
+    try truncateLogs()
     return hadAnything
   }
 
-  private func removeSetAsideFiles(containing names: [[UInt8]]) throws(SQLiteError) {
+  private func removeSetAsideFiles(containing ids: [[UInt8]]) throws(SQLiteError) {
     do throws(IOError) {
-      try setAside.remove(containing: names)
+      try setAside.remove(containing: ids)
     } catch {
       throw SQLiteError(error)
     }
@@ -168,21 +166,21 @@ package final class MemoryStore {
 // MARK: - Texts
 
 extension MemoryStore {
-  /// Keeps texts, and no longer misses them. One that is here stays as it is.
-  package func keep(_ list: [EncryptedContent]) throws(SQLiteError) {
+  /// Stores texts and removes them from the missing list. An existing text is left unchanged.
+  package func insert(_ list: [EncryptedContent]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
-    // Chosen here, so that a rewrite's copy gets the same ones.
+    // Row ids are assigned here, so that a rewrite's copy gets the same ones.
     let lastID = try texts.integer("SELECT max(id) FROM text") ?? 0
     guard lastID < Int64.max / 2 else {
-      throw texts.noteDamage("a memory row has the invalid id \(lastID)")
+      throw texts.recordCorruption("a memory row has the invalid id \(lastID)")
     }
-    let rows = list.enumerated().map { place, text in
+    let rows = list.enumerated().map { offset, text in
       MemoryTable.text.withChecksum([
-        .integer(lastID + 1 + Int64(place)), .bytes(text.memory.bytes), .bytes(text.space.bytes),
+        .integer(lastID + 1 + Int64(offset)), .bytes(text.memory.bytes), .bytes(text.space.bytes),
         .bytes(text.bytes), .null,
       ])
     }
-    // The copy may still lack a text that is here, and must not get a different one in its place.
+    // The copy may still lack an existing text, and must not get a different one instead.
     var added = Array(rows.indices)
     if texts.rewrite != nil {
       added = []
@@ -191,7 +189,7 @@ extension MemoryStore {
         added.append(index)
       }
     }
-    try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
+    try changeCatalog(needsSync: true) { (writer) throws(SQLiteError) in
       for index in added {
         try writer.run(MemoryTable.text.insertion, rows[index])
         if texts.connection.changeCount > 0 { texts.recent.insert(list[index]) }
@@ -203,15 +201,15 @@ extension MemoryStore {
     }
   }
 
-  /// A text; `nil` when it is not here, or was corrupt.
+  /// Returns a text; `nil` if it is missing or corrupt.
   package func text(of memory: MemoryID) throws(SQLiteError) -> EncryptedContent? {
-    if texts.isBatching, let known = texts.recent.texts[memory] { return known }
+    if texts.isBatching, let cached = texts.recent.texts[memory] { return cached }
     var found: EncryptedContent?
     try forEachText(where: "memory = ?", memory.bytes) { found = $0 }
     return found
   }
 
-  /// Calls `body` with every text of a space that is here and intact.
+  /// Calls `body` with every intact stored text of a space.
   package func forEachText(
     of space: SpaceID, _ body: (EncryptedContent) -> Void
   ) throws(SQLiteError) {
@@ -241,10 +239,10 @@ extension MemoryStore {
     try discard(corrupt)
   }
 
-  /// Deletes corrupt rows, each given by its number, memory and space, and notes them as missing.
+  /// Deletes corrupt rows, each given as row id, memory and space, and records them as missing.
   ///
-  /// Where the damage is in a name, SQLite does not find the index entry and reports corruption:
-  /// then the whole file is repaired.
+  /// If an identifier is corrupt, SQLite does not find the index entry and reports corruption; the
+  /// whole file is then repaired.
   func discard(_ rows: [[ColumnValue]]) throws(SQLiteError) {
     guard !rows.isEmpty, !texts.isReadOnly else { return }
     texts.recent.removeTexts()
@@ -258,7 +256,7 @@ extension MemoryStore {
     corruptCount += rows.count
   }
 
-  /// The first memories of a space whose texts are here.
+  /// Returns the first memories of a space whose texts are stored.
   package func memories(of space: SpaceID, limit: Int) throws(SQLiteError) -> [MemoryID] {
     try texts.rows(
       "SELECT memory FROM text WHERE space = ? ORDER BY id LIMIT ?",
@@ -266,8 +264,8 @@ extension MemoryStore {
     ).compactMap { MemoryID($0[0].blob) }
   }
 
-  /// The texts behind a name, with their spaces, ascending.
-  package func names(after memory: MemoryID?, limit: Int) throws(SQLiteError) -> [(
+  /// Returns the memory and space ids of the stored texts after `memory`, ascending.
+  package func ids(after memory: MemoryID?, limit: Int) throws(SQLiteError) -> [(
     MemoryID, SpaceID
   )] {
     try texts.rows(
@@ -278,15 +276,15 @@ extension MemoryStore {
     }
   }
 
-  /// The spaces of which some text is here, ascending.
+  /// Returns the spaces that have a stored text, ascending.
   package func spaces() throws(SQLiteError) -> [SpaceID] {
-    // One step in the index for each space, however many texts there are.
+    // One index seek per space, regardless of the number of texts.
     let next = "SELECT space FROM text WHERE space > ? ORDER BY space LIMIT 1"
     var found: [SpaceID] = []
     var last: [UInt8] = []
     while let name = try texts.rows(next, [.bytes(last)]).first?[0].blob {
       guard last.lexicographicallyPrecedes(name) else {
-        throw texts.noteDamage("the index of spaces is out of order")
+        throw texts.recordCorruption("the index of spaces is out of order")
       }
       last = name
       if let space = SpaceID(name) { found.append(space) }
@@ -299,7 +297,7 @@ extension MemoryStore {
     guard !memories.isEmpty else { return }
     try removeSetAsideFiles(containing: memories.map(\.bytes))
     texts.recent.removeTexts()
-    try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
+    try changeCatalog(needsSync: true) { (writer) throws(SQLiteError) in
       for name in memories.map({ ColumnValue.bytes($0.bytes) }) {
         try writer.run("DELETE FROM text WHERE memory = ?", [name])
         try writer.run("DELETE FROM missing WHERE memory = ?", [name])
@@ -312,27 +310,27 @@ extension MemoryStore {
 // MARK: - Keys
 
 extension MemoryStore {
-  /// Keeps a secret of a space.
-  package func keep(_ secret: SpaceSecret, of space: SpaceID) throws(SQLiteError) {
-    try keep([(secret, space)])
+  /// Stores a secret of a space.
+  package func insert(_ secret: SpaceSecret, of space: SpaceID) throws(SQLiteError) {
+    try insert([(secret, space)])
   }
 
-  /// Keeps secrets, with one sync for all. Each replaces a row for the same key, which may be one
-  /// that does not open.
-  package func keep(_ list: [(secret: SpaceSecret, space: SpaceID)]) throws(SQLiteError) {
+  /// Stores secrets with one sync. Each replaces any row for the same key, which may be
+  /// undecryptable.
+  package func insert(_ list: [(secret: SpaceSecret, space: SpaceID)]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
-    // Of spaces that then have no other one nothing need be read.
+    // A space's only secret can be cached without reading it back.
     var sole: [SpaceID: SpaceSecret] = [:]
     var seen: Set<SpaceID> = []
     var rows: [[ColumnValue]] = []
     for (secret, space) in list {
       let name = ColumnValue.bytes(space.bytes)
-      let sealed = ownSecret.encrypt(secret.seed.bytes, context: space.bytes)
+      let encrypted = nodeSecret.encrypt(secret.seed.bytes, context: space.bytes)
       rows.append(
         MemoryTable.secret.withChecksum([
-          name, .bytes(secret.publicKey.bytes), .bytes(sealed), .null,
+          name, .bytes(secret.publicKey.bytes), .bytes(encrypted), .null,
         ]))
-      secretsKnown[space] = nil
+      cachedSecrets[space] = nil
       let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
       sole[space] = seen.insert(space).inserted && isFirst ? secret : nil
     }
@@ -341,30 +339,30 @@ extension MemoryStore {
     try change(keys, replay: replay) { (connection) throws(SQLiteError) in
       for row in rows { try connection.run(sql, row) }
     }
-    for (space, secret) in sole { note([secret], of: space) }
+    for (space, secret) in sole { cache([secret], of: space) }
   }
 
-  private func note(_ secrets: [SpaceSecret], of space: SpaceID) {
+  private func cache(_ secrets: [SpaceSecret], of space: SpaceID) {
     // Another process may change what a read-only store reads.
     guard !keys.isReadOnly else { return }
-    if secretsKnown.count >= MemoryStore.secretsKnownMax { secretsKnown.removeAll() }
-    secretsKnown[space] = secrets
+    if cachedSecrets.count >= MemoryStore.cachedSecretsMax { cachedSecrets.removeAll() }
+    cachedSecrets[space] = secrets
   }
 
-  /// The secrets of a space that are here, in the order of their public halves.
+  /// Returns a space's stored secrets, ordered by public key.
   package func secrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
-    if let known = secretsKnown[space] { return known }
+    if let cached = cachedSecrets[space] { return cached }
     let rows = try keys.rows(
       "SELECT \(keys.contentColumns) FROM secret"
         + " WHERE space = ? ORDER BY public", [.bytes(space.bytes)])
     guard rows.allSatisfy(MemoryTable.secret.isIntact) else {
-      throw keys.noteDamage("a key fails its checksum")
+      throw keys.recordCorruption("a key fails its checksum")
     }
-    // One that was encrypted for another node, or was corrupt before it got a checksum, does not
-    // open: it counts as absent.
-    let seeds = rows.compactMap { ownSecret.decrypt($0[2].blob, context: space.bytes) }
+    // A secret that was encrypted for another node, or was corrupt before it got a checksum, fails
+    // to decrypt and counts as absent.
+    let seeds = rows.compactMap { nodeSecret.decrypt($0[2].blob, context: space.bytes) }
     let found = seeds.compactMap { Digest($0) }.map { SpaceSecret(seed: $0) }
-    note(found, of: space)
+    cache(found, of: space)
     return found
   }
 }

@@ -33,6 +33,6 @@ package struct PostedTerm: Sendable {
 
   func posting(of entry: Int64) -> Posting { Posting(raw: entry << 24 | Int64(raw & 0xff_ffff)) }
 
-  /// Whether a posting of its bucket is one of this term.
+  /// Whether a posting in this term's bucket belongs to this term.
   func matches(_ posting: Posting) -> Bool { (posting.raw ^ Int64(raw)) & 0xff_ff00 == 0 }
 }

@@ -9,7 +9,7 @@ struct RecentRows {
   private static let countMax = 1_024
   private static let textBytesMax = 4_096
 
-  // For lookup alone.
+  // Used only for lookups.
   private(set) var texts: [MemoryID: EncryptedContent] = [:]
   private(set) var summaries: [SpaceID: Summary] = [:]
 

@@ -91,7 +91,7 @@ extension MemoryEngine {
   /// snapshot was installed, or by another program or node key.
   func openCatalog() throws {
     try openModel()
-    if let place = try catalog.place() {
+    if let place = try catalog.checkpoint() {
       if try facts.fact(at: place.row).first.map({ mark(of: $0.fact) }) == place.fingerprint {
         indexing.row = place.row
       } else {
@@ -156,7 +156,7 @@ extension MemoryEngine {
       }
       // As many can go as may have come, so that expired entries do not pile up.
       try writer.markExpired(before: max(now, retention) - retention, limit: 2 * operations.count)
-      try writer.note(place)
+      try writer.record(place)
     }
   }
 
@@ -242,7 +242,7 @@ extension MemoryEngine {
           try writer.setUnreadable(entry, isLocked: isLocked, expires: expires)
         case .readable(let record, let labels, let sealed):
           let expires = record.attributes.expires
-          guard try writer.setReadable(entry, labels, sealed: sealed, expires: expires) else {
+          guard try writer.setReadable(entry, labels, encrypted: sealed, expires: expires) else {
             break
           }
           ready.insert(entry.id)
@@ -331,7 +331,7 @@ extension MemoryEngine {
 
   /// Decrypts a part of an entry.
   func open(_ part: EntryPart, of entry: CatalogEntry) throws -> [UInt8]? {
-    let sealed = part == .record ? entry.sealed : entry.vector
+    let sealed = part == .record ? entry.encrypted : entry.vector
     return try secret(for: sealed, in: entry.space)?
       .decrypt(sealed, context: MemoryEngine.context(of: entry.memory, in: entry.space, part))
   }

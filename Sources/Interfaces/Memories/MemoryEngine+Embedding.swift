@@ -110,7 +110,7 @@ extension MemoryEngine {
     for (text, numbers) in results {
       // It may have been deleted meanwhile.
       guard let entry = try catalog.entry(of: text.memory, in: text.space),
-        let secret = try secret(for: entry.sealed, in: text.space)
+        let secret = try secret(for: entry.encrypted, in: text.space)
       else { continue }
       let context = MemoryEngine.context(of: text.memory, in: text.space, .vector)
       let vector = numbers.flatMap { TextVector($0) }

@@ -43,7 +43,7 @@ extension MemoryEngine {
       let statistics = TermStatistics(
         textCount: batch.count, lengths: batch.map(\.record.text.terms.count))
       let terms = try batch.map { entry, record -> [PostedTerm] in
-        guard let secret = try secret(for: entry.sealed, in: space) else { return [] }
+        guard let secret = try secret(for: entry.encrypted, in: space) else { return [] }
         return statistics.impacts(of: record.text.terms).map {
           PostedTerm(hash: MemoryEngine.hash($0.key, by: secret), impact: $0.value)
         }

@@ -75,36 +75,36 @@ struct StoredReplicas: ReplicaStore {
   }
 
   func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference] {
-    try store.names(after: memory, limit: limit).map { MemoryReference($0, in: $1) }
+    try store.ids(after: memory, limit: limit).map { MemoryReference($0, in: $1) }
   }
 
-  func keep(_ texts: [EncryptedContent]) throws { try store.keep(texts) }
+  func keep(_ texts: [EncryptedContent]) throws { try store.insert(texts) }
 
   func drop(_ memories: [MemoryID]) throws { try store.drop(memories) }
 
   func dropExpired(before milliseconds: UInt64, limit: Int) throws -> Bool {
-    try store.dropEnded(before: milliseconds, limit: limit)
+    try store.dropExpired(before: milliseconds, limit: limit)
   }
 
-  func purge() throws { try store.emptyLogs() }
+  func purge() throws { try store.truncateLogs() }
 
   func secrets(of space: SpaceID) throws -> [SpaceSecret] { try store.secrets(of: space) }
 
-  func keep(_ secrets: [(secret: SpaceSecret, space: SpaceID)]) throws { try store.keep(secrets) }
+  func keep(_ secrets: [(secret: SpaceSecret, space: SpaceID)]) throws { try store.insert(secrets) }
 
   func erase(_ space: SpaceID) throws { _ = try store.erase(space) }
 
   func checkpoint() throws -> ScanCheckpoint? {
-    try store.place()
+    try store.checkpoint()
   }
 
   func record(
     _ checkpoint: ScanCheckpoint?, missing: [MemoryReference],
     expiring: [(memory: MemoryID, milliseconds: UInt64)]
   ) throws {
-    try store.note(
+    try store.record(
       checkpoint,
-      missing: missing.map { ($0.memory, $0.space) }, ending: expiring)
+      missing: missing.map { ($0.memory, $0.space) }, expiring: expiring)
   }
 
   func missing(after last: MemoryID?, limit: Int) throws -> [MemoryReference] {

@@ -114,7 +114,7 @@ package final class MemoryEngine {
   package func sync() throws { try store.sync() }
 
   /// Moves what was written into the databases.
-  package func close() throws { try store.emptyLogs() }
+  package func close() throws { try store.truncateLogs() }
 
   // MARK: Following the lanes
 

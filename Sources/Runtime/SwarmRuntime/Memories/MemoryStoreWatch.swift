@@ -59,7 +59,7 @@ extension SwarmHost {
   private func handle(_ event: MemoryMaintenance.Event) {
     let directory = setup.paths.memories
     switch event {
-    case .damaged(let file, let finding):
+    case .corrupt(let file, let finding):
       logger.log(
         .error, "a database is corrupt", ["file": file.path(in: directory), "found": finding])
       close(because: MemoryDamage(file: file, finding: finding))
@@ -98,7 +98,7 @@ extension MemoryStoreWatch {
     try adoptAfterRejoin(setup, repair)
     var repaired: [String] = []
     for file in MemoryFile.allCases {
-      if repair.markedFinding(file) == nil, let finding = try repair.findingAtOpening(file) {
+      if repair.markedFinding(file) == nil, let finding = try repair.startupFinding(file) {
         try mark(file, finding, setup)
       }
       let path = file.path(in: repair.directory)

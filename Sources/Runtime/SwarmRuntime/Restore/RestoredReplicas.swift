@@ -51,13 +51,13 @@ final class RestoredReplicas {
   /// Makes everything durable.
   func finish() throws {
     try flush()
-    for replica in replicas.values { try replica.store.emptyLogs() }
+    for replica in replicas.values { try replica.store.truncateLogs() }
   }
 
   private func flush() throws {
     for (node, replica) in replicas {
-      try replica.store.keep(replica.keys)
-      try replica.store.keep(replica.texts)
+      try replica.store.insert(replica.keys)
+      try replica.store.insert(replica.texts)
       replicas[node] = Replica(store: replica.store)
     }
     pendingBytes = 0
