@@ -63,7 +63,7 @@ struct DiskImage {
   typealias Entry = (directory: Int, name: String, inode: Int?)
 
   var inodes = [Inode(kind: .directory, mode: 0o700)]
-  /// The changes of names that are not durable, in order. Each is atomic.
+  /// The unsynced directory changes, in order. Each is atomic.
   private var dirty: [[Entry]] = []
 
   mutating func set(_ entries: Entry...) {
@@ -86,8 +86,7 @@ struct DiskImage {
     commit(last)
   }
 
-  /// Drops the caches, of which each sector and change of a name reaches the disk if `keeps` says
-  /// so.
+  /// Drops the caches. Each dirty sector and directory change survives if `keeps` returns true.
   mutating func losePower(keeps: () -> Bool) {
     for index in dirty.indices where keeps() { commit(index) }
     dirty = []

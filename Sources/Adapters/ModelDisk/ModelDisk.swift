@@ -4,10 +4,10 @@ internal import Synchronization
 
 /// A disk in memory that keeps only what POSIX promises, mounted at a path of its own.
 ///
-/// A power loss keeps each unsynced sector by chance, and a name is durable only once its directory
+/// A power loss keeps each unsynced sector at random, and a name is durable only once its directory
 /// is synced. A failed sync leaves the data readable, but never writes it, as in Linux.
 package final class ModelDisk: Sendable {
-  /// The fate of a sync, or of a write with `O_DSYNC`.
+  /// The outcome of a sync, or of a write with `O_DSYNC`.
   package enum SyncVerdict: Sendable {
     case perform, ignore, fail
   }

@@ -61,7 +61,7 @@ final class ModelFile: OpenFile {
   func lock(byte: Int?, _ kind: DiskFile.ByteLock, waiting: Bool) -> Bool {
     let own = ModelFileSystem.Lock(
       holder: ObjectIdentifier(self), inode: inode, byte: byte, isExclusive: kind == .exclusive)
-    // Wakes those who wait for what this releases.
+    // Wakes the threads waiting for a released lock.
     defer { files.locks.update { _ in } }
     return files.locks.wait { locks -> Bool? in
       let others = locks.filter { $0.inode == inode && $0.byte == byte && $0.holder != own.holder }

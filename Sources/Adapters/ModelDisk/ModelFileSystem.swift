@@ -2,7 +2,7 @@ internal import Glibc
 internal import Platform
 internal import Synchronization
 
-/// The names of a `ModelDisk`. It has no symbolic links, permissions or size limit.
+/// The namespace of a `ModelDisk`. It has no symbolic links, permissions or size limit.
 final class ModelFileSystem: FileSystem {
   struct Hook {
     var decide: (@Sendable (String) -> ModelDisk.SyncVerdict)?
@@ -101,7 +101,7 @@ final class ModelFileSystem: FileSystem {
     return image.inodes.count - 1
   }
 
-  /// Resolves a path whose last name may be free. The name `#N` of a stable path is inode N.
+  /// Resolves a path whose last component may not exist. The name `#N` of a stable path is inode N.
   private func find(_ path: String, in image: DiskImage) throws(Errno) -> DiskImage.Entry {
     guard path.hasPrefix(root) else { throw Errno(EXDEV) }
     var trail: [DiskImage.Entry] = []
