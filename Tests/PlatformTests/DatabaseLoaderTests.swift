@@ -1,40 +1,40 @@
 import Platform
 import Testing
 
-@Suite struct `Databases that are filled on a thread of their own` {
+@Suite struct DatabaseLoaderTests {
   private struct Fault: Error {}
 
-  /// Stands for a database.
+  /// A stand-in for a database.
   private final class Log {
     var steps: [Int] = []
   }
 
-  @Test func `steps are done in their order, however many wait`() throws {
+  @Test func `steps run in order, however many are queued`() throws {
     let done = Monitor<[Int]>([])
-    let filling = DatabaseLoader { Log() }
-    for number in 0..<2_000 { try filling.then { $0.steps.append(number) } }
-    try filling.then { log in
+    let loader = DatabaseLoader { Log() }
+    for number in 0..<2_000 { try loader.submit { $0.steps.append(number) } }
+    try loader.submit { log in
       let steps = log.steps
       done.update { $0 = steps }
     }
-    try filling.finish()
+    try loader.finish()
     #expect(done.read { $0 } == Array(0..<2_000))
   }
 
-  @Test func `what a step fails with reaches whoever gives the next or waits for the end`() throws {
-    let filling = DatabaseLoader { Log() }
-    try filling.then { _ in throw Fault() }
-    #expect(throws: Fault.self) { while true { try filling.then { _ in } } }
-    #expect(throws: Fault.self) { try filling.finish() }
+  @Test func `a step's error is thrown by a later submission and by finish`() throws {
+    let loader = DatabaseLoader { Log() }
+    try loader.submit { _ in throw Fault() }
+    #expect(throws: Fault.self) { while true { try loader.submit { _ in } } }
+    #expect(throws: Fault.self) { try loader.finish() }
     let unopened = DatabaseLoader<Log> { throw Fault() }
     #expect(throws: Fault.self) { try unopened.finish() }
   }
 
-  @Test func `an abandoned one ends after some of its steps`() throws {
+  @Test func `an abandoned loader stops after a prefix of its steps`() throws {
     let done = Monitor<[Int]>([])
-    let filling = DatabaseLoader { Log() }
-    for number in 0..<100 { try filling.then { _ in done.update { $0.append(number) } } }
-    filling.abandon()
+    let loader = DatabaseLoader { Log() }
+    for number in 0..<100 { try loader.submit { _ in done.update { $0.append(number) } } }
+    loader.cancel()
     let steps = done.read { $0 }
     #expect(steps == Array(0..<steps.count))
   }

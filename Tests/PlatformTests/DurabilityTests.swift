@@ -9,7 +9,7 @@ struct DurabilityTests {
     }
   }
 
-  @Test func `every change of a name is durable when it returns`() throws {
+  @Test func `every change to a directory entry is durable when the call returns`() throws {
     let disk = ModelDisk()
     let root = disk.root
     let changes: [() throws -> Void] = [
@@ -31,7 +31,7 @@ struct DurabilityTests {
     }
   }
 
-  @Test func `only a rewrite makes up for a failed sync`() throws {
+  @Test func `after a failed sync only a rewrite makes the data durable`() throws {
     let disk = ModelDisk()
     let durable = {
       withExtendedLifetime(disk.snapshot.afterPowerLoss()) { Files.contents(of: "\($0.root)/a") }

@@ -24,7 +24,7 @@ struct FileTests {
     #expect(error?.description == "could not open \(path): No such file or directory")
   }
 
-  @Test func `replacing a file overrides the remains of a crash`() throws {
+  @Test func `replacing a file overwrites a temporary file left by a crash`() throws {
     try TestFiles.write([9, 9, 9], to: "\(path).new")
     try Files.replacePrivate(path, with: [1])
     #expect(Files.contents(of: path) == [1])

@@ -12,7 +12,7 @@ struct WorkerTests {
     #expect(worker.nextBatch(timeoutNanoseconds: 0) == [])
   }
 
-  @Test func `a worker is idle only once its thread has come back for more`() {
+  @Test func `a worker is idle only once its thread has polled an empty queue`() {
     let worker = Worker<Int>()
     for job in 1...2 {
       #expect(worker.submit(job) == .accepted && !worker.isIdle)

@@ -146,7 +146,7 @@ struct ControlDisk: GroupLog {
       snapshot.metadata.index >= snapshotIndex,
       "a snapshot of \(snapshot.metadata.index) after \(snapshotIndex)")
     voidFrames = log.lastFrame
-    try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
+    try reserve.retryWhileFull(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
     try log.discardEntries(before: snapshot.metadata.index)
   }
 

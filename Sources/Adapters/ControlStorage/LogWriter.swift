@@ -177,7 +177,7 @@ struct LogWriter: Sendable {
         next = .none
         return
       }
-      try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in
+      try reserve.retryWhileFull(\.isDiskFull) { () throws(IOError) in
         try advancePreparation()
       }
     }

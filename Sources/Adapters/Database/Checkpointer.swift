@@ -43,7 +43,7 @@ package final class Checkpointer: Sendable {
     self.phase = phase
     self.pagesMax = pagesMax
     thread = WorkerThread {
-      WorkerThread.writeGently()
+      WorkerThread.paceWrites()
       while Checkpointer.waitForRequest(phase) {
         let outcome = worker.checkpoint(leaving: pagesMax / 8, rounds: Checkpointer.roundsMax) {
           phase.read { if case .requested(let pages) = $0 { pages } else { 0 } }

@@ -113,7 +113,7 @@ final class LogStore: Sendable {
       if let failure = state.failure { throw failure }
       guard state.log != nil else { throw StorageFailure(.closed) }
       do throws(SQLiteError) {
-        return try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try body(&state) }
+        return try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try body(&state) }
       } catch {
         state.failure = StorageFailure(step, error)
         state.onFailure?(StorageFailure(step, error))

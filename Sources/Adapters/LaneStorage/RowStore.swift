@@ -132,7 +132,7 @@ final class RowStore: Sendable {
     guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.storedCount + $0.steps.count })
     else { return }
     do throws(StorageFailure) {
-      try options.reserve.whenRoom({ $0.underlying?.isDiskFull == true }) {
+      try options.reserve.retryWhileFull({ $0.underlying?.isDiskFull == true }) {
         () throws(StorageFailure) in
         try withWriter { (writer) throws(SQLiteError) in try commit(through: target, &writer) }
       }

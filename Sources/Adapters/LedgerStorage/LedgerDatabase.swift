@@ -84,7 +84,7 @@ package final class LedgerDatabase {
         try connection.setDurability(durable ? .commit : .checkpoint)
         isDurable = durable
       }
-      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+      try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in
         try connection.transaction { () throws(SQLiteError) in try writer.store(transaction) }
       }
       // Salvaged blocks are useless without the initial state, so checkpoint it out of the log.

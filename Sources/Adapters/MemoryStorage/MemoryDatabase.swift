@@ -55,7 +55,7 @@ final class MemoryDatabase {
     self.directory = directory
     self.reserve = reserve
     isReadOnly = false
-    connection = try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+    connection = try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in
       try MemoryDatabase.connect(file, at: file.path(in: directory))
     }
     version = try MemoryDatabase.version(of: connection, file)
@@ -181,7 +181,7 @@ final class MemoryDatabase {
   ) throws(SQLiteError) {
     // A write to a corrupt file might not be salvaged, so it must not be acknowledged.
     if let corruption { throw corruption }
-    try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+    try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in
       do throws(SQLiteError) {
         try guarded { () throws(SQLiteError) in
           try beginWrite()
@@ -206,7 +206,7 @@ final class MemoryDatabase {
     do throws(SQLiteError) {
       _ = try guarded { () throws(SQLiteError) in try connection.checkpointPassively() }
     } catch  where error.isDiskFull || error.isBusy {
-      if error.isDiskFull { reserve?.noteFull() }
+      if error.isDiskFull { reserve?.reportFull() }
     }
   }
 
@@ -217,7 +217,7 @@ final class MemoryDatabase {
       try commit()
       try guarded { () throws(SQLiteError) in try connection.checkpointAndTruncate() }
     } catch {
-      if error.isDiskFull { reserve?.noteFull() }
+      if error.isDiskFull { reserve?.reportFull() }
       throw error
     }
     withRewrite { (copy) throws(SQLiteError) in try copy.checkpointAndTruncate() }

@@ -63,7 +63,7 @@ package final class MemoryStore {
   package func sync() throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
-    try texts.reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try commit() }
+    try texts.reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try commit() }
     do throws(SQLiteError) {
       try texts.connection.syncLog()
       try texts.mark?.write()

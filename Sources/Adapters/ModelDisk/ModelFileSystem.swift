@@ -88,7 +88,7 @@ final class ModelFileSystem: FileSystem {
     }
   }
 
-  func space(at path: String) -> DiskSpace { DiskSpace(bytes: 1 << 40, hasNoFiles: false) }
+  func space(at path: String) -> DiskSpace { DiskSpace(bytes: 1 << 40, isOutOfInodes: false) }
 
   private func inode(at path: String) throws(Errno) -> Int {
     guard let inode = try find(path, in: image.withLock { $0 }).inode else { throw Errno(ENOENT) }

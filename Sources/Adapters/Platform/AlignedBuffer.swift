@@ -15,9 +15,7 @@ package enum DiskBlock {
 ///
 /// Safe: one thread at a time fills and writes it. The memory lives from `init` to `deinit`.
 package final class AlignedBuffer: @unchecked Sendable {
-  /// The size.
   package let byteCount: Int
-  /// The first byte.
   package let start: UnsafeMutableRawPointer
 
   /// Maps zeros, which take no RAM until they are overwritten.

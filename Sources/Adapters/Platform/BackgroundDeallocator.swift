@@ -1,4 +1,4 @@
-/// Frees large values on a background thread, for an owner that others wait for.
+/// Frees large values on a background thread, for a latency-sensitive owner.
 ///
 /// Releasing a hundred thousand objects takes a tenth of a second.
 package final class BackgroundDeallocator: Sendable {
@@ -12,7 +12,7 @@ package final class BackgroundDeallocator: Sendable {
 
   deinit { worker.finish() }
 
-  /// Moves a value out of its owner, who is left with `nil`.
+  /// Moves a value out for deallocation, leaving `nil`.
   package func take<Value: Sendable>(_ value: inout Value?, weight: Int) {
     if let value = value.take() { _ = worker.submit((consume value, weight)) }
   }

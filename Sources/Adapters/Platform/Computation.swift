@@ -1,9 +1,9 @@
-/// A value that is made on a thread of its own.
+/// A future whose value is computed on a dedicated thread.
 package final class Computation<Value: Sendable>: Sendable {
   private let outcome: Monitor<Result<Value, any Error>?>
   private let thread: WorkerThread
 
-  /// Begins at once.
+  /// Starts the computation immediately.
   package init(_ body: @escaping @Sendable () throws -> Value) {
     let outcome = Monitor<Result<Value, any Error>?>(nil)
     self.outcome = outcome
@@ -16,8 +16,7 @@ package final class Computation<Value: Sendable>: Sendable {
   /// Whether `value` returns without waiting for the work.
   package var isDone: Bool { outcome.read { $0 != nil } }
 
-  /// Waits until the value is made, and gives it or throws what making it threw; also for the
-  /// second time.
+  /// Waits for the result and returns or throws it. May be called repeatedly.
   package func value() throws -> Value {
     let result = outcome.wait { $0 }
     thread.join()

@@ -1,64 +1,64 @@
-/// Fills a database on a thread of its own, step by step, so that several are made at once.
+/// Populates a database on a dedicated thread, so that several can be built in parallel.
 package final class DatabaseLoader<Database>: Sendable {
-  /// Does something to the database.
+  /// An operation on the database.
   package typealias Step = @Sendable (Database) throws -> Void
 
-  /// Steps that wait for the thread.
+  /// The queue's capacity.
   private static var stepsMax: Int { 32 }
 
   private struct Queue {
     var steps: [Step] = []
-    /// Whether no step follows.
-    var isEnded = false
-    /// Whether the thread takes no more.
-    var isOver = false
+    /// Whether no more steps will be submitted.
+    var isClosed = false
+    /// Whether the thread has exited.
+    var hasExited = false
   }
 
   private let queue: Monitor<Queue>
-  private let filling: Computation<Bool>
+  private let task: Computation<Bool>
 
-  /// Begins with making the database.
+  /// Starts the thread, which first opens the database.
   package init(_ open: @escaping @Sendable () throws -> Database) {
     let queue = Monitor(Queue())
     self.queue = queue
-    filling = Computation {
-      defer { queue.update { $0.isOver = true } }
+    task = Computation {
+      defer { queue.update { $0.hasExited = true } }
       let database = try open()
       while let step = DatabaseLoader.next(queue) { try step(database) }
       return true
     }
   }
 
-  /// Hands over the next step once there is room; throws what an earlier one has failed with.
-  package func then(_ step: @escaping Step) throws {
-    let isOver = queue.wait { queue -> Bool? in
-      if queue.isOver { return true }
+  /// Enqueues a step, blocking while the queue is full. Throws an earlier step's error.
+  package func submit(_ step: @escaping Step) throws {
+    let hasExited = queue.wait { queue -> Bool? in
+      if queue.hasExited { return true }
       return queue.steps.count < DatabaseLoader.stepsMax ? false : nil
     }
-    if isOver { _ = try filling.value() }
+    if hasExited { _ = try task.value() }
     queue.update { $0.steps.append(step) }
   }
 
   /// Waits until all steps are done.
   package func finish() throws {
-    queue.update { $0.isEnded = true }
-    _ = try filling.value()
+    queue.update { $0.isClosed = true }
+    _ = try task.value()
   }
 
-  /// Ends the thread when something else has failed, without the steps that wait.
-  package func abandon() {
+  /// Drops the queued steps and joins the thread, after a failure elsewhere.
+  package func cancel() {
     queue.update { queue in
-      queue.isEnded = true
+      queue.isClosed = true
       queue.steps = []
     }
-    // What it says was not asked for.
-    _ = try? filling.value()
+    // The caller already has an error to report.
+    _ = try? task.value()
   }
 
-  /// Takes the next step; `nil` after the last one.
+  /// Dequeues the next step; `nil` after the last one.
   private static func next(_ queue: Monitor<Queue>) -> Step? {
-    _ = queue.wait { queue in queue.isEnded || !queue.steps.isEmpty ? true : nil }
-    // Whoever waits for room is woken by this.
+    _ = queue.wait { queue in queue.isClosed || !queue.steps.isEmpty ? true : nil }
+    // `update` wakes a producer blocked on the full queue.
     return queue.update { $0.steps.isEmpty ? nil : $0.steps.removeFirst() }
   }
 }

@@ -2,7 +2,6 @@ internal import Glibc
 
 /// A directory whose files are addressed by name, and whose changes tests can intercept.
 package struct Directory: Sendable {
-  /// The directory's path.
   package let path: String
   private let interception: FileInterception?
 

@@ -1,14 +1,14 @@
 internal import Synchronization
 internal import Glibc
 
-/// A process's exclusive hold on a directory: an `flock` on its file `lock`.
+/// A process's exclusive lock on a directory: an `flock` on its file `lock`.
 ///
-/// The kernel releases it when the process ends however it ends, so nothing stale is left behind.
-/// The file names the holder's process identifier for whoever is refused.
+/// The kernel releases it however the process exits, so it never goes stale. The file contains the
+/// holder's PID, for error messages.
 package final class DirectoryLock: Sendable {
   /// The failure to lock a directory that another process, or this one, holds already.
   package struct Held: Error {
-    /// The holder; `nil` when the file does not name it.
+    /// The holder's PID; `nil` if the file has none.
     package let processIdentifier: Int32?
   }
 
@@ -22,7 +22,7 @@ package final class DirectoryLock: Sendable {
       let digits = try file.read(at: 0, upTo: 16).prefix { $0 != UInt8(ascii: "\n") }
       throw Held(processIdentifier: Int32(String(decoding: digits, as: UTF8.self)))
     }
-    // In place and at a fixed length, so that a full disk keeps nobody from starting.
+    // In place and at a fixed length, so that a full disk does not prevent startup.
     let text = Array("\(getpid())\n".utf8)
     try file.write(text + repeatElement(UInt8(ascii: " "), count: 12 - text.count), at: 0)
   }

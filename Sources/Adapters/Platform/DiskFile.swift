@@ -8,9 +8,9 @@ package final class DiskFile: Sendable {
   package enum Mode: Sendable {
     /// Through the page cache; durable after `sync`.
     case cached
-    /// Past the page cache where the file system allows it; durable after `sync`.
+    /// Bypassing the page cache where the file system allows it; durable after `sync`.
     case direct
-    /// Past the page cache where the file system allows it; durable when the write returns.
+    /// Bypassing the page cache where the file system allows it; durable when the write returns.
     case durable
 
     var flags: Int32 {
@@ -73,7 +73,7 @@ package final class DiskFile: Sendable {
   /// The file as a stream, from its current position on.
   package var stream: ByteStream { ByteStream(name: name, handle: handle, volume: volume) }
 
-  /// A path that leads to the file while it is open, wherever it is moved.
+  /// A path that stays valid while the file is open, even if it is renamed.
   package var stablePath: String { handle.stablePath }
 
   /// The file's metadata.
@@ -105,13 +105,13 @@ package final class DiskFile: Sendable {
   @discardableResult package func lock(byte: Int?, _ kind: ByteLock, waiting: Bool = false)
     throws(IOError) -> Bool
   {
-    // Waiting for another process is no stall of the disk.
+    // Bypasses the watchdog: waiting for another process is not a disk stall.
     do { return try handle.lock(byte: byte, kind, waiting: waiting) } catch {
       throw IOError("lock", name, code: error.code)
     }
   }
 
-  /// Cuts the file to a size.
+  /// Truncates the file to a size.
   package func truncate(to byteCount: Int = 0) throws(IOError) {
     try volume.perform("truncate", name) { () throws(Errno) in try handle.truncate(to: byteCount) }
   }
@@ -124,7 +124,7 @@ package final class DiskFile: Sendable {
     }
   }
 
-  /// The same into the caller's memory; returns the number of bytes.
+  /// Reads up to `count` bytes into the caller's memory; returns the number read.
   package func read(at offset: Int, upTo count: Int, into start: UnsafeMutableRawPointer)
     throws(IOError) -> Int
   {
@@ -162,8 +162,8 @@ package final class DiskFile: Sendable {
     try unsafe write(UnsafeRawPointer(buffer.start), count: count, at: offset)
   }
 
-  /// Allocates the file's first `byteCount` bytes, or none if the disk has too few. Does nothing on
-  /// a file system that cannot allocate.
+  /// Allocates the file's first `byteCount` bytes, or none if the disk lacks the space. Does
+  /// nothing on a file system that cannot allocate.
   package func reserve(_ byteCount: Int) throws(IOError) {
     try interception?.check(.reserve(file: name, byteCount: byteCount), "reserve space for", name)
     let before = try self.byteCount()

@@ -1,27 +1,26 @@
 internal import Synchronization
 
-/// Room on a disk that is kept back for when it is full.
+/// A ballast file that reserves disk space for when the disk fills up.
 ///
-/// A write that finds no room is not lost: whoever writes waits here and tries again. The first to
-/// come lets go of the reserve, which is enough for what is under way; its owner takes in nothing
-/// new until there is room for the reserve again.
+/// A write that finds the disk full waits here and retries. The first one releases the reserve,
+/// which suffices for the writes in flight; the owner accepts no new work until the reserve is
+/// restored.
 ///
 /// ```
-/// kept ── a write finds no room ─► released ── there is room again ─► kept
-///   └──────────────────── end ─────────┴─► ended
+/// reserved ── disk full ─► released ── space available ─► reserved
+///   └─────────── end ─────────┴─► ended
 /// ```
 package final class DiskReserve: Sendable {
   private enum Phase: Sendable {
-    case kept
+    case reserved
     case released
-    /// Nobody waits any more: writes that find no room fail.
+    /// Writes to a full disk fail instead of waiting.
     case ended
   }
 
-  /// The name of the file that takes up the room.
+  /// The name of the ballast file.
   package static let fileName = "reserve"
-  /// How long a writer waits before it tries again.
-  private static let pauseNanoseconds: UInt64 = 100_000_000
+  private static let retryDelayNanoseconds: UInt64 = 100_000_000
 
   private let path: String
   private let byteCount: Int
@@ -29,9 +28,9 @@ package final class DiskReserve: Sendable {
   private let restorer = Mutex<WorkerThread?>(nil)
   private let onChange: @Sendable (_ isFull: Bool) -> Void
 
-  /// Takes the room in a directory that exists, or begins to wait for it.
+  /// Allocates the reserve in an existing directory, or starts waiting for the space.
   ///
-  /// `onChange` is told whenever the disk turns out full or has room again, on any thread.
+  /// `onChange` is called on any thread when the disk fills up or has space again.
   package init(
     directory: String, byteCount: Int = 2 << 20,
     onChange: @escaping @Sendable (_ isFull: Bool) -> Void
@@ -39,22 +38,22 @@ package final class DiskReserve: Sendable {
     path = "\(directory)/\(DiskReserve.fileName)"
     self.byteCount = byteCount
     self.onChange = onChange
-    phase = Monitor(.kept)
-    if !take() { _ = release() }
+    phase = Monitor(.reserved)
+    if !allocate() { _ = release() }
   }
 
-  /// Whether the disk is full, so that nothing new should be taken in.
+  /// Whether the disk is full, so that no new work should be accepted.
   package var isReleased: Bool { phase.read { $0 == .released } }
 
-  /// Waits a moment for room; returns whether it is worth trying again.
-  package func waitForRoom() -> Bool {
-    release() || pause(DiskReserve.pauseNanoseconds)
+  /// Waits briefly for space; returns whether the caller should retry.
+  package func waitForSpace() -> Bool {
+    release() || pause(DiskReserve.retryDelayNanoseconds)
   }
 
-  /// Takes note that a write found no room, which its writer does not wait for.
-  package func noteFull() { _ = release() }
+  /// Reports a full disk without waiting for space.
+  package func reportFull() { _ = release() }
 
-  /// Lets writes that find no room fail from now on, because their owner stops.
+  /// Makes writes to a full disk fail from now on, for shutdown.
   package func end() {
     phase.update { $0 = .ended }
   }
@@ -64,10 +63,10 @@ package final class DiskReserve: Sendable {
     phase.wait(nanoseconds: nanoseconds) { $0 == .ended ? false : nil } ?? true
   }
 
-  /// Gives the room free, once; returns whether this call did.
+  /// Frees the reserve unless it is already released; returns whether this call did.
   private func release() -> Bool {
     let isFirst = phase.update { phase in
-      guard case .kept = phase else { return false }
+      guard case .reserved = phase else { return false }
       phase = .released
       return true
     }
@@ -81,74 +80,73 @@ package final class DiskReserve: Sendable {
     return true
   }
 
-  /// Takes the room again as soon as there is enough.
+  /// Reallocates the reserve as soon as there is enough space.
   private func restore() {
-    while pause(5 * DiskReserve.pauseNanoseconds) {
-      guard take() else { continue }
-      let isKept = phase.update { phase in
+    while pause(5 * DiskReserve.retryDelayNanoseconds) {
+      guard allocate() else { continue }
+      let isRestored = phase.update { phase in
         guard case .released = phase else { return false }
-        phase = .kept
+        phase = .reserved
         return true
       }
-      if isKept { onChange(false) }
+      if isRestored { onChange(false) }
       return
     }
   }
 
-  /// Reserves the room, unless that would leave less than as much again.
-  private func take() -> Bool {
-    var isTaken: Bool
+  /// Allocates the reserve, unless less than its size would remain free.
+  private func allocate() -> Bool {
+    var isAllocated: Bool
     do {
       try DiskFile(path: path, isNew: false).reserve(byteCount)
-      isTaken = DiskSpace(of: path).bytes >= UInt64(byteCount)
+      isAllocated = DiskSpace(of: path).bytes >= UInt64(byteCount)
     } catch {
-      // What else may be wrong with the directory shows where it is used.
-      isTaken = !error.isDiskFull && !Files.exists(path)
+      // Other errors surface when the directory is used.
+      isAllocated = !error.isDiskFull && !Files.exists(path)
     }
-    if !isTaken { Files.discard(path) }
-    return isTaken
+    if !isAllocated { Files.discard(path) }
+    return isAllocated
   }
 }
 
 extension DiskReserve? {
-  /// Does something that may find no room, again and again while it is worth waiting. What fails
-  /// for want of room must have left everything as it was.
-  package func whenRoom<Value, Failure: Error>(
+  /// Runs `body`, and retries while the disk is full and the reserve has not ended. An attempt that
+  /// fails on a full disk must have no effect.
+  package func retryWhileFull<Value, Failure: Error>(
     _ isFull: (Failure) -> Bool, _ body: () throws(Failure) -> Value
   ) throws(Failure) -> Value {
     while true {
       do throws(Failure) {
         return try body()
       } catch {
-        guard let self, isFull(error), self.waitForRoom() else { throw error }
+        guard let self, isFull(error), self.waitForSpace() else { throw error }
       }
     }
   }
 }
 
-/// What is left on a file system.
+/// The free space of a file system.
 package struct DiskSpace: Sendable {
   /// Bytes that this process may still use.
   package let bytes: UInt64
-  /// Whether no more files can be made.
-  package let hasNoFiles: Bool
+  package let isOutOfInodes: Bool
 
-  /// Looks at the file system of a path; one that cannot be looked at counts as endless.
+  /// Queries the file system of a path; on error the space counts as unlimited.
   package init(of path: String) {
     self =
       (try? Volume.perform("stat", at: path) { (files) throws(Errno) in try files.space(at: path) })
-      ?? DiskSpace(bytes: .max, hasNoFiles: false)
+      ?? DiskSpace(bytes: .max, isOutOfInodes: false)
   }
 
-  package init(bytes: UInt64, hasNoFiles: Bool) {
-    (self.bytes, self.hasNoFiles) = (bytes, hasNoFiles)
+  package init(bytes: UInt64, isOutOfInodes: Bool) {
+    (self.bytes, self.isOutOfInodes) = (bytes, isOutOfInodes)
   }
 
-  /// Whether hardly anything can be written in a directory. It is tried, since the free space of a
-  /// file system says nothing about a quota.
+  /// Whether less than 1 MiB can be written in a directory. Probes with an allocation, since free
+  /// space does not reflect quotas.
   package static func isFull(_ directory: String) -> Bool {
     let space = DiskSpace(of: directory)
-    if space.bytes < 1 << 20 || space.hasNoFiles { return true }
+    if space.bytes < 1 << 20 || space.isOutOfInodes { return true }
     do {
       let file = try DiskFile(creating: "\(directory)/probe-\(Files.uniqueSuffix)")
       Files.discard(file.path)

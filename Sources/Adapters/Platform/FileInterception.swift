@@ -1,12 +1,12 @@
 /// An imminent change to the files of a `Directory`.
 package enum FileOperation: Hashable, Sendable {
-  /// A file is made or opened for writing.
+  /// A file is created or opened for writing.
   case open(file: String)
-  /// Room is reserved.
+  /// Disk space is allocated.
   case reserve(file: String, byteCount: Int)
   /// Bytes are written; `isDurable` when they are on the disk when the write returns.
   case write(file: String, offset: Int, byteCount: Int, isDurable: Bool)
-  /// What was written before is made durable.
+  /// Earlier writes are made durable.
   case sync(file: String)
   /// A file gets its final name.
   case rename(from: String, to: String)
@@ -19,11 +19,11 @@ package enum FileOperation: Hashable, Sendable {
 /// A hook before each `FileOperation`, with which tests inject faults or copy the files as a crash
 /// at that moment would leave them.
 package struct FileInterception: Sendable {
-  /// The fate of an operation.
+  /// The outcome of an intercepted operation.
   package enum Verdict: Hashable, Sendable {
-    /// It is carried out.
+    /// The operation runs.
     case proceed
-    /// It is not, and fails with an error number.
+    /// The operation fails with an error number, without running.
     case fail(code: Int32)
     /// Only the first bytes are written, then it fails with an error number.
     case tear(byteCount: Int, code: Int32)

@@ -15,7 +15,7 @@ package protocol FileSystem: Sendable {
   func status(of path: String, followsLinks: Bool) throws(Errno) -> FileStatus
   /// Lists a directory, in any order.
   func names(in directory: String) throws(Errno) -> [String]
-  /// Changes a name.
+  /// Changes a directory entry.
   func apply(_ change: NameChange, to path: String) throws(Errno)
   /// Returns the free space.
   func space(at path: String) throws(Errno) -> DiskSpace
@@ -35,13 +35,13 @@ package enum NameChange: Sendable {
 
 /// An open file description of a `FileSystem`, closed on release.
 package protocol OpenFile: AnyObject, Sendable {
-  /// A path that leads to the file while it is open, wherever it is moved.
+  /// A path that stays valid while the file is open, even if it is renamed.
   var stablePath: String { get }
   /// Returns the file's metadata.
   func status() throws(Errno) -> FileStatus
-  /// Reads some bytes, without an offset at the file position; returns their number.
+  /// Reads at `offset`, or at the file position if it is `nil`; returns the byte count.
   func read(into bytes: UnsafeMutableRawBufferPointer, at offset: Int?) throws(Errno) -> Int
-  /// Writes some bytes likewise.
+  /// Writes at `offset`, or at the file position if it is `nil`; returns the byte count.
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int
   /// Sets the size.
   func truncate(to byteCount: Int) throws(Errno)
@@ -49,7 +49,7 @@ package protocol OpenFile: AnyObject, Sendable {
   func reserve(_ byteCount: Int) throws(Errno)
   /// Makes the content and size of a file durable, or the names of a directory.
   func sync() throws(Errno)
-  /// Sets the lock on one byte, or without one the `flock`; false if another holds it.
+  /// Sets the lock on one byte, or the `flock` if `byte` is `nil`; false if it is held elsewhere.
   func lock(byte: Int?, _ kind: DiskFile.ByteLock, waiting: Bool) throws(Errno) -> Bool
 }
 

@@ -8,7 +8,7 @@ extension Files {
     try writeNew(path, bytes, mode: mode)
   }
 
-  /// Replaces a file atomically and durably, also while other processes do the same.
+  /// Replaces a file atomically and durably, even while other processes do the same.
   package static func replace(_ path: String, with bytes: [UInt8], mode: UInt32 = 0o644) throws {
     try replace(path, with: bytes, mode: mode, through: "\(path).new-\(getpid())")
   }
@@ -19,8 +19,8 @@ extension Files {
     try replace(path, with: bytes, mode: 0o600, through: "\(path).new")
   }
 
-  /// Writes results to where a user wants them: through links, and into pipes and devices, in whose
-  /// place `replace` would put a file.
+  /// Writes output to a user-supplied path. Unlike `replace`, it follows links and writes into
+  /// pipes and devices.
   package static func save(_ path: String, _ bytes: [UInt8]) throws(IOError) {
     // A file that the process's own output is redirected to must continue at its position.
     for own in [STDOUT_FILENO, STDERR_FILENO] where areSame("/proc/self/fd/\(own)", path) {
@@ -38,12 +38,12 @@ extension Files {
     if parent(of: path) != parent(of: target) { try syncName(path) }
   }
 
-  /// The same if it exists.
+  /// Renames a file or directory if it exists.
   package static func moveIfPresent(_ path: String, to target: String) throws(IOError) {
     do { try move(path, to: target) } catch  where error.code == ENOENT {}
   }
 
-  /// Gives a file a second name.
+  /// Creates a hard link.
   package static func link(_ path: String, to target: String) throws(IOError) {
     try apply(.link(to: target), to: path)
     try syncName(target)
@@ -98,7 +98,7 @@ extension Files {
     if try apply(.removeDirectory, to: path, ignoring: ENOENT) { try syncName(path) }
   }
 
-  /// Removes a file, or a directory with all that is in it; links are removed, not followed.
+  /// Removes a file or directory recursively; links are removed, not followed.
   package static func removeTree(_ path: String) throws {
     func remove(_ path: String) throws(IOError) {
       do { try apply(.unlink, to: path, ignoring: ENOENT) } catch  where error.code == EISDIR {
@@ -185,9 +185,9 @@ extension Files {
     }
   }
 
-  /// Removes a file that may as well stay or come back.
+  /// Removes a file on a best-effort basis, without a sync.
   static func discard(_ path: String) {
-    // Whatever is wrong shows where the name is used.
+    // Any error surfaces when the path is next used.
     _ = try? apply(.unlink, to: path)
   }
 

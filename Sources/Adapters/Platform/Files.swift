@@ -2,7 +2,7 @@ internal import Glibc
 
 /// File operations by path.
 package enum Files {
-  /// Whether something has this path.
+  /// Whether a path exists.
   package static func exists(_ path: String) -> Bool { (try? status(of: path)) != nil }
 
   /// The metadata of a file.
@@ -14,7 +14,7 @@ package enum Files {
     }
   }
 
-  /// Whether `path` is a directory; false when that cannot be found out.
+  /// Whether `path` is a directory; false on error.
   package static func isDirectory(_ path: String) -> Bool {
     (try? status(of: path))?.kind == .directory
   }
@@ -24,12 +24,12 @@ package enum Files {
     (try? status(of: path, followsLinks: false))?.kind == .link
   }
 
-  /// The size of a file; zero when that cannot be found out.
+  /// The size of a file; zero on error.
   package static func byteCount(of path: String) -> UInt64 {
     UInt64((try? status(of: path))?.byteCount ?? 0)
   }
 
-  /// Whether two paths lead to one file or directory, whatever they are called.
+  /// Whether two paths refer to the same inode.
   package static func areSame(_ path: String, _ other: String) -> Bool {
     guard let first = try? status(of: path) else { return false }
     return first.identity == (try? status(of: other))?.identity
@@ -65,7 +65,7 @@ package enum Files {
     return try file.read(at: max(start <= size ? start : 0, size - limit), upTo: limit)
   }
 
-  /// `path` seen from `directory`: unchanged when it is absolute.
+  /// Resolves `path` relative to `directory`, unless it is absolute.
   package static func resolve(_ path: String, in directory: String) -> String {
     if path.hasPrefix("/") { return path }
     return directory.hasSuffix("/") ? directory + path : "\(directory)/\(path)"

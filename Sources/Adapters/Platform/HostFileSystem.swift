@@ -49,7 +49,7 @@ struct HostFileSystem: FileSystem {
     try check(statvfs(path, &status))
     return DiskSpace(
       bytes: UInt64(status.f_bavail) * UInt64(status.f_frsize),
-      hasNoFiles: status.f_files > 0 && status.f_favail == 0)
+      isOutOfInodes: status.f_files > 0 && status.f_favail == 0)
   }
 }
 
@@ -123,7 +123,7 @@ final class HostFile: OpenFile {
     return true
   }
 
-  /// Blocks also when a process that shares the descriptor has made it non-blocking.
+  /// Blocks even if a process that shares the descriptor has made it non-blocking.
   private func transfer(_ event: Int32, _ call: () -> Int) throws(Errno) -> Int {
     while true {
       let count = call()

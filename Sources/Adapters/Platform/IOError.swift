@@ -1,6 +1,6 @@
 internal import Glibc
 
-/// A file operation that the operating system refused.
+/// A failed file operation.
 package struct IOError: Error, Hashable, Sendable {
   /// The error number.
   package let code: Int32
@@ -27,7 +27,7 @@ extension IOError: CustomStringConvertible {
 
 /// The operating system's error numbers.
 package enum SystemError {
-  /// The system's words, such as "No space left on device".
+  /// Returns the `strerror` message, such as "No space left on device".
   package static func text(_ code: Int32) -> String {
     var buffer = [CChar](repeating: 0, count: 256)
     guard unsafe strerror_r(code, &buffer, buffer.count) == 0 else { return "error \(code)" }

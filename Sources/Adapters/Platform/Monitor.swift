@@ -1,20 +1,19 @@
 internal import Glibc
 
-/// State behind a lock with a condition to wait for.
+/// State behind a lock with a condition variable.
 ///
-/// Safe: `state` is touched only between `pthread_mutex_lock` and
-/// `pthread_mutex_unlock` of `mutex`; both pthread objects live at fixed addresses of their own
-/// from `init` to `deinit`, and `deinit` runs when no thread holds a reference any more. The state
-/// never leaves the closures except as their `Sendable` result.
+/// Safe: `state` is touched only between `pthread_mutex_lock` and `pthread_mutex_unlock` of
+/// `mutex`; both pthread objects live at fixed addresses of their own from `init` to `deinit`, and
+/// `deinit` runs when no thread holds a reference any more. The state never leaves the closures
+/// except as their `Sendable` result.
 package final class Monitor<State: Sendable>: @unchecked Sendable {
-  /// The longest wait with an end, in nanoseconds: a year.
+  /// The maximum timeout: one year.
   private static var nanosecondsMax: UInt64 { 31_536_000_000_000_000 }
 
   private var state: State
   private let mutex: UnsafeMutablePointer<pthread_mutex_t>
   private let condition: UnsafeMutablePointer<pthread_cond_t>
 
-  /// Guards `state`.
   package init(_ state: State) {
     self.state = state
     mutex = .allocate(capacity: 1)
@@ -41,21 +40,21 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
   package func update<Result: Sendable>(_ body: (inout State) -> Result) -> Result {
     lock()
     defer {
-      // In this order: who is woken often runs at once, and would find the lock taken.
+      // Unlock first: a woken thread often runs immediately and would block on the mutex.
       unlock()
       _ = unsafe pthread_cond_broadcast(condition)
     }
     return body(&state)
   }
 
-  /// Runs `body` on the state without waking anybody.
+  /// Runs `body` on the state without waking waiters.
   package func read<Result: Sendable>(_ body: (borrowing State) -> Result) -> Result {
     lock()
     defer { unlock() }
     return Monitor.lend(&state, to: body)
   }
 
-  /// Lends the state in its place: what a class's property gives to a function is a copy.
+  /// Borrows the state in place; passing a class property directly would copy it.
   private static func lend<Result>(
     _ state: inout State, to body: (borrowing State) -> Result
   ) -> Result {
@@ -73,7 +72,7 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
     }
   }
 
-  /// Waits until `body` returns a value, for at most this long; `nil` when the time is over.
+  /// Waits until `body` returns a value; `nil` on timeout.
   package func wait<Result: Sendable>(
     nanoseconds: UInt64, _ body: (inout State) -> Result?
   ) -> Result? {

@@ -1,51 +1,47 @@
 internal import CPlatform
 package import Glibc
 
-/// What a new process runs and what it is connected to.
+/// The specification of a child process.
 ///
-/// The new process starts with default signal handling and nothing blocked. It has the descriptors
-/// that we were given by who started us, and none that we opened ourselves.
+/// The child starts with default signal handling and an empty signal mask. It inherits the
+/// descriptors that this process inherited, and none that this process opened.
 package struct ProcessLaunch: Sendable {
-  /// Where a standard stream of the new process leads.
+  /// The target of one of the child's standard streams.
   package enum Stream: Sendable {
-    /// Nowhere: reads end at once, writes vanish.
+    /// `/dev/null`.
     case nothing
-    /// To where ours leads.
+    /// The parent's stream.
     case inherited
-    /// To an open descriptor of ours.
+    /// An open descriptor of the parent.
     case descriptor(Int32)
-    /// To the end of a file, which is made when it is missing.
+    /// A file opened for appending, and created if missing.
     case appending(String)
   }
 
-  /// How the new process relates to ours.
+  /// The child's session and process group.
   package enum Relation: Sendable {
-    /// A session of its own: it survives the end of our terminal. It has none but the standard
-    /// descriptors, since who started us may wait until nobody has those that we were given.
+    /// A new session, which survives a terminal hangup. The child gets only the standard
+    /// descriptors, since our own parent may be waiting for the inherited ones to close.
     case session
-    /// A process group of its own: it and its children can be stopped together.
+    /// A new process group, so that the child and its descendants can be stopped together.
     case group
-    /// Our process group: it shares our terminal and job control.
+    /// The parent's process group, terminal and job control.
     case shared
   }
 
   /// The program: a path, or a name that is looked up in `PATH`.
   package var program: String
-  /// The arguments behind the program's name.
+  /// The arguments after the program's name.
   package var arguments: [String]
-  /// The standard input.
   package var input: Stream
-  /// The standard output.
   package var output: Stream
-  /// The standard error.
   package var errorOutput: Stream
-  /// The relation to our process.
   package var relation: Relation
-  /// The directory in which it works; ours when there is none.
+  /// The working directory; `nil` inherits the parent's.
   package var directory: String?
-  /// Variables that it gets in addition to ours, or in their place.
+  /// Variables that extend or override the parent's.
   package var environment: [String: String] = [:]
-  /// Whether it ignores SIGHUP if we do, as under `nohup`.
+  /// Whether the child ignores SIGHUP if the parent does, as under `nohup`.
   package var inheritsHangUp = false
 
   package init(
@@ -61,7 +57,7 @@ package struct ProcessLaunch: Sendable {
     self.directory = directory
   }
 
-  /// Starts the process and returns its number.
+  /// Starts the process and returns its PID.
   package func start() throws -> pid_t {
     var actions = posix_spawn_file_actions_t()
     var attributes = posix_spawnattr_t()
@@ -97,11 +93,11 @@ package struct ProcessLaunch: Sendable {
     case .shared: break
     }
     posix_spawnattr_setflags(&attributes, Int16(flags))
-    var words = ([program] + arguments).map { strdup($0) } + [nil]
+    var argv = ([program] + arguments).map { strdup($0) } + [nil]
     var variables = copyEnvironment()
-    defer { for word in words + variables { free(word) } }
+    defer { for string in argv + variables { free(string) } }
     var process = pid_t()
-    let code = posix_spawnp(&process, program, &actions, &attributes, &words, &variables)
+    let code = posix_spawnp(&process, program, &actions, &attributes, &argv, &variables)
     guard code == 0 else { throw IOError("start", program, code: code) }
     return process
   }

@@ -24,7 +24,7 @@ package final class Volume: Sendable {
     slots = (0..<slotCount).map { _ in Slot() }
   }
 
-  /// Mounts a file system, by default the one that is there already.
+  /// Mounts a file system, by default the one that already serves `root`.
   package static func mount(_ fileSystem: (any FileSystem)? = nil, at root: String) -> Volume {
     let volume = Volume(
       root: Files.resolve("", in: root), fileSystem ?? containing(root).fileSystem, slotCount: 64)
@@ -40,7 +40,7 @@ package final class Volume: Sendable {
   }
 
   /// Whether other processes can see the files.
-  package var isOfHost: Bool { fileSystem is HostFileSystem }
+  package var isHostBacked: Bool { fileSystem is HostFileSystem }
 
   /// The age of the oldest outstanding operation; 0 without one.
   package var stallNanoseconds: UInt64 {
@@ -62,7 +62,7 @@ package final class Volume: Sendable {
     do { return try body() } catch { throw IOError(verb, name, code: error.code) }
   }
 
-  /// The same on the file system of a path.
+  /// Runs an operation on the file system of a path, under its watchdog.
   static func perform<Value>(
     _ verb: String, at path: String, _ body: (any FileSystem) throws(Errno) -> Value
   ) throws(IOError) -> Value {

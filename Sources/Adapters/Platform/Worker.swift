@@ -56,7 +56,7 @@ package final class Worker<Job: Sendable>: Sendable {
     self.weigh = weigh
   }
 
-  /// Starts one more thread. `isBackground` is that of `WorkerThread`.
+  /// Starts one more thread; see `WorkerThread` for `isBackground`.
   package func start(isBackground: Bool = false, _ body: @escaping @Sendable (Worker) -> Void) {
     let thread = WorkerThread(isBackground: isBackground) { body(self) }
     threads.withLock { $0.append(thread) }

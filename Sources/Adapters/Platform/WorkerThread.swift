@@ -2,10 +2,10 @@ internal import CPlatform
 internal import Glibc
 internal import Synchronization
 
-/// A thread of the operating system that runs one closure .
+/// An operating system thread that runs one closure.
 package final class WorkerThread: Sendable {
-  /// The nice value of the threads that are started in its scope, and of those that they start.
-  /// Above 0 they also write gently.
+  /// The nice value of threads started in its scope, and of their descendants. Above 0 they also
+  /// pace their writes.
   @TaskLocal package static var niceness: Int32 = 0
 
   private let thread: Mutex<pthread_t?>
@@ -13,9 +13,8 @@ package final class WorkerThread: Sendable {
   /// Starts a thread.
   ///
   /// - Parameters:
-  ///   - isBackground: whether it gets processor time mostly when no other thread wants it, and
-  ///     writes gently.
-  ///   - body: what it runs.
+  ///   - isBackground: whether it runs at low CPU priority and paces its writes.
+  ///   - body: the closure to run.
   package init(isBackground: Bool = false, _ body: @escaping @Sendable () -> Void) {
     let start = ThreadStart(isBackground: isBackground, body)
     var thread = pthread_t()
@@ -25,12 +24,12 @@ package final class WorkerThread: Sendable {
     self.thread = Mutex(thread)
   }
 
-  /// A thread that nobody has joined runs on, and frees its stack when it ends.
+  /// Detaches an unjoined thread, which keeps running and frees its stack when it exits.
   deinit { if let thread = thread.withLock({ $0 }) { pthread_detach(thread) } }
 
-  /// Has the calling thread bring what it writes to the disk piece by piece, so that it never holds
-  /// up for long those who sync little.
-  package static func writeGently() { cplatform_write_gently() }
+  /// Makes the calling thread flush its writes incrementally, so that they never stall other
+  /// threads' small syncs for long.
+  package static func paceWrites() { cplatform_write_gently() }
 
   /// Waits until the closure has returned; the second call returns at once.
   package func join() {
@@ -40,7 +39,7 @@ package final class WorkerThread: Sendable {
   }
 }
 
-/// What a new thread is given.
+/// The arguments of a new thread.
 private final class ThreadStart: Sendable {
   let niceness = WorkerThread.niceness
   let isBackground: Bool
@@ -52,20 +51,20 @@ private final class ThreadStart: Sendable {
   }
 }
 
-/// The nice value of background threads: they get about a tenth of what others get. With less they
-/// could keep a lock for long that others wait for.
+/// The nice value of background threads, for about a tenth of the normal CPU share. A lower share
+/// would risk long priority inversions on locks.
 private let backgroundNice: Int32 = 10
 
 /// The entry of every thread: a function outside of any closure, so that it inherits no isolation.
 private func runThread(_ context: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
   guard let context else { return nil }
   let start = unsafe Unmanaged<ThreadStart>.fromOpaque(context).takeRetainedValue()
-  // On Linux this is the calling thread's alone. Without it the thread does the same, less kindly.
+  // On Linux the priority is per thread. If setting it fails, the thread runs at normal priority.
   if start.niceness > 0 { cplatform_run_gently(start.niceness) }
   if start.isBackground, getpriority(.init(PRIO_PROCESS.rawValue), 0) < backgroundNice {
     _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, backgroundNice)
   }
-  if start.isBackground || start.niceness > 0 { WorkerThread.writeGently() }
+  if start.isBackground || start.niceness > 0 { WorkerThread.paceWrites() }
   WorkerThread.$niceness.withValue(start.niceness, operation: start.body)
   return nil
 }

@@ -89,7 +89,7 @@ struct VoteDisk: GroupLog {
     guard size <= options.fileBytesMax else {
       throw IOError("grow", files[place].name, code: EFBIG)
     }
-    try options.reserve.whenRoom(\.isDiskFull) { () throws(IOError) in
+    try options.reserve.retryWhileFull(\.isDiskFull) { () throws(IOError) in
       try files[place].reserve(size)
     }
     try blocks.zero(files[place], from: sizes[place], to: size)

@@ -11,7 +11,7 @@ final class PlaintextPages: PagesFile {
     let (path, isReadOnly) = (String(cString: name), flags & SQLITE_OPEN_READONLY != 0)
     let shared = try SharedDescriptor(path, isReadOnly: isReadOnly)
     let locks: any DatabaseLocks =
-      try Volume.containing(path).isOfHost
+      try Volume.containing(path).isHostBacked
       ? SystemLocks(name, flags: flags) : ProcessLocks(shared.file, isReadOnly: isReadOnly)
     self.shared = shared
     super.init(locks, isReadOnly: isReadOnly)

@@ -81,7 +81,7 @@ struct HostCheck {
     let kind = FileSystemKind(of: place)
     let space = DiskSpace(of: place)
     var findings = [kind.objection].compactMap(\.self)
-    if space.hasNoFiles { findings.append("the file system is out of inodes: delete some files") }
+    if space.isOutOfInodes { findings.append("the file system is out of inodes: delete some files") }
     if space.bytes < HostCheck.roomMin {
       findings.append(
         "a node needs at least \(SizeText.bytes(Double(HostCheck.roomMin))): free up disk "

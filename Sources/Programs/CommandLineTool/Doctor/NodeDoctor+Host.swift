@@ -31,7 +31,7 @@ extension NodeDoctor {
       return Examination("disk", "free space unknown", ["\(directory) is not accessible"])
     }
     var findings: [String] = []
-    if space.hasNoFiles { findings.append("out of inodes: delete some files") }
+    if space.isOutOfInodes { findings.append("out of inodes: delete some files") }
     if space.bytes < NodeDoctor.diskBytesMin {
       findings.append("free up disk space, or the node will start rejecting writes")
     }

@@ -44,7 +44,7 @@ final class MemoryWorker: Sendable {
   ) {
     let report = { @Sendable (report: MemoryStoreWatch.Report) in inbox.call { $0.handle(report) } }
     queue.start { [self] queue in
-      WorkerThread.writeGently()
+      WorkerThread.paceWrites()
       do {
         let engine = try open()
         serve(engine, scrubSeconds: seconds, report, onCataloged)
@@ -153,7 +153,7 @@ final class MemoryWorker: Sendable {
     guard !answers.isEmpty, case .success(let engine) = engine else { return waiting }
     let outcome = Result { try engine.sync() }
     // Restarts the count of unsynced bytes, or small commits would wait for the disk twice.
-    WorkerThread.writeGently()
+    WorkerThread.paceWrites()
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
     for answer in answers { answer(failure) }

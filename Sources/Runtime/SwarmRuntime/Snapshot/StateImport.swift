@@ -59,8 +59,8 @@ final class StateImport {
 
   /// Ends the threads when something else has failed.
   func abandon() {
-    ledger?.abandon()
-    swarm?.abandon()
+    ledger?.cancel()
+    swarm?.cancel()
   }
 
   /// Takes a row, and its place in the tree over rows when that is known.
@@ -73,8 +73,8 @@ final class StateImport {
   private func handOver() throws {
     let rows = pending
     pending = []
-    try ledger?.then { try $0.add(rows) }
-    try swarm?.then { database in
+    try ledger?.submit { try $0.add(rows) }
+    try swarm?.submit { database in
       try database.add(rows.filter { Ledger.isLive($0.table) })
     }
   }
@@ -104,12 +104,12 @@ final class StateImport {
     }
     let heads = made.laneHeads
     if let rowSet = self.state.tables?.rowSet.bytes {
-      try swarm?.then { [changes] database in
+      try swarm?.submit { [changes] database in
         try database.add(changes)
         try database.finish(lanes: heads, rowSet: rowSet, proofs: [], values: values)
       }
     }
-    try ledger?.then { database in
+    try ledger?.submit { database in
       try database.finish(
         chain: beginning.chain, block: beginning.block, state: state,
         cut: heads.map { CutAdvance(lane: $0.lane, number: $0.number, digest: $0.digest) },
