@@ -11,7 +11,7 @@ package struct PostgresError: Error, CustomStringConvertible {
 package struct PostgresConnection: ~Copyable {
   private let handle: OpaquePointer?
 
-  /// Whether a text is a connection string or URI.
+  /// Whether `target` is a valid connection string or URI.
   package static func isValid(_ target: String) -> Bool {
     let options = PQconninfoParse(target, nil)
     PQconninfoFree(options)
@@ -70,11 +70,11 @@ package struct PostgresConnection: ~Copyable {
       description: "PostgreSQL: \(String(cString: PQerrorMessage(handle)).prefix { $0 != "\n" })")
   }
 
-  /// Lends texts as a null-terminated array of C strings.
+  /// Lends strings as a null-terminated array of C strings.
   private static func withPointers<Value>(
-    _ texts: [String], _ body: ([UnsafePointer<CChar>?]) -> Value
+    _ strings: [String], _ body: ([UnsafePointer<CChar>?]) -> Value
   ) -> Value {
-    let copies = texts.map { strdup($0) }
+    let copies = strings.map { strdup($0) }
     defer { for copy in copies { free(copy) } }
     return body(copies.map { UnsafePointer($0) } + [nil])
   }
