@@ -154,7 +154,7 @@ final class Outsider: QUICTransportDelegate {
     responses[id, default: []].append(frame)
   }
 
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
-    ends[id] = how
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
+    ends[id] = reason
   }
 }

@@ -2,15 +2,16 @@ import QUICTransport
 import Reactor
 import Testing
 
-/// Networks that are bad on purpose.
+/// Network fault injection.
 @Suite struct FaultTests {
-  private static let quick: @Sendable (inout QUICConfiguration) -> Void = {
+  private static let fastReconnect: @Sendable (inout QUICConfiguration) -> Void = {
     $0.reconnectDelayMin = 5_000_000
     $0.reconnectDelayMax = 20_000_000
   }
 
-  /// Lets packets and timers go on, as long as another pair takes for some round trips.
-  private func pass(_ rounds: Int, in world: World, _ left: TestNode, _ right: TestNode) throws {
+  /// Runs round trips between an unaffected pair, to give other packets and timers time to
+  /// progress.
+  private func runRoundTrips(_ rounds: Int, in world: TestNetwork, _ left: TestNode, _ right: TestNode) throws {
     let id = try #require(left.connection(to: right))
     let back = try #require(right.connection(to: left))
     for round in 0..<rounds {
@@ -22,21 +23,21 @@ import Testing
     }
   }
 
-  @Test func `a blocked peer hears nothing, and everything once the block ends`() throws {
-    let world = try World()
+  @Test func `a blocked peer receives nothing until unblocked, then everything`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
-    let (near, far) = (try world.node(3), try world.node(4))
+    let (pinger, ponger) = (try world.node(3), try world.node(4))
     try world.connect(left, to: right)
-    try world.connect(near, to: far)
-    let there = try #require(left.connection(to: right))
+    try world.connect(pinger, to: ponger)
+    let forward = try #require(left.connection(to: right))
     let back = try #require(right.connection(to: left))
-    left.transport.setFaults([.block(right.key), .block(near.key)])
+    left.transport.setFaults([.block(right.key), .block(pinger.key)])
     for number in 0..<50 {
       let frame = numbered(number, bytes: 400)
-      #expect(left.transport.send(frame: frame, on: .consensus, to: there) == .queued)
+      #expect(left.transport.send(frame: frame, on: .consensus, to: forward) == .queued)
       #expect(right.transport.send(frame: frame, on: .bundles, to: back) == .queued)
     }
-    try pass(200, in: world, near, far)
+    try runRoundTrips(200, in: world, pinger, ponger)
     #expect(left.bundles.isEmpty && right.consensus.isEmpty)
     #expect(left.counters.faultsBlocked > 0 && right.counters.faultsBlocked == 0)
     left.transport.setFaults([])
@@ -49,32 +50,32 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a block of one direction leaves the other`(outwards: Bool) throws {
-    let world = try World()
+  func `blocking one direction leaves the other open`(outbound: Bool) throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
-    let (near, far) = (try world.node(3), try world.node(4))
+    let (pinger, ponger) = (try world.node(3), try world.node(4))
     try world.connect(left, to: right)
-    try world.connect(near, to: far)
-    let there = try #require(left.connection(to: right))
+    try world.connect(pinger, to: ponger)
+    let forward = try #require(left.connection(to: right))
     let back = try #require(right.connection(to: left))
     var fault = PeerFault(key: right.key)
-    if outwards { fault.blocksOut = true } else { fault.blocksIn = true }
+    if outbound { fault.blocksOut = true } else { fault.blocksIn = true }
     left.transport.setFaults([fault])
-    #expect(left.transport.send(frame: [1], on: .control, to: there) == .queued)
+    #expect(left.transport.send(frame: [1], on: .control, to: forward) == .queued)
     #expect(right.transport.send(frame: [2], on: .control, to: back) == .queued)
     try world.run("the open direction works") {
-      outwards ? left.control == [[2]] : right.control == [[1]]
+      outbound ? left.control == [[2]] : right.control == [[1]]
     }
-    try pass(100, in: world, near, far)
-    #expect(outwards ? right.control.isEmpty : left.control.isEmpty)
+    try runRoundTrips(100, in: world, pinger, ponger)
+    #expect(outbound ? right.control.isEmpty : left.control.isEmpty)
     left.transport.setFaults([])
     try world.run("both work") { left.control == [[2]] && right.control == [[1]] }
   }
 
-  @Test func `a blocked peer that dials is never announced until the block ends`() throws {
-    let world = try World()
+  @Test func `a blocked peer cannot connect until it is unblocked`() throws {
+    let world = try TestNetwork()
     let configure: (inout QUICConfiguration) -> Void = {
-      FaultTests.quick(&$0)
+      FaultTests.fastReconnect(&$0)
       $0.handshakeTimeout = 100_000_000
     }
     let acceptor = try world.node(1, configure: configure)
@@ -92,10 +93,10 @@ import Testing
   }
 
   @Test func `a dial to a blocked peer sends nothing`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let dialler = try world.node(1) {
-      FaultTests.quick(&$0)
-      $0.answerTimeout = 20_000_000
+      FaultTests.fastReconnect(&$0)
+      $0.dialTimeout = 20_000_000
     }
     let (target, other) = (try world.tap(), try world.node(2))
     dialler.transport.setFaults([.block(other.key)])
@@ -107,14 +108,14 @@ import Testing
     try world.run("the peer is reached") { dialler.connection(to: other) != nil }
   }
 
-  @Test func `a connection that a block outlasts is made anew`() throws {
-    let world = try World()
+  @Test func `a connection that times out while blocked is re-established`() throws {
+    let world = try TestNetwork()
     let configure: (inout QUICConfiguration) -> Void = {
-      FaultTests.quick(&$0)
+      FaultTests.fastReconnect(&$0)
       $0.keepAliveInterval = 200_000_000
       $0.idleTimeout = 1_000_000_000
       $0.handshakeTimeout = 700_000_000
-      $0.answerTimeout = 350_000_000
+      $0.dialTimeout = 350_000_000
     }
     let (left, right) = (
       try world.node(1, configure: configure), try world.node(2, configure: configure)
@@ -131,70 +132,70 @@ import Testing
   }
 
   @Test(arguments: [1, 2, 3] as [UInt64])
-  func `frames arrive in order although a fifth of the packets is lost`(seed: UInt64) throws {
-    let world = try World()
+  func `frames arrive in order under 20% packet loss`(seed: UInt64) throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     var fault = PeerFault(key: right.key)
     fault.lossMillionths = 200_000
     left.transport.setFaults([fault], seed: seed)
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     for number in 0..<300 {
       let frame = numbered(number, bytes: 500)
-      #expect(left.transport.send(frame: frame, on: .bundles, to: there) == .queued)
+      #expect(left.transport.send(frame: frame, on: .bundles, to: forward) == .queued)
     }
     try world.run("all arrive") { right.bundles.count == 300 }
     #expect(right.bundles.enumerated().allSatisfy { $1 == numbered($0, bytes: 500) })
     #expect(left.counters.faultsLost > 0 && left.counters.faultsBlocked == 0)
   }
 
-  @Test func `a total loss is a block`() throws {
-    let world = try World()
+  @Test func `100% packet loss blocks all traffic`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     var fault = PeerFault(key: right.key)
     fault.lossMillionths = 1_000_000
     left.transport.setFaults([fault])
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     let sent = left.counters.packetsOut
-    #expect(left.transport.send(frame: [1], on: .control, to: there) == .queued)
+    #expect(left.transport.send(frame: [1], on: .control, to: forward) == .queued)
     try world.run("packets are lost") { left.counters.faultsLost >= 3 }
     #expect(left.counters.packetsOut == sent && right.control.isEmpty)
   }
 
-  @Test func `a delay is in every round trip and keeps the order of frames`() throws {
-    let world = try World()
+  @Test func `an injected delay raises the minimum RTT and preserves frame order`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     var fault = PeerFault(key: right.key)
     fault.delayNanoseconds = 10_000_000
     fault.jitterNanoseconds = 5_000_000
     left.transport.setFaults([fault], seed: 7)
     try world.connect(left, to: right)
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     for number in 0..<200 {
       let frame = numbered(number, bytes: 500)
-      #expect(left.transport.send(frame: frame, on: .consensus, to: there) == .queued)
+      #expect(left.transport.send(frame: frame, on: .consensus, to: forward) == .queued)
     }
     try world.run("all arrive") { right.consensus.count == 200 }
     #expect(right.consensus.enumerated().allSatisfy { $1 == numbered($0, bytes: 500) })
-    let statistics = try #require(left.transport.statistics(there))
+    let statistics = try #require(left.transport.statistics(forward))
     #expect(statistics.minimumRoundTripNanoseconds >= 10_000_000)
     #expect(left.counters.faultsDelayed > 0 && left.counters.faultsDelayDropped == 0)
   }
 
-  @Test func `delayed packets are few at once`() throws {
-    let world = try World()
+  @Test func `the queue of delayed packets is bounded`() throws {
+    let world = try TestNetwork()
     let left = try world.node(1) { $0.delayedPacketsMax = 3 }
     let right = try world.node(2)
     try world.connect(left, to: right)
     var fault = PeerFault(key: right.key)
     fault.delayNanoseconds = 3_600_000_000_000
     left.transport.setFaults([fault])
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     let sent = left.counters.packetsOut
     for _ in 0..<8 {
       let queued = left.counters.faultsDelayed + left.counters.faultsDelayDropped
-      #expect(left.transport.send(datagram: [1], to: there) == .queued)
+      #expect(left.transport.send(datagram: [1], to: forward) == .queued)
       try world.run("it is taken") {
         left.counters.faultsDelayed + left.counters.faultsDelayDropped > queued
       }
@@ -203,8 +204,8 @@ import Testing
     #expect(left.counters.packetsOut == sent)
   }
 
-  @Test func `faults without limits are only losses`() throws {
-    let world = try World()
+  @Test func `maximum fault parameters only drop packets`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     var fault = PeerFault(key: right.key)
@@ -212,13 +213,13 @@ import Testing
     fault.jitterNanoseconds = .max
     fault.lossMillionths = .max
     left.transport.setFaults([PeerFault(key: right.key), fault])
-    let there = try #require(left.connection(to: right))
-    #expect(left.transport.send(datagram: [1], to: there) == .queued)
+    let forward = try #require(left.connection(to: right))
+    #expect(left.transport.send(datagram: [1], to: forward) == .queued)
     try world.run("it is lost") { left.counters.faultsLost > 0 }
   }
 
-  @Test func `a closed connection of a blocked peer says nothing to it`() throws {
-    let world = try World()
+  @Test func `closing the connection to a blocked peer sends nothing`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     let sent = left.counters.packetsOut
@@ -231,32 +232,32 @@ import Testing
     #expect(left.counters.packetsOut == sent && right.disconnected.isEmpty)
   }
 
-  @Test func `a silent peer is sent few datagrams, and all of them once it answers`() throws {
-    let world = try World()
+  @Test func `datagrams to a silent peer are throttled until it responds`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     left.transport.setFaults([.block(right.key)])
-    var isOver = false
-    var beat: TimerToken?
+    var hasElapsed = false
+    var heartbeat: TimerToken?
     var sent = 0
     let timer = world.loop.makeTimer {
-      if left.transport.send(datagram: [1], to: there) == .queued { sent += 1 }
-      if let beat { world.loop.arm(beat, at: world.loop.now() + 5_000_000) }
+      if left.transport.send(datagram: [1], to: forward) == .queued { sent += 1 }
+      if let heartbeat { world.loop.arm(heartbeat, at: world.loop.now() + 5_000_000) }
     }
-    beat = timer
+    heartbeat = timer
     world.loop.arm(timer, at: world.loop.now())
-    world.loop.schedule(at: world.loop.now() + 900_000_000) { isOver = true }
-    try world.run("a while passes") { isOver }
+    world.loop.schedule(at: world.loop.now() + 900_000_000) { hasElapsed = true }
+    try world.run("a while passes") { hasElapsed }
     #expect(left.counters.datagramsWithheld > 0)
     #expect(sent < 120)
-    #expect(left.transport.statistics(there)?.unansweredNanoseconds ?? 0 > 500_000_000)
+    #expect(left.transport.statistics(forward)?.unresponsiveNanoseconds ?? 0 > 500_000_000)
     left.transport.setFaults([])
     let before = right.datagrams.count
     try world.run("datagrams arrive") { right.datagrams.count >= before + 20 }
     world.loop.cancel(timer)
     try world.run("nothing is unanswered") {
-      left.transport.statistics(there)?.unansweredNanoseconds == 0
+      left.transport.statistics(forward)?.unresponsiveNanoseconds == 0
     }
     #expect(left.disconnected.isEmpty)
   }

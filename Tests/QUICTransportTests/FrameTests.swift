@@ -3,7 +3,7 @@ import Reactor
 import Synchronization
 import Testing
 
-/// A frame that says which one it is.
+/// Returns a frame that encodes its sequence number.
 func numbered(_ number: Int, bytes: Int) -> [UInt8] {
   var frame = [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: bytes)
   for index in 0..<4 { frame[index] = UInt8(truncatingIfNeeded: number >> (8 * index)) }
@@ -12,7 +12,7 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
 
 @Suite struct FrameTests {
   @Test func `frames travel both ways on all channels`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     for (sender, receiver) in [(left, right), (right, left)] {
@@ -34,7 +34,7 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
   @Test(arguments: Channel.allCases)
   func `twenty thousand frames arrive in order`(channel: Channel) throws {
     let count = 20_000
-    let world = try World()
+    let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)
     let id = try #require(sender.connection(to: receiver))
@@ -48,20 +48,20 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
     }
     sender.onWritable = { _, _ in push() }
     var arrived = 0
-    var firstWrong: Int?
+    var firstMismatch: Int?
     receiver.onFrame = { frame, _, _ in
-      if frame != numbered(arrived, bytes: 256), firstWrong == nil { firstWrong = arrived }
+      if frame != numbered(arrived, bytes: 256), firstMismatch == nil { firstMismatch = arrived }
       arrived += 1
     }
     push()
     try world.run("all frames arrive") { arrived == count }
-    #expect(firstWrong == nil)
+    #expect(firstMismatch == nil)
     #expect(sender.counters.sendsHeldBack > 0)
   }
 
   @Test(arguments: [1, 2, 1_200, 65_535, 65_536, 65_537, 300_000, 1 << 20])
-  func `a frame of any permitted size arrives whole`(bytes: Int) throws {
-    let world = try World()
+  func `a frame of any permitted size arrives intact`(bytes: Int) throws {
+    let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)
     let id = try #require(sender.connection(to: receiver))
@@ -71,8 +71,8 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
     #expect(receiver.bundles == [frame])
   }
 
-  @Test func `a full channel says so and becomes writable when half is drained`() throws {
-    let world = try World()
+  @Test func `a full channel applies backpressure and becomes writable when half drained`() throws {
+    let world = try TestNetwork()
     let small: (inout QUICConfiguration) -> Void = { $0.bundleWindowBytes = 64 << 10 }
     let (sender, receiver) = (try world.node(1, configure: small), try world.node(2))
     try world.connect(sender, to: receiver)
@@ -91,8 +91,8 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
     #expect(sender.transport.send(frame: [1], on: .bundles, to: id) == .queued)
   }
 
-  @Test func `a paused receiver holds bundles back but not control`() throws {
-    let world = try World()
+  @Test func `a paused receiver blocks bundles but not control frames`() throws {
+    let world = try TestNetwork()
     let sender = try world.node(1) { $0.bundleWindowBytes = 1 << 20 }
     let receiver = try world.node(2) { $0.receiveWindowBytes = 128 << 10 }
     try world.connect(sender, to: receiver)
@@ -105,23 +105,24 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
         frame: numbered(number, bytes: 1_000), on: .bundles, to: id)
       try #require(result == .queued)
     }
-    // Round trips on the control channel show that the connection lives while bundles stand still.
-    var stood = 0
+    // Round trips on the control channel show that the connection is alive while bundles are
+    // stalled.
+    var receivedWhilePaused = 0
     for round in 0..<20 {
       #expect(sender.transport.send(frame: [UInt8(round)], on: .control, to: id) == .queued)
       try world.run("control passes") { receiver.control.count == round + 1 }
       #expect(receiver.transport.send(frame: [UInt8(round)], on: .control, to: back) == .queued)
       try world.run("control returns") { sender.control.count == round + 1 }
-      stood = receiver.bundles.count
+      receivedWhilePaused = receiver.bundles.count
     }
-    #expect(stood < total && stood * 1_004 <= 128 << 10)
+    #expect(receivedWhilePaused < total && receivedWhilePaused * 1_004 <= 128 << 10)
     receiver.transport.resumeBundles(back)
     try world.run("the rest arrives") { receiver.bundles.count == total }
     #expect(receiver.bundles.enumerated().allSatisfy { $1 == numbered($0, bytes: 1_000) })
   }
 
   @Test func `control overtakes bundles that were queued before it`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)
     let id = try #require(sender.connection(to: receiver))
@@ -133,8 +134,8 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
     #expect(receiver.bundles.count < 100)
   }
 
-  @Test func `a longer frame than the receiver allows closes the connection`() throws {
-    let world = try World()
+  @Test func `a frame over the receiver's size limit closes the connection`() throws {
+    let world = try TestNetwork()
     let sender = try world.node(1)
     let receiver = try world.node(2) { $0.frameBytesMax = 1_000 }
     try world.connect(sender, to: receiver)
@@ -155,20 +156,20 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
   }
 
   @Test func `datagrams arrive`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
-    let there = try #require(left.connection(to: right))
+    let forward = try #require(left.connection(to: right))
     let back = try #require(right.connection(to: left))
     let largest = [UInt8](repeating: 7, count: QUICConfiguration.datagramBytesMax)
-    #expect(left.transport.send(datagram: largest, to: there) == .queued)
+    #expect(left.transport.send(datagram: largest, to: forward) == .queued)
     #expect(right.transport.send(datagram: [8], to: back) == .queued)
     try world.run("both arrive") { left.datagrams.count == 1 && right.datagrams.count == 1 }
     #expect(right.datagrams == [largest] && left.datagrams == [[8]])
   }
 
-  @Test func `datagrams beyond the queue are dropped and counted`() throws {
-    let world = try World()
+  @Test func `datagrams that overflow the queue are dropped and counted`() throws {
+    let world = try TestNetwork()
     let sender = try world.node(1) { $0.datagramsQueuedMax = 4 }
     let receiver = try world.node(2)
     try world.connect(sender, to: receiver)
@@ -179,10 +180,10 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
     try world.run("the queued ones arrive") { receiver.datagrams.count == 4 }
   }
 
-  @Test func `nodes on loops of their own threads exchange frames`() throws {
-    let world = try World()
+  @Test func `nodes on separate event loop threads exchange frames`() throws {
+    let world = try TestNetwork()
     let dialler = try world.node(1)
-    let place = Mutex<(key: PeerKey, address: SocketAddress)?>(nil)
+    let endpoint = Mutex<(key: PeerKey, address: SocketAddress)?>(nil)
     let thread = try LoopThread { loop in
       let bind = try #require(SocketAddress("127.0.0.1:0"))
       let node = try TestNode(
@@ -193,9 +194,9 @@ func numbered(_ number: Int, bytes: Int) -> [UInt8] {
         _ = node.transport.send(frame: frame, on: channel, to: id)
       }
       loop.attach(node)
-      place.withLock { $0 = (node.key, node.address) }
+      endpoint.withLock { $0 = (node.key, node.address) }
     }
-    let echo = try #require(place.withLock { $0 })
+    let echo = try #require(endpoint.withLock { $0 })
     dialler.transport.connect(to: echo.address, expecting: echo.key)
     try world.run("the echo is connected") { !dialler.connected.isEmpty }
     for number in 0..<200 {

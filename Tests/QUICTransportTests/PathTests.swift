@@ -2,7 +2,7 @@ import QUICTransport
 import Reactor
 import Testing
 
-/// What the way between two nodes does to their packets.
+/// Network path behavior: source addresses, MTU and connection migration.
 @Suite struct PathTests {
   private func connect(_ dialler: TestNode, to acceptor: TestNode, at address: String) throws {
     dialler.transport.connect(
@@ -11,7 +11,7 @@ import Testing
   }
 
   /// Sends bundles and waits for them.
-  private func send(_ count: Int, from sender: TestNode, to receiver: TestNode, _ world: World)
+  private func send(_ count: Int, from sender: TestNode, to receiver: TestNode, _ world: TestNetwork)
     throws
   {
     let id = try #require(sender.connection(to: receiver))
@@ -25,10 +25,10 @@ import Testing
   }
 
   @Test(arguments: [0, 32])
-  func `a node on every address answers from the one that was dialled`(
+  func `a node bound to the wildcard address responds from the dialled address`(
     handshakesBeforeRetry: Int
   ) throws {
-    let world = try World()
+    let world = try TestNetwork()
     let dialler = try world.node(1)
     let acceptor = try world.node(2, bind: "0.0.0.0:0") {
       $0.handshakesBeforeRetry = handshakesBeforeRetry
@@ -40,8 +40,8 @@ import Testing
     try send(3, from: acceptor, to: dialler, world)
   }
 
-  @Test func `packets are no longer than every path passes`() throws {
-    let world = try World()
+  @Test func `packets fit the minimum path MTU by default`() throws {
+    let world = try TestNetwork()
     let (dialler, acceptor) = (try world.node(1), try world.node(2))
     let proxy = try LossyProxy(world: world, to: acceptor.address) { _, bytes in
       bytes.count > QUICConfiguration.packetBytesMin
@@ -49,23 +49,23 @@ import Testing
     try connect(dialler, acceptor, through: proxy, world)
     try send(20, from: dialler, to: acceptor, world)
     #expect(proxy.lost == 0)
-    #expect(proxy.longestPassed == QUICConfiguration.packetBytesMin)
+    #expect(proxy.largestForwarded == QUICConfiguration.packetBytesMin)
   }
 
-  @Test func `longer packets are given up when the path swallows them`() throws {
-    let world = try World()
-    let chosen: (inout QUICConfiguration) -> Void = {
+  @Test func `the packet size is reduced on an MTU black hole`() throws {
+    let world = try TestNetwork()
+    let largePackets: (inout QUICConfiguration) -> Void = {
       $0.packetBytes = 1_400
-      $0.packetPatience = 100_000_000
+      $0.blackHoleTimeout = 100_000_000
     }
-    let dialler = try world.node(1, configure: chosen)
-    let acceptor = try world.node(2, configure: chosen)
+    let dialler = try world.node(1, configure: largePackets)
+    let acceptor = try world.node(2, configure: largePackets)
     let proxy = try LossyProxy(world: world, to: acceptor.address) { _, _ in false }
     try connect(dialler, acceptor, through: proxy, world)
     try send(20, from: dialler, to: acceptor, world)
-    #expect(proxy.longestPassed == 1_400)
-    proxy.loses = { _, bytes in bytes.count > 1_300 }
-    // What fits a small packet goes on arriving meanwhile, so that the peer is heard of.
+    #expect(proxy.largestForwarded == 1_400)
+    proxy.shouldDrop = { _, bytes in bytes.count > 1_300 }
+    // Small packets keep arriving meanwhile, so the peer stays reachable.
     let id = try #require(acceptor.connection(to: dialler))
     dialler.onFrame = { frame, _, _ in
       _ = acceptor.transport.send(frame: frame, on: .control, to: id)
@@ -77,20 +77,20 @@ import Testing
   }
 
   @Test func `a peer may change its address and change it back`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (dialler, acceptor) = (try world.node(1), try world.node(2))
     let front = try world.tap()
-    let sides = [try world.tap(), try world.tap()]
-    var place = 0
+    let paths = [try world.tap(), try world.tap()]
+    var pathIndex = 0
     var diallerAddress: SocketAddress?
     front.onDatagram = { bytes, from in
       diallerAddress = from
-      // The way back is taken while the acceptor still asks whether the new address is the peer's.
-      if dialler.connected.count == 1, sides[1].received.isEmpty { place = 1 - place }
-      sides[place].send(bytes, to: acceptor.address)
+      // Switch back while the acceptor is still validating the new path.
+      if dialler.connected.count == 1, paths[1].received.isEmpty { pathIndex = 1 - pathIndex }
+      paths[pathIndex].send(bytes, to: acceptor.address)
     }
-    for side in sides {
-      side.onDatagram = { bytes, _ in
+    for path in paths {
+      path.onDatagram = { bytes, _ in
         if let diallerAddress { front.send(bytes, to: diallerAddress) }
       }
     }
@@ -100,29 +100,29 @@ import Testing
     }
     try send(20, from: dialler, to: acceptor, world)
     try send(20, from: acceptor, to: dialler, world)
-    #expect(!sides[1].received.isEmpty)
+    #expect(!paths[1].received.isEmpty)
     #expect(acceptor.disconnected.isEmpty && dialler.disconnected.isEmpty)
   }
 
-  @Test func `what a stranger sends is no sign of life`() throws {
-    let world = try World()
+  @Test func `a forged packet does not count as peer activity`() throws {
+    let world = try TestNetwork()
     let (dialler, acceptor) = (try world.node(1), try world.node(2))
     let proxy = try LossyProxy(world: world, to: acceptor.address) { _, _ in false }
     try connect(dialler, acceptor, through: proxy, world)
     let id = try #require(dialler.connection(to: acceptor))
-    proxy.loses = { _, _ in true }
+    proxy.shouldDrop = { _, _ in true }
     #expect(dialler.transport.send(datagram: [1], to: id) == .queued)
     try world.run("the datagram is unanswered") {
-      (dialler.transport.statistics(id)?.unansweredNanoseconds ?? 0) > 1_000_000
+      (dialler.transport.statistics(id)?.unresponsiveNanoseconds ?? 0) > 1_000_000
     }
     let before = dialler.counters.packetsIn
     proxy.forge([0x40] + [UInt8](repeating: 7, count: 60))
     try world.run("the forgery is read") { dialler.counters.packetsIn > before }
-    #expect((dialler.transport.statistics(id)?.unansweredNanoseconds ?? 0) > 1_000_000)
+    #expect((dialler.transport.statistics(id)?.unresponsiveNanoseconds ?? 0) > 1_000_000)
   }
 
   private func connect(
-    _ dialler: TestNode, _ acceptor: TestNode, through proxy: LossyProxy, _ world: World
+    _ dialler: TestNode, _ acceptor: TestNode, through proxy: LossyProxy, _ world: TestNetwork
   ) throws {
     dialler.transport.connect(to: proxy.address, expecting: acceptor.key)
     try world.run("both sides announce the connection") {

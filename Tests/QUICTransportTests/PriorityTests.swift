@@ -2,10 +2,10 @@ import QUICTransport
 import Reactor
 import Testing
 
-/// What goes first, and what cannot be held back by the rest.
+/// Channel priorities and isolation from bulk traffic.
 @Suite struct PriorityTests {
   @Test func `consensus overtakes control and bundles that were queued before it`() throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)
     let id = try #require(sender.connection(to: receiver))
@@ -18,8 +18,8 @@ import Testing
     #expect(receiver.control.count < 40 && receiver.bundles.isEmpty)
   }
 
-  @Test func `bulk that fills the connection does not hold urgent frames back`() throws {
-    let world = try World()
+  @Test func `bulk data that fills the send buffer does not block urgent frames`() throws {
+    let world = try TestNetwork()
     let full: (inout QUICConfiguration) -> Void = {
       $0.bufferedBytesMax = 2 << 20
       $0.bundleWindowBytes = 4 << 20
@@ -42,8 +42,8 @@ import Testing
     }
   }
 
-  @Test func `a stream without bytes of its own hears when others have drained`() throws {
-    let world = try World()
+  @Test func `a blocked empty stream becomes writable when other streams drain`() throws {
+    let world = try TestNetwork()
     let small: (inout QUICConfiguration) -> Void = {
       $0.bufferedBytesMax = 64 << 10
       $0.frameBytesMax = 32 << 10
@@ -51,8 +51,8 @@ import Testing
     let (sender, receiver) = (try world.node(1), try world.node(2, configure: small))
     try world.connect(sender, to: receiver)
     let back = try #require(receiver.connection(to: sender))
-    let there = try #require(sender.connection(to: receiver))
-    guard case .sent = sender.transport.request([1], to: there) else {
+    let forward = try #require(sender.connection(to: receiver))
+    guard case .sent = sender.transport.request([1], to: forward) else {
       Issue.record("the request was not sent")
       return
     }
@@ -68,8 +68,8 @@ import Testing
     try world.run("it ends") { sender.ends.values.contains(.complete) }
   }
 
-  @Test func `a full consensus channel says so and becomes writable`() throws {
-    let world = try World()
+  @Test func `a full consensus channel applies backpressure and becomes writable`() throws {
+    let world = try TestNetwork()
     let small: (inout QUICConfiguration) -> Void = { $0.consensusWindowBytes = 64 << 10 }
     let (sender, receiver) = (try world.node(1, configure: small), try world.node(2))
     try world.connect(sender, to: receiver)
@@ -85,15 +85,15 @@ import Testing
     try world.run("what was queued arrives") { receiver.consensus.count == queued }
   }
 
-  @Test func `a datagram does not wait for the bulk of several connections`() throws {
-    let world = try World()
+  @Test func `a datagram does not wait for bulk data queued on several connections`() throws {
+    let world = try TestNetwork()
     let sender = try world.node(1)
     let receivers = try (2...4).map { try world.node(UInt8($0)) }
     for receiver in receivers { try world.connect(sender, to: receiver) }
     let ids = try receivers.map { try #require(sender.connection(to: $0)) }
     var seen: [Int] = []
-    for (place, receiver) in receivers.enumerated() {
-      receiver.onFrame = { _, _, _ in seen.append(place) }
+    for (index, receiver) in receivers.enumerated() {
+      receiver.onFrame = { _, _, _ in seen.append(index) }
     }
     for number in 0..<200 {
       for id in ids {

@@ -4,11 +4,11 @@ import Testing
 
 /// Three nodes, of which `left` and `right` lose their direct link.
 struct RelayTests {
-  private let world: World
+  private let world: TestNetwork
   private let left: TestNode, middle: TestNode, right: TestNode
 
   init() throws {
-    world = try World()
+    world = try TestNetwork()
     (left, middle, right) = try (world.node(1), world.node(2), world.node(3))
     for node in [left, middle, right] {
       node.onFrame = { frame, _, id in
@@ -37,11 +37,11 @@ struct RelayTests {
 
   @Test(arguments: [(true, true), (true, false), (false, true)])
   func `a connection continues through the relay until its link is back`(
-    inward: Bool, outward: Bool
+    inbound: Bool, outbound: Bool
   ) throws {
     try link(left, right)
     var fault = PeerFault(key: right.key)
-    (fault.blocksIn, fault.blocksOut) = (inward, outward)
+    (fault.blocksIn, fault.blocksOut) = (inbound, outbound)
     left.transport.setFaults([fault])
     left.transport.relay(right.key, through: [middle.key])
     try exchange(bytes: 300_000)
@@ -66,15 +66,15 @@ struct RelayTests {
     #expect(middle.counters.relayFramesForwarded > 0)
   }
 
-  @Test func `malformed frames are rejected, and those for strangers dropped`() throws {
+  @Test func `malformed frames are rejected, and frames for unknown peers are dropped`() throws {
     let id = try #require(middle.connection(to: left))
-    let rest = [UInt8](repeating: 9, count: 200)
+    let payload = [UInt8](repeating: 9, count: 200)
     for frame in [
-      [RelayFrame.tag], [RelayFrame.tag, 0, 0, 0] + rest, [RelayFrame.tag, 0, 1, 0] + rest,
+      [RelayFrame.tag], [RelayFrame.tag, 0, 0, 0] + payload, [RelayFrame.tag, 0, 1, 0] + payload,
     ] {
       #expect(!middle.transport.receive(relayFrame: frame, from: id))
     }
-    #expect(middle.transport.receive(relayFrame: [RelayFrame.tag, 0, 100, 0] + rest, from: id))
+    #expect(middle.transport.receive(relayFrame: [RelayFrame.tag, 0, 100, 0] + payload, from: id))
     #expect(middle.counters.relayFramesForwarded == 0)
   }
 }

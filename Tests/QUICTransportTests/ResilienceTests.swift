@@ -3,7 +3,7 @@ import Reactor
 import Testing
 
 @Suite struct ResilienceTests {
-  private static let quick: @Sendable (inout QUICConfiguration) -> Void = {
+  private static let fastReconnect: @Sendable (inout QUICConfiguration) -> Void = {
     $0.keepAliveInterval = 50_000_000
     $0.reconnectDelayMin = 10_000_000
     $0.reconnectDelayMax = 50_000_000
@@ -11,20 +11,20 @@ import Testing
 
   @Test(arguments: [false, true])
   func `a dialler reconnects when the acceptor restarts on its port`(crashes: Bool) throws {
-    let world = try World()
-    let dialler = try world.node(1, configure: ResilienceTests.quick)
-    let first = try world.node(2, configure: ResilienceTests.quick)
+    let world = try TestNetwork()
+    let dialler = try world.node(1, configure: ResilienceTests.fastReconnect)
+    let first = try world.node(2, configure: ResilienceTests.fastReconnect)
     let address = first.address
     try world.connect(dialler, to: first)
     if crashes {
       first.crash()
     } else {
-      var farewell = false
-      first.transport.shutdown { farewell = true }
-      try world.run("the farewell is sent") { farewell }
+      var isShutDown = false
+      first.transport.shutdown { isShutDown = true }
+      try world.run("the farewell is sent") { isShutDown }
       first.crash()
     }
-    let second = try world.node(2, bind: "\(address)", configure: ResilienceTests.quick)
+    let second = try world.node(2, bind: "\(address)", configure: ResilienceTests.fastReconnect)
     try world.run("the dialler is back") { second.connection(to: dialler) != nil }
     try world.run("the dialler knows") { dialler.connected.count == 2 }
     #expect(dialler.disconnected.count == 1)
@@ -43,15 +43,15 @@ import Testing
     try world.run("frames pass again") { second.control == [[5]] }
   }
 
-  @Test func `a peer that lost a connection is let in at once when it dials`() throws {
-    let world = try World()
-    // Without probes, so that only the peer's own dial can tell that the connection is dead.
-    let patient: @Sendable (inout QUICConfiguration) -> Void = {
+  @Test func `a peer that lost its connection is accepted immediately when it redials`() throws {
+    let world = try TestNetwork()
+    // No keep-alives, so only the peer's own dial can reveal that the connection is dead.
+    let noKeepAlive: @Sendable (inout QUICConfiguration) -> Void = {
       $0.keepAliveInterval = 60_000_000_000
       $0.idleTimeout = 120_000_000_000
       $0.handshakeTimeout = 500_000_000
     }
-    let nodes = [try world.node(1, configure: patient), try world.node(2, configure: patient)]
+    let nodes = [try world.node(1, configure: noKeepAlive), try world.node(2, configure: noKeepAlive)]
     let seeds: [UInt8] = nodes[0].key < nodes[1].key ? [1, 2] : [2, 1]
     let survivor = nodes[Int(seeds[0]) - 1]
     let victim = nodes[Int(seeds[1]) - 1]
@@ -60,7 +60,7 @@ import Testing
     world.loop.schedule(at: world.loop.now() + 600_000_000) { isOld = true }
     try world.run("the connection is older than a handshake") { isOld }
     victim.crash()
-    let second = try world.node(seeds[1], configure: patient)
+    let second = try world.node(seeds[1], configure: noKeepAlive)
     second.transport.connect(to: survivor.address, expecting: survivor.key)
     try world.run("the peer is back") {
       second.connection(to: survivor) != nil && survivor.connected.count == 2
@@ -69,8 +69,8 @@ import Testing
   }
 
   @Test func `a forgotten peer is not dialled again`() throws {
-    let world = try World()
-    let dialler = try world.node(1, configure: ResilienceTests.quick)
+    let world = try TestNetwork()
+    let dialler = try world.node(1, configure: ResilienceTests.fastReconnect)
     let acceptor = try world.node(2)
     try world.connect(dialler, to: acceptor)
     dialler.transport.forget(acceptor.key)
@@ -79,7 +79,7 @@ import Testing
     }
     #expect(dialler.disconnected[0].reason == .closedHere)
     // Another peer is connected and lost twice meanwhile, which takes longer than a redial.
-    let other = try world.node(3, configure: ResilienceTests.quick)
+    let other = try world.node(3, configure: ResilienceTests.fastReconnect)
     try world.connect(dialler, to: other)
     for round in 1...2 {
       let id = try #require(other.connection(to: dialler))
@@ -93,18 +93,18 @@ import Testing
 
   @Test(arguments: 0..<8)
   func `two nodes that dial each other keep the smaller key's connection`(seed: Int) throws {
-    let world = try World()
+    let world = try TestNetwork()
     let left = try world.node(UInt8(10 + 2 * seed))
     let right = try world.node(UInt8(11 + 2 * seed))
     left.transport.connect(to: right.address, expecting: right.key)
     right.transport.connect(to: left.address, expecting: left.key)
     let (smaller, larger) = left.key < right.key ? (left, right) : (right, left)
     func settled() -> Bool {
-      guard let here = smaller.connection(to: larger), let there = larger.connection(to: smaller)
+      guard let smallerID = smaller.connection(to: larger), let largerID = larger.connection(to: smaller)
       else { return false }
       return smaller.counters.connections == 1 && larger.counters.connections == 1
-        && smaller.transport.statistics(here)?.role == .dialler
-        && larger.transport.statistics(there)?.role == .acceptor
+        && smaller.transport.statistics(smallerID)?.role == .dialler
+        && larger.transport.statistics(largerID)?.role == .acceptor
     }
     try world.run("one connection is left", until: settled)
     for node in [smaller, larger] {
@@ -118,7 +118,7 @@ import Testing
 
   @Test(arguments: [3, 5, 10, 20])
   func `frames arrive in order although every n-th packet is lost`(period: Int) throws {
-    let world = try World()
+    let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     let proxy = try LossyProxy(world: world, to: receiver.address, losingEvery: period)
     sender.transport.connect(to: proxy.address, expecting: receiver.key)
@@ -143,17 +143,17 @@ import Testing
   }
 
   @Test(arguments: 0..<16)
-  func `garbage never harms a node and is counted`(seed: UInt64) throws {
-    let world = try World()
+  func `garbage packets are dropped and counted, and the node keeps working`(seed: UInt64) throws {
+    let world = try TestNetwork()
     let victim = try world.node(2)
     let dialler = try world.node(1)
     let tap = try world.tap()
-    // A genuine first packet, caught on its way, is the start of the worst garbage.
-    let catcher = try world.tap()
-    dialler.transport.connect(to: catcher.address, expecting: victim.key)
-    try world.run("a first packet is caught") { !catcher.received.isEmpty }
+    // Capture a real Initial packet: its mutations get furthest into the parser.
+    let capture = try world.tap()
+    dialler.transport.connect(to: capture.address, expecting: victim.key)
+    try world.run("a first packet is caught") { !capture.received.isEmpty }
     dialler.transport.forget(victim.key)
-    let initial = catcher.received[0]
+    let initial = capture.received[0]
     var random = SplitMix(seed: seed)
     var sent: UInt64 = 0
     for _ in 0..<200 {
@@ -180,12 +180,12 @@ import Testing
     try world.run("the garbage is read") { victim.counters.packetsIn >= sent }
     #expect(victim.counters.packetsDropped > 0)
     #expect(victim.connected.isEmpty)
-    let friend = try world.node(3)
-    try world.connect(friend, to: victim)
+    let honestPeer = try world.node(3)
+    try world.connect(honestPeer, to: victim)
   }
 
-  @Test func `a packet of an unknown version is answered with the known ones`() throws {
-    let world = try World()
+  @Test func `a packet with an unknown version triggers version negotiation`() throws {
+    let world = try TestNetwork()
     let node = try world.node(1)
     let tap = try world.tap()
     var packet: [UInt8] = [0xc0, 0xab, 0xcd, 0xef, 0x01, 8, 1, 2, 3, 4, 5, 6, 7, 8, 4, 9, 8, 7, 6]
@@ -194,15 +194,15 @@ import Testing
     tap.send(packet, to: node.address)
     try world.run("an answer comes") { !tap.received.isEmpty }
     // RFC 9000, section 17.2.1: version 0, our ids swapped, then the versions.
-    let answer = tap.received[0]
-    #expect(Array(answer[1...4]) == [0, 0, 0, 0])
-    #expect(Array(answer[5...9]) == [4, 9, 8, 7, 6])
-    #expect(answer.suffix(4) == [0, 0, 0, 1])
+    let response = tap.received[0]
+    #expect(Array(response[1...4]) == [0, 0, 0, 0])
+    #expect(Array(response[5...9]) == [4, 9, 8, 7, 6])
+    #expect(response.suffix(4) == [0, 0, 0, 1])
     #expect(tap.received.count == 1 && node.counters.versionNegotiationsSent == 1)
   }
 
-  @Test func `a stranger's packet is answered with a shorter stateless reset`() throws {
-    let world = try World()
+  @Test func `a packet for an unknown connection triggers a shorter stateless reset`() throws {
+    let world = try TestNetwork()
     let node = try world.node(1)
     let tap = try world.tap()
     tap.send([0x40] + [UInt8](repeating: 3, count: 99), to: node.address)
@@ -212,8 +212,8 @@ import Testing
     #expect(node.counters.statelessResetsSent == 1)
   }
 
-  @Test func `many handshakes at once go through a retry`() throws {
-    let world = try World()
+  @Test func `concurrent handshakes over the threshold complete after a Retry`() throws {
+    let world = try TestNetwork()
     let acceptor = try world.node(100) { $0.handshakesBeforeRetry = 0 }
     let diallers = try (1...5).map { try world.node(UInt8($0)) }
     for dialler in diallers {
@@ -225,19 +225,19 @@ import Testing
     #expect(acceptor.counters.retriesSent == 5)
   }
 
-  @Test func `a token that this node did not make is refused`() throws {
-    let world = try World()
+  @Test func `a Retry token issued by another node is rejected`() throws {
+    let world = try TestNetwork()
     let (dialler, acceptor) = (try world.node(1), try world.node(2))
     let other = try world.node(3) { $0.handshakesBeforeRetry = 0 }
-    // The other node's Retry reaches the dialler; its answer goes to the acceptor.
+    // The other node's Retry reaches the dialler; its response goes to the acceptor.
     let front = try world.tap()
     let back = try world.tap()
     var diallerAddress: SocketAddress?
-    var passed = 0
+    var forwarded = 0
     front.onDatagram = { bytes, from in
       diallerAddress = from
-      passed += 1
-      back.send(bytes, to: passed == 1 ? other.address : acceptor.address)
+      forwarded += 1
+      back.send(bytes, to: forwarded == 1 ? other.address : acceptor.address)
     }
     back.onDatagram = { bytes, _ in
       if let diallerAddress { front.send(bytes, to: diallerAddress) }
@@ -247,47 +247,47 @@ import Testing
     #expect(other.counters.retriesSent == 1)
     #expect(acceptor.counters.connections == 0)
     // INVALID_TOKEN (RFC 9000, section 20.1).
-    guard case .protocolFailure(let what) = dialler.failures[0].reason else {
+    guard case .protocolFailure(let message) = dialler.failures[0].reason else {
       Issue.record("the dialler heard \(dialler.failures[0].reason)")
       return
     }
-    #expect(what.contains("transport error 11"))
+    #expect(message.contains("transport error 11"))
   }
 
-  @Test func `shutting down tells every peer and accepts nobody more`() throws {
-    let world = try World()
-    let leaver = try world.node(1)
+  @Test func `shutdown notifies every peer and rejects new connections`() throws {
+    let world = try TestNetwork()
+    let stopping = try world.node(1)
     let peers = try (2...4).map { try world.node(UInt8($0)) }
-    for peer in peers { try world.connect(leaver, to: peer) }
+    for peer in peers { try world.connect(stopping, to: peer) }
     var done = false
-    leaver.transport.shutdown { done = true }
+    stopping.transport.shutdown { done = true }
     try world.run("all hear of it") { done && peers.allSatisfy { $0.disconnected.count == 1 } }
-    #expect(leaver.disconnected.count == 3 && leaver.counters.connections == 0)
+    #expect(stopping.disconnected.count == 3 && stopping.counters.connections == 0)
     let late = try world.node(9)
-    late.transport.connect(to: leaver.address, expecting: leaver.key)
+    late.transport.connect(to: stopping.address, expecting: stopping.key)
     try world.run("the late one is refused") { !late.failures.isEmpty }
   }
 
-  @Test func `an idle connection is kept by its keep-alives`() throws {
-    let world = try World()
-    let lively: (inout QUICConfiguration) -> Void = {
+  @Test func `keep-alives hold an idle connection open`() throws {
+    let world = try TestNetwork()
+    let frequentKeepAlive: (inout QUICConfiguration) -> Void = {
       $0.keepAliveInterval = 200_000_000
       $0.idleTimeout = 1_000_000_000
     }
     let (left, right) = (
-      try world.node(1, configure: lively), try world.node(2, configure: lively)
+      try world.node(1, configure: frequentKeepAlive), try world.node(2, configure: frequentKeepAlive)
     )
     try world.connect(left, to: right)
     let before = left.counters.packetsIn
     let turns = world.loop.metrics.turns
     try world.run("ten keep-alives pass") { left.counters.packetsIn >= before + 10 }
     #expect(left.disconnected.isEmpty && right.disconnected.isEmpty)
-    // A handful of turns per packet: the loop sleeps in between instead of spinning.
+    // A few iterations per packet: the loop sleeps in between instead of spinning.
     #expect(world.loop.metrics.turns - turns < 200)
   }
 
-  @Test func `statistics name the peer and its round trip`() throws {
-    let world = try World()
+  @Test func `statistics report the peer and its RTT`() throws {
+    let world = try TestNetwork()
     let (left, right) = (try world.node(1), try world.node(2))
     try world.connect(left, to: right)
     let id = try #require(left.connection(to: right))

@@ -2,8 +2,7 @@ import Glibc
 import QUICTransport
 import Reactor
 
-/// A bare UDP socket on the loop, for packets no transport would send and for losing packets on the
-/// way.
+/// A plain UDP socket on the event loop, for injecting crafted packets and building lossy proxies.
 final class Tap {
   let address: SocketAddress
   var onDatagram: (([UInt8], SocketAddress) -> Void)?
@@ -20,7 +19,7 @@ final class Tap {
       preconditionFailure("a literal address does not parse")
     }
     var length: socklen_t = 0
-    try SystemCallError.check(Tap.withKernel(any) { bind(descriptor, $0, $1) }, "bind")
+    try SystemCallError.check(Tap.withSockaddr(any) { bind(descriptor, $0, $1) }, "bind")
     var storage = sockaddr_in()
     length = socklen_t(MemoryLayout<sockaddr_in>.size)
     let named = withUnsafeMutablePointer(to: &storage) { pointer in
@@ -43,7 +42,7 @@ final class Tap {
   }
 
   func send(_ bytes: [UInt8], to target: SocketAddress) {
-    _ = Tap.withKernel(target) { pointer, length in
+    _ = Tap.withSockaddr(target) { pointer, length in
       Int32(sendto(descriptor, bytes, bytes.count, 0, pointer, length))
     }
   }
@@ -67,15 +66,15 @@ final class Tap {
     }
   }
 
-  /// All addresses of these tests are on 127.0.0.1, so the port says everything.
-  private static func withKernel(
+  /// Calls `body` with a `sockaddr` for the port. These tests only use 127.0.0.1.
+  private static func withSockaddr(
     _ address: SocketAddress, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32
   ) -> Int32 {
-    var kernel = sockaddr_in()
-    kernel.sin_family = sa_family_t(AF_INET)
-    kernel.sin_port = address.port.bigEndian
-    kernel.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    return withUnsafePointer(to: &kernel) { pointer in
+    var storage = sockaddr_in()
+    storage.sin_family = sa_family_t(AF_INET)
+    storage.sin_port = address.port.bigEndian
+    storage.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
+    return withUnsafePointer(to: &storage) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         body($0, socklen_t(MemoryLayout<sockaddr_in>.size))
       }
@@ -83,52 +82,52 @@ final class Tap {
   }
 }
 
-/// Stands between a dialler and an acceptor and loses some datagrams.
+/// A UDP proxy between a dialler and an acceptor that drops selected datagrams.
 final class LossyProxy {
   private let front: Tap
   private let back: Tap
   private var dialler: SocketAddress?
   private var counts = (there: 0, back: 0)
   private(set) var lost = 0
-  private(set) var longestPassed = 0
-  /// Whether the n-th datagram of a direction gets lost.
-  var loses: (_ number: Int, _ bytes: [UInt8]) -> Bool
+  private(set) var largestForwarded = 0
+  /// Whether to drop the n-th datagram in a direction.
+  var shouldDrop: (_ number: Int, _ bytes: [UInt8]) -> Bool
 
-  /// Where the dialler must dial.
+  /// The address to dial.
   var address: SocketAddress { front.address }
 
-  convenience init(world: World, to acceptor: SocketAddress, losingEvery period: Int) throws {
+  convenience init(world: TestNetwork, to acceptor: SocketAddress, losingEvery period: Int) throws {
     try self.init(world: world, to: acceptor) { number, _ in number.isMultiple(of: period) }
   }
 
   init(
-    world: World, to acceptor: SocketAddress, loses: @escaping (Int, [UInt8]) -> Bool
+    world: TestNetwork, to acceptor: SocketAddress, shouldDrop: @escaping (Int, [UInt8]) -> Bool
   ) throws {
-    self.loses = loses
+    self.shouldDrop = shouldDrop
     front = try world.tap()
     back = try world.tap()
     front.onDatagram = { [unowned self] bytes, from in
       self.dialler = from
       self.counts.there += 1
-      if self.passes(self.counts.there, bytes) { self.back.send(bytes, to: acceptor) }
+      if self.shouldForward(self.counts.there, bytes) { self.back.send(bytes, to: acceptor) }
     }
     back.onDatagram = { [unowned self] bytes, _ in
       guard let dialler = self.dialler else { return }
       self.counts.back += 1
-      if self.passes(self.counts.back, bytes) { self.front.send(bytes, to: dialler) }
+      if self.shouldForward(self.counts.back, bytes) { self.front.send(bytes, to: dialler) }
     }
   }
 
-  private func passes(_ number: Int, _ bytes: [UInt8]) -> Bool {
-    guard !loses(number, bytes) else {
+  private func shouldForward(_ number: Int, _ bytes: [UInt8]) -> Bool {
+    guard !shouldDrop(number, bytes) else {
       lost += 1
       return false
     }
-    longestPassed = max(longestPassed, bytes.count)
+    largestForwarded = max(largestForwarded, bytes.count)
     return true
   }
 
-  /// Sends something to the dialler as if the acceptor had.
+  /// Sends the dialler a packet that appears to come from the acceptor.
   func forge(_ bytes: [UInt8]) {
     if let dialler { front.send(bytes, to: dialler) }
   }

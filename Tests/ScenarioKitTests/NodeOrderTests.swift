@@ -99,7 +99,7 @@ import Testing
     let slow = try fault(1) { ($0.delayNanoseconds, $0.lossMillionths) = (5, 7) }
     let other = try fault(2) { $0.delayNanoseconds = 9 }
     let slower = try fault(1) { $0.delayNanoseconds = 6 }
-    let all = PeerFault.joined(PeerFault.joined([cut, other], [slow]), [slower])
+    let all = PeerFault.merged(PeerFault.merged([cut, other], [slow]), [slower])
     #expect(
       all == [
         try fault(1) {

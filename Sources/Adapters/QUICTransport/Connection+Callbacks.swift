@@ -1,70 +1,70 @@
 import CQUIC
 import Reactor
 
-/// The connection behind a callback's owner pointer.
-private func connection(behind owner: UnsafeMutableRawPointer?) -> Connection {
+/// Returns the connection for a callback's owner pointer.
+private func connection(from owner: UnsafeMutableRawPointer?) -> Connection {
   guard let owner else { preconditionFailure("a callback without its connection") }
   return Unmanaged<Connection>.fromOpaque(owner).takeUnretainedValue()
 }
 
 extension Connection {
-  /// The table that leads from the library to this object's methods.
+  /// Returns the library's callbacks, which forward to this object's methods.
   static func callbackTable() -> cquic_callbacks {
     cquic_callbacks(
-      verify: { connection(behind: $0).verify(keyBytes: $1, life: $2, problem: $3) },
-      handshake_completed: { connection(behind: $0).handshakeCompleted = true },
-      handshake_confirmed: { connection(behind: $0).handshakeConfirmed = true },
+      verify: { connection(from: $0).verify(keyBytes: $1, incarnation: $2, problem: $3) },
+      handshake_completed: { connection(from: $0).handshakeCompleted = true },
+      handshake_confirmed: { connection(from: $0).handshakeConfirmed = true },
       stream_data: { owner, stream, finished, data, length in
         let bytes = UnsafeRawBufferPointer(start: data, count: length)
-        return connection(behind: owner).receive(stream: stream, finished: finished, bytes: bytes)
+        return connection(from: owner).receive(stream: stream, finished: finished, bytes: bytes)
       },
-      stream_acknowledged: { connection(behind: $0).acknowledged(stream: $1, upTo: $2) },
-      stream_closed: { connection(behind: $0).closed(stream: $1, code: $2) },
-      stream_reset: { connection(behind: $0).resetByPeer(stream: $1, code: $2) },
-      stream_stopped: { connection(behind: $0).resetByPeer(stream: $1, code: $2) },
+      stream_acknowledged: { connection(from: $0).acknowledged(stream: $1, upTo: $2) },
+      stream_closed: { connection(from: $0).closed(stream: $1, code: $2) },
+      stream_reset: { connection(from: $0).resetByPeer(stream: $1, code: $2) },
+      stream_stopped: { connection(from: $0).resetByPeer(stream: $1, code: $2) },
       identifier_added: { owner, identifier in
-        let receiver = connection(behind: owner)
+        let receiver = connection(from: owner)
         receiver.transport.route(ConnectionIdentifier(identifier), to: receiver)
         return 0
       },
       identifier_removed: { owner, identifier in
-        let receiver = connection(behind: owner)
+        let receiver = connection(from: owner)
         receiver.transport.unroute(ConnectionIdentifier(identifier), from: receiver)
       },
       datagram: { owner, data, length in
-        let receiver = connection(behind: owner)
+        let receiver = connection(from: owner)
         let bytes = [UInt8](UnsafeRawBufferPointer(start: data, count: length))
         receiver.transport.counters.datagramsIn += 1
         receiver.emit(.datagram(receiver.id, bytes))
-        // Acknowledged in this turn, also when stream data has come whose acknowledgement may wait.
+        // Acknowledge in this iteration, even if stream data with a delayable ACK has also arrived.
         receiver.transport.markDirty(receiver)
       },
-      stateless_reset: { connection(behind: $0).wasReset = true })
+      stateless_reset: { connection(from: $0).wasReset = true })
   }
 
-  // MARK: Bytes in
+  // MARK: Receiving
 
   private func receive(
     stream number: Int64, finished: Bool, bytes: UnsafeRawBufferPointer
   ) -> Int32 {
     let stream = streams[number] ?? adopt(number)
-    hasUnansweredData = true
+    hasAckPendingData = true
     var payload = bytes
     if let first = payload.first, !readKind(of: stream, first: first, payload: &payload) {
       return -1
     }
     do {
       try consume(payload, on: stream)
-      if finished, breach == nil { try finish(stream) }
+      if finished, violation == nil { try finish(stream) }
     } catch {
-      breach = (.malformedFrame, error.description)
+      violation = (.malformedFrame, error.description)
       return -1
     }
-    giveCredit(for: stream, bytes: UInt64(bytes.count))
-    return breach == nil ? 0 : -1
+    extendCredit(for: stream, bytes: UInt64(bytes.count))
+    return violation == nil ? 0 : -1
   }
 
-  /// Makes the record of a stream that the peer has opened.
+  /// Registers a stream that the peer has opened.
   private func adopt(_ number: Int64) -> Stream {
     let isUnidirectional = number & 2 != 0
     let stream = Stream(id: number, kind: isUnidirectional ? .unknownIn : .unknownRequest)
@@ -72,7 +72,7 @@ extension Connection {
     return stream
   }
 
-  /// Takes a stream's first byte off its bytes and learns what it is; false when it may not be.
+  /// Consumes a new stream's first byte, which identifies its kind; false if that is not allowed.
   private func readKind(
     of stream: Stream, first: UInt8, payload: inout UnsafeRawBufferPointer
   ) -> Bool {
@@ -83,14 +83,14 @@ extension Connection {
       guard let channel = Stream.channel(startingWith: first),
         channelsIn.insert(channel).inserted
       else {
-        breach = (.unknownStream, "a one-way stream of kind \(first)")
+        violation = (.unknownStream, "a one-way stream of kind \(first)")
         return false
       }
       stream.kind = .channelIn(channel)
       if channel == .bundles { bundlesInStream = stream.id }
     case .unknownRequest:
       guard first == Stream.requestByte else {
-        breach = (.unknownStream, "a two-way stream of kind \(first)")
+        violation = (.unknownStream, "a two-way stream of kind \(first)")
         return false
       }
       stream.kind = .requestIn
@@ -119,7 +119,7 @@ extension Connection {
         if stream.pendingRequest == nil {
           stream.pendingRequest = frame
         } else {
-          breach = (.malformedFrame, "a request of more than one frame")
+          violation = (.malformedFrame, "a request of more than one frame")
         }
       }
     case .requestOut:
@@ -132,10 +132,10 @@ extension Connection {
   }
 
   private func receive(response frame: [UInt8], on stream: Stream) {
-    guard !stream.isSettled else { return }
+    guard !stream.hasEnded else { return }
     stream.responseBytes += frame.count
     if stream.responseBytes > transport.configuration.responseBytesMax {
-      settleRequest(stream, .tooLarge, code: .responseTooLarge)
+      endRequest(stream, .tooLarge, code: .responseTooLarge)
       return
     }
     stream.deadline = transport.loop.now() &+ transport.configuration.requestTimeout
@@ -147,21 +147,21 @@ extension Connection {
     if !stream.incoming.isAtBoundary { throw .endedInsideFrame }
     switch stream.kind {
     case .requestOut:
-      settleRequest(stream, .complete, code: nil)
+      endRequest(stream, .complete, code: nil)
     case .requestIn:
       guard let request = stream.pendingRequest else { throw .endedInsideFrame }
       stream.pendingRequest = nil
       transport.counters.requestsIn += 1
       emit(.request(RequestID(connection: id, stream: stream.id), request))
     case .channelIn, .unknownIn, .unknownRequest:
-      breach = (.unknownStream, "a channel was ended")
+      violation = (.unknownStream, "a channel was ended")
     case .channelOut:
       preconditionFailure("an outgoing stream was finished by the peer")
     }
   }
 
-  /// Lets the peer send as much again, except for bundles while paused.
-  private func giveCredit(for stream: Stream, bytes: UInt64) {
+  /// Returns flow control credit to the peer, except for the bundle stream while it is paused.
+  private func extendCredit(for stream: Stream, bytes: UInt64) {
     guard bytes > 0 else { return }
     cquic_connection_extend(library, bytes)
     if bundlesPaused, stream.kind == .channelIn(.bundles) {
@@ -171,7 +171,7 @@ extension Connection {
     }
   }
 
-  // MARK: What becomes of streams
+  // MARK: Stream lifecycle
 
   private func acknowledged(stream number: Int64, upTo offset: UInt64) {
     guard let stream = streams[number] else { return }
@@ -179,15 +179,14 @@ extension Connection {
     stream.outgoing.acknowledge(upTo: offset)
     stream.progressedAt = transport.loop.now()
     bufferedBytes -= before - stream.outgoing.bufferedBytes
-    if !owing.isEmpty { tellWritable() }
+    if !fullStreams.isEmpty { notifyWritable() }
   }
 
-  /// Tells the owner of every stream that was full and has drained below half of its window.
+  /// Notifies the owner of every stream that was full and has drained below half of its window.
   ///
-  /// Any stream's progress can be what another one waited for, since all share the connection's
-  /// limit.
-  private func tellWritable() {
-    owing.removeAll { stream in
+  /// Progress on any stream can unblock another, since all share the connection's limit.
+  private func notifyWritable() {
+    fullStreams.removeAll { stream in
       guard stream.outgoing.bufferedBytes * 2 <= window(of: stream),
         isUrgent(stream) || bufferedBytes * 2 <= transport.configuration.bufferedBytesMax
       else { return false }
@@ -211,8 +210,7 @@ extension Connection {
     }
   }
 
-  /// Whether a stream is bound by its own window alone, so that bulk cannot fill the connection's
-  /// limit against it.
+  /// Whether a stream is limited only by its own window, so that bulk traffic cannot starve it.
   func isUrgent(_ stream: Stream) -> Bool {
     switch stream.kind {
     case .channelOut(.consensus), .channelOut(.control): true
@@ -227,18 +225,18 @@ extension Connection {
     guard let stream = streams.removeValue(forKey: number) else { return }
     bufferedBytes -= stream.outgoing.bufferedBytes
     requestRotation.removeAll { $0 === stream }
-    owing.removeAll { $0 === stream }
-    if !owing.isEmpty { tellWritable() }
+    fullStreams.removeAll { $0 === stream }
+    if !fullStreams.isEmpty { notifyWritable() }
     switch stream.kind {
     case .requestOut:
       requestsOutOpen -= 1
-      settleRequest(stream, .cancelledByPeer(code), code: nil)
+      endRequest(stream, .cancelledByPeer(code), code: nil)
     case .requestIn:
       cancelInbound(stream)
     case .unknownRequest:
       break
     case .channelOut, .channelIn, .unknownIn:
-      breach = (.unknownStream, "a channel was closed")
+      violation = (.unknownStream, "a channel was closed")
     }
   }
 
@@ -246,19 +244,19 @@ extension Connection {
     guard let stream = streams[number] else { return }
     switch stream.kind {
     case .requestOut:
-      settleRequest(stream, .cancelledByPeer(code), code: .requestCancelled)
+      endRequest(stream, .cancelledByPeer(code), code: .requestCancelled)
     case .requestIn, .unknownRequest:
       cancelInbound(stream)
       abandoned.append((number, .requestCancelled))
     case .channelOut, .channelIn, .unknownIn:
-      breach = (.unknownStream, "a channel was reset")
+      violation = (.unknownStream, "a channel was reset")
     }
   }
 
-  /// Tells the owner that a request it has been given needs no answer any more.
+  /// Notifies the owner that an inbound request no longer needs a response.
   private func cancelInbound(_ stream: Stream) {
-    guard stream.kind == .requestIn, !stream.isSettled, stream.pendingRequest == nil else { return }
-    stream.isSettled = true
+    guard stream.kind == .requestIn, !stream.hasEnded, stream.pendingRequest == nil else { return }
+    stream.hasEnded = true
     emit(.requestCancelled(RequestID(connection: id, stream: stream.id)))
   }
 }

@@ -1,19 +1,19 @@
 import CQUIC
 import Reactor
 
-/// What a flush of one connection came to.
+/// The result of flushing a connection.
 enum FlushOutcome {
   /// Nothing more can be sent now.
   case drained
-  /// More could be sent; the turn's share is used up.
+  /// More could be sent, but this iteration's budget is used up.
   case hasMore
-  /// The socket takes no more.
+  /// The socket's send buffer is full.
   case socketBlocked
   /// The library failed; the connection must be closed with this error.
   case failed(Int64)
 }
 
-/// Memory that is handed to the library, at addresses of its own.
+/// Buffers passed to the library, at stable addresses.
 struct WriteScratch {
   /// One burst and one packet more.
   static let burstBytes = 63_000
@@ -55,25 +55,25 @@ struct WriteScratch {
 }
 
 extension Connection {
-  /// Bursts per connection and turn: enough to keep a fast link busy, few enough that other
-  /// connections and incoming packets wait less than a millisecond.
+  /// Bursts per connection and loop iteration: enough to keep a fast link busy, few enough that
+  /// other connections and incoming packets wait less than a millisecond.
   private static let burstsPerTurn = 2
   /// Kernels segment at most 64 packets per call.
   private static let packetsPerBurst = 60
 
-  /// Sends what there is, within this turn's share.
+  /// Sends pending data, within this iteration's budget.
   func flush(at now: UInt64) -> FlushOutcome {
-    unansweredBytes = 0
-    hasUnansweredData = false
-    settle()
+    ackPendingBytes = 0
+    hasAckPendingData = false
+    runDeferred()
     unblockStreams()
     var outcome = FlushOutcome.hasMore
     for _ in 0..<Connection.burstsPerTurn {
       outcome = writeBurst(at: now)
       guard case .hasMore = outcome else { break }
     }
-    // The pacer sets a timer whenever it is told, which would wake an idle node once more for each
-    // heartbeat and acknowledgement. It keeps count meanwhile.
+    // Each pacer update sets a timer, which would wake an idle node once more per heartbeat and
+    // ACK. The pacer keeps counting bytes between updates.
     if unpacedBytes >= QUICConfiguration.packetBytesMin {
       unpacedBytes = 0
       cquic_connection_sent(library, now)
@@ -89,15 +89,15 @@ extension Connection {
     return writeBurst(at: now)
   }
 
-  /// Whether there is something to send that must not wait for bulk.
+  /// Whether data is pending that must not wait behind bulk traffic.
   var hasUrgent: Bool {
     !datagrams.isEmpty || consensusOut?.hasWork == true || controlOut?.hasWork == true
   }
 
-  /// Whether there may be something to send that takes long.
+  /// Whether bulk data may be pending.
   var hasBulk: Bool { bundlesOut?.hasWork == true || !requestRotation.isEmpty }
 
-  /// Forgets which streams the last flush found blocked: credit may have come since.
+  /// Clears the blocked flags of the last flush, since credit may have arrived.
   private func unblockStreams() {
     consensusOut?.isBlocked = false
     controlOut?.isBlocked = false
@@ -212,7 +212,7 @@ extension Connection {
         datagrams.removeFirst()
         transport.counters.datagramsOut += 1
       } else if result < 0 {
-        // The peer takes no datagrams, or none of this size.
+        // The peer accepts no datagrams, or none of this size.
         datagrams.removeFirst()
         transport.counters.datagramsDropped += 1
         continue
@@ -227,8 +227,8 @@ extension Connection {
     if let controlOut, controlOut.hasWork { return controlOut }
     if isUrgentOnly { return nil }
     if let bundlesOut, bundlesOut.hasWork { return bundlesOut }
-    guard let place = requestRotation.firstIndex(where: { $0.hasWork }) else { return nil }
-    let stream = requestRotation.remove(at: place)
+    guard let index = requestRotation.firstIndex(where: { $0.hasWork }) else { return nil }
+    let stream = requestRotation.remove(at: index)
     requestRotation.append(stream)
     return stream
   }

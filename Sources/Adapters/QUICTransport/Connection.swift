@@ -13,22 +13,22 @@ import Reactor
 /// The library calls back into this object while it reads, writes or handles a timer. Callbacks
 /// only record: events for the owner are queued in the transport and delivered after the library
 /// has returned, and closing is deferred, so no callback can free what the library still uses. All
-/// pointers handed to the library lead to allocated memory, never to stored properties, because a
+/// pointers handed to the library point to allocated memory, never to stored properties, because a
 /// callback may touch any property while the library runs.
 final class Connection {
   unowned let transport: QUICTransport
   let id: PeerConnectionID
   let role: ConnectionRole
   let socket: UDPSocket
-  /// The address of this host that the peer has dialled; `nil` leaves it to the kernel, which
-  /// knows the way to a peer that was dialled.
+  /// The local address that the peer dialled; `nil` for an outbound connection, where the kernel
+  /// chooses it.
   var source: cplatform_address?
-  /// The key a dialled peer must show.
+  /// The key that a dialled peer must present.
   let expectedKey: PeerKey?
-  /// The key the peer has shown.
+  /// The key that the peer presented.
   var key: PeerKey?
-  /// Which life of its process the peer has shown.
-  var life: UInt64 = 0
+  /// The process incarnation that the peer presented.
+  var incarnation: UInt64 = 0
   var address: SocketAddress
   /// The library's object; `nil` only before `start` and after `release`.
   var raw: OpaquePointer?
@@ -41,47 +41,47 @@ final class Connection {
   var isAnnounced = false
   var hasEnded = false
   var isDirty = false
-  /// It is dirty for no other reason than that packets came.
-  var hasOnlyHeard = false
-  /// Bytes that came since this side has last written.
-  var unansweredBytes = 0
-  /// Whether some of them were of a stream.
-  var hasUnansweredData = false
-  /// Bytes that were sent since the pacer was last told.
+  /// Whether the connection is dirty only because packets arrived.
+  var hasOnlyReceived = false
+  /// Bytes received since the last flush.
+  var ackPendingBytes = 0
+  /// Whether those bytes include stream data.
+  var hasAckPendingData = false
+  /// Bytes sent since the last pacer update.
   var unpacedBytes = 0
-  /// When what was put off is done at the latest; `nil` while nothing is.
-  var answersAt: UInt64?
-  /// A connection of another life of the same peer, which waits for a sign that this one lives.
+  /// The deadline of the delayed ACK; `nil` if none is pending.
+  var ackDeadline: UInt64?
+  /// A connection from another incarnation of the same peer, waiting while this one is probed for
+  /// liveness.
   var contender: Connection?
-  /// No sign has come of an earlier life of the peer.
-  var isOnlyLife = false
-  /// What disturbs this connection's packets.
+  /// Whether the peer's earlier incarnation has failed to respond.
+  var isOnlyIncarnation = false
+  /// The fault injected into this connection's packets.
   var fault: PeerFault?
   /// The time until which relayed packets are stragglers of an ended route, and begin no new one.
   var staysDirectUntil: UInt64 = 0
-  /// When the handshake began.
+  /// The start time of the handshake.
   let startedAt: UInt64
   var announcedAt: UInt64 = 0
-  /// A packet of the peer has been read.
-  private(set) var hasHeard = false
-  /// How large packets may be.
+  /// Whether a packet has been received from the peer.
+  private(set) var hasReceived = false
   var packetSize: PacketSize
-  /// The network has said that it passes less than a connection needs.
-  var isPathTooNarrow = false
-  /// When a datagram was sent for which no packet of the peer has come back; `.max` without one.
-  var unansweredSince = UInt64.max
-  /// When a peer that does not answer may be sent the next datagram.
+  /// Whether the network has reported a path MTU below QUIC's minimum.
+  var isPathMTUTooSmall = false
+  /// The send time of the first datagram since the peer's last packet; `.max` if there is none.
+  var unresponsiveSince = UInt64.max
+  /// The earliest time for the next datagram to an unresponsive peer.
   var nextProbeAt: UInt64 = 0
   /// The peer is dialled again without delay when this connection ends.
-  var redialsAtOnce = false
-  /// When the owner may next be told that the peer's host refuses packets.
+  var redialsImmediately = false
+  /// The earliest time to notify the owner again that the peer's host refuses packets.
   var nextRefusalAt: UInt64 = 0
   /// The peer has sent a stateless reset.
   var wasReset = false
-  /// Why this node refused the peer's certificate.
+  /// The reason that this node rejected the peer's certificate.
   var refusal: String?
-  /// A breach found inside a callback, to be answered once the library has returned.
-  var breach: (code: ApplicationError, what: String)?
+  /// A protocol violation found in a callback, handled once the library has returned.
+  var violation: (code: ApplicationError, detail: String)?
 
   var streams: [Int64: Stream] = [:]
   var consensusOut: Stream?
@@ -89,28 +89,28 @@ final class Connection {
   var bundlesOut: Stream?
   /// The channels that the peer has opened.
   var channelsIn: Set<Channel> = []
-  /// Streams whose owner was told `.full` and waits to hear that they drained.
-  var owing: [Stream] = []
-  /// Streams of requests that may have something to send, served in turn.
+  /// Streams that returned `.full` and owe the owner a writable event.
+  var fullStreams: [Stream] = []
+  /// Request streams that may have data to send, served round-robin.
   var requestRotation: [Stream] = []
   var requestsOutOpen = 0
   /// Streams to reset once the library has returned.
   var abandoned: [(stream: Int64, code: ApplicationError)] = []
-  /// Streams to open for the peer, one for each of its that closed.
+  /// Stream credit to return to the peer, one for each of its streams that closed.
   var bidirectionalCredit = 0
   var bufferedBytes = 0
   var datagrams: [[UInt8]] = []
   /// Bulk waits while this is set.
   var isUrgentOnly = false
-  /// What arrived before the connection was announced.
-  var early: [TransportEvent] = []
+  /// Events that occurred before the connection was announced.
+  var earlyEvents: [TransportEvent] = []
 
   var bundlesPaused = false
   /// Flow-control credit held back while paused, and its stream.
   var withheldCredit: UInt64 = 0
   var bundlesInStream: Int64?
 
-  /// The identifiers by which packets find this connection.
+  /// The connection IDs that route packets here.
   var identifiers: [ConnectionIdentifier] = []
 
   init(
@@ -124,7 +124,7 @@ final class Connection {
     self.address = address
     self.expectedKey = expectedKey
     startedAt = transport.loop.now()
-    packetSize = PacketSize(patience: transport.configuration.packetPatience)
+    packetSize = PacketSize(timeout: transport.configuration.blackHoleTimeout)
     fault = transport.fault(of: self)
   }
 
@@ -138,8 +138,8 @@ final class Connection {
     return raw
   }
 
-  /// Whether this node dialled without knowing who is there.
-  var isKnock: Bool { role == .dialler && expectedKey == nil }
+  /// Whether this node dialled an address without knowing the peer's key.
+  var isDiscovery: Bool { role == .dialler && expectedKey == nil }
 
   var owner: UnsafeMutableRawPointer { Unmanaged.passUnretained(self).toOpaque() }
 
@@ -152,7 +152,7 @@ final class Connection {
     controlOut = nil
     bundlesOut = nil
     requestRotation = []
-    owing = []
+    fullStreams = []
   }
 
   /// Queues an event, or keeps it until the connection is announced.
@@ -160,31 +160,31 @@ final class Connection {
     if isAnnounced {
       transport.emit(event)
     } else {
-      early.append(event)
+      earlyEvents.append(event)
     }
   }
 
   // MARK: Handshake
 
-  /// Judges the peer inside the TLS handshake.
-  func verify(keyBytes: UnsafePointer<UInt8>?, life: UInt64, problem: Int32) -> Bool {
+  /// Authenticates the peer during the TLS handshake.
+  func verify(keyBytes: UnsafePointer<UInt8>?, incarnation: UInt64, problem: Int32) -> Bool {
     guard let keyBytes else {
       refuse(Connection.text(ofProblem: problem))
       return false
     }
-    let shown = UnsafeBufferPointer(start: keyBytes, count: PeerKey.byteCount)
-    guard let shownKey = PeerKey(shown) else { return false }
-    key = shownKey
+    let presented = UnsafeBufferPointer(start: keyBytes, count: PeerKey.byteCount)
+    guard let presentedKey = PeerKey(presented) else { return false }
+    key = presentedKey
     fault = transport.fault(of: self)
-    self.life = life
-    if shownKey == transport.key {
+    self.incarnation = incarnation
+    if presentedKey == transport.key {
       refuse("the peer presented this node's own key")
-      if life == transport.life, role == .dialler { transport.ownAddresses.insert(address) }
-    } else if let expectedKey, expectedKey != shownKey {
+      if incarnation == transport.incarnation, role == .dialler { transport.ownAddresses.insert(address) }
+    } else if let expectedKey, expectedKey != presentedKey {
       refuse("expected a different key: \(expectedKey)")
-    } else if isKnock, transport.connection(to: shownKey) != nil {
+    } else if isDiscovery, transport.connection(to: presentedKey) != nil {
       refuse("the peer is already connected")
-    } else if !transport.ownerAccepts(shownKey, role: role) {
+    } else if !transport.ownerAccepts(presentedKey, role: role) {
       refuse("the key is unknown")
     }
     return refusal == nil
@@ -230,25 +230,25 @@ final class Connection {
     }
   }
 
-  // MARK: What the path does
+  // MARK: Path monitoring
 
-  /// Takes note of a packet that only the peer can have sent.
-  func heard(at now: UInt64) {
-    hasHeard = true
-    unansweredSince = .max
+  /// Records the arrival of an authenticated packet.
+  func recordPacket(at now: UInt64) {
+    hasReceived = true
+    unresponsiveSince = .max
     guard packetSize.isRaised else { return }
-    packetSize.heard(at: now)
+    packetSize.recordPacket(at: now)
     for stream in streams.values where stream.isUnacknowledged {
       guard packetSize.isStuck(since: stream.progressedAt) else { continue }
-      transport.narrow(self, to: QUICConfiguration.packetBytesMin)
+      transport.lowerPacketSize(self, to: QUICConfiguration.packetBytesMin)
       return
     }
   }
 
   // MARK: After the library has returned
 
-  /// Does what callbacks had to put off.
-  func settle() {
+  /// Makes the library calls that callbacks deferred.
+  func runDeferred() {
     for item in abandoned {
       cquic_connection_abandon(library, item.stream, item.code.rawValue)
     }
@@ -259,7 +259,7 @@ final class Connection {
     }
   }
 
-  /// Gives back the credit of bundles received while paused.
+  /// Returns the credit of bundles received while paused.
   func resumeBundles() {
     bundlesPaused = false
     guard withheldCredit > 0, let stream = bundlesInStream else { return }
@@ -267,39 +267,39 @@ final class Connection {
     withheldCredit = 0
   }
 
-  /// When a handshake that is not yet confirmed is given up. The library's own limit ends with the
-  /// handshake's completion, which the peer need not know of.
+  /// The deadline for confirming the handshake. The library's own timeout ends at local completion,
+  /// which the peer may not have seen.
   var handshakeDeadline: UInt64 {
     guard !isConfirmed else { return .max }
-    let isUnanswered = role == .dialler && !hasHeard
+    let hasNoResponse = role == .dialler && !hasReceived
     let configuration = transport.configuration
-    let patience = isUnanswered ? configuration.answerTimeout : .max
-    return startedAt &+ min(patience, configuration.handshakeTimeout)
+    let timeout = hasNoResponse ? configuration.dialTimeout : .max
+    return startedAt &+ min(timeout, configuration.handshakeTimeout)
   }
 
   /// The earliest deadline of our requests.
   var requestDeadline: UInt64 {
     guard requestsOutOpen > 0 else { return .max }
     var earliest = UInt64.max
-    for stream in streams.values where stream.kind == .requestOut && !stream.isSettled {
+    for stream in streams.values where stream.kind == .requestOut && !stream.hasEnded {
       earliest = min(earliest, stream.deadline)
     }
     return earliest
   }
 
-  /// Gives up the requests of ours that have waited too long.
+  /// Fails the outbound requests that have timed out.
   func expireRequests(at now: UInt64) {
     guard requestsOutOpen > 0 else { return }
     for stream in streams.values
-    where stream.kind == .requestOut && !stream.isSettled && stream.deadline <= now {
-      settleRequest(stream, .timedOut, code: .requestTimedOut)
+    where stream.kind == .requestOut && !stream.hasEnded && stream.deadline <= now {
+      endRequest(stream, .timedOut, code: .requestTimedOut)
     }
   }
 
-  /// Tells the owner how a request of ours ended and abandons its stream unless it is complete.
-  func settleRequest(_ stream: Stream, _ end: ResponseEnd, code: ApplicationError?) {
-    guard !stream.isSettled else { return }
-    stream.isSettled = true
+  /// Reports the end of an outbound request, and resets its stream if `code` is given.
+  func endRequest(_ stream: Stream, _ end: ResponseEnd, code: ApplicationError?) {
+    guard !stream.hasEnded else { return }
+    stream.hasEnded = true
     emit(.responseEnded(RequestID(connection: id, stream: stream.id), end))
     if let code { abandoned.append((stream.id, code)) }
   }

@@ -2,9 +2,8 @@ internal import Primitives
 import CPlatform
 import Reactor
 
-/// The faults in force, and the packets that they delay.
+/// The active faults, and the packets that they delay.
 struct FaultInjector {
-  /// A packet on its slow way.
   struct Delayed {
     let due: UInt64
     let socket: UDPSocket
@@ -13,24 +12,24 @@ struct FaultInjector {
     let bytes: [UInt8]
   }
 
-  /// What becomes of an outgoing packet.
-  enum Fate {
-    case passes
-    case isBlocked
-    case isLost
-    case isDelayed(UInt64)
+  /// The action for an outgoing packet.
+  enum Verdict {
+    case pass
+    case block
+    case drop
+    case delay(UInt64)
   }
 
   private static let million: UInt64 = 1_000_000
 
-  /// Addresses remembered; those of further peers are not.
+  /// The maximum number of addresses tracked; further ones are ignored.
   private static let addressesMax = 1_024
 
   private var faults: [PeerKey: PeerFault] = [:]
-  /// Where peers with faults were seen, for packets that belong to no connection.
+  /// The addresses of peers with faults, for packets that belong to no connection.
   private var addresses: [SocketAddress: PeerKey] = [:]
   private var random: Xoshiro256
-  /// By `due`; those before `head` have left.
+  /// Sorted by `due`; entries before `head` were already sent.
   private var delayed: [Delayed] = []
   private var head = 0
   private var delayedBytes = 0
@@ -45,7 +44,7 @@ struct FaultInjector {
     random = Xoshiro256(seed: 0)
   }
 
-  /// Puts other faults in force; of several for one peer the last one counts.
+  /// Replaces the active faults; for each peer the last one wins.
   mutating func set(_ list: [PeerFault], seed: UInt64) {
     faults = [:]
     addresses = [:]
@@ -55,8 +54,8 @@ struct FaultInjector {
 
   func fault(for key: PeerKey) -> PeerFault? { faults[key] }
 
-  /// Remembers where the peer of a fault was seen.
-  mutating func note(_ address: SocketAddress, of fault: PeerFault) {
+  /// Records an address of a fault's peer.
+  mutating func record(_ address: SocketAddress, of fault: PeerFault) {
     guard addresses.count < FaultInjector.addressesMax else { return }
     addresses[address] = fault.key
   }
@@ -72,32 +71,32 @@ struct FaultInjector {
       && random.next(below: FaultInjector.million) < UInt64(fault.lossMillionths)
   }
 
-  /// Decides what becomes of a packet that leaves for the fault's peer.
-  mutating func fate(under fault: PeerFault) -> Fate {
-    if fault.blocksOut { return .isBlocked }
-    if isLost(fault) { return .isLost }
-    let (most, overflow) = fault.jitterNanoseconds.addingReportingOverflow(1)
-    let extra = fault.jitterNanoseconds == 0 ? 0 : random.next(below: overflow ? .max : most)
-    let (delay, isEndless) = fault.delayNanoseconds.addingReportingOverflow(extra)
-    if isEndless { return .isLost }
-    return delay == 0 ? .passes : .isDelayed(delay)
+  /// Decides the action for a packet to the fault's peer.
+  mutating func verdict(under fault: PeerFault) -> Verdict {
+    if fault.blocksOut { return .block }
+    if isLost(fault) { return .drop }
+    let (bound, overflow) = fault.jitterNanoseconds.addingReportingOverflow(1)
+    let extra = fault.jitterNanoseconds == 0 ? 0 : random.next(below: overflow ? .max : bound)
+    let (delay, isInfinite) = fault.delayNanoseconds.addingReportingOverflow(extra)
+    if isInfinite { return .drop }
+    return delay == 0 ? .pass : .delay(delay)
   }
 
   // MARK: Delayed packets
 
-  /// When the first delayed packet leaves.
+  /// The send time of the first delayed packet.
   var nextDue: UInt64? { head < delayed.count ? delayed[head].due : nil }
 
-  /// Keeps a packet until it is due; false when there is no room.
+  /// Queues a packet until it is due; false if the queue is full.
   mutating func delay(_ packet: Delayed) -> Bool {
     guard delayed.count - head < packetsMax, delayedBytes + packet.bytes.count <= bytesMax else {
       return false
     }
     delayedBytes += packet.bytes.count
-    var place = delayed.count
-    // From the end: without much jitter packets come in the order in which they leave.
-    while place > head, delayed[place - 1].due > packet.due { place -= 1 }
-    delayed.insert(packet, at: place)
+    var index = delayed.count
+    // Search from the end: with little jitter, packets are queued in due order.
+    while index > head, delayed[index - 1].due > packet.due { index -= 1 }
+    delayed.insert(packet, at: index)
     return true
   }
 

@@ -1,4 +1,4 @@
-/// A breach of the framing rules.
+/// A framing violation.
 enum FrameError: Error, Equatable, CustomStringConvertible {
   case empty
   case tooLong(Int)
@@ -13,7 +13,7 @@ enum FrameError: Error, Equatable, CustomStringConvertible {
   }
 }
 
-/// Cuts a stream's bytes into frames: a little-endian `u32` length, then that many bytes.
+/// Splits a stream's bytes into frames: a little-endian `u32` length, then that many bytes.
 struct FrameAssembler {
   static let headerBytes = 4
 
@@ -21,10 +21,10 @@ struct FrameAssembler {
   private var headerBytesRead = 0
   private var frame: [UInt8] = []
 
-  /// Whether the stream stands between two frames.
+  /// Whether the stream is between two frames.
   var isAtBoundary: Bool { headerBytesRead == 0 }
 
-  /// Takes all bytes and hands over each frame they complete.
+  /// Consumes all bytes and emits each completed frame.
   mutating func consume(
     _ bytes: UnsafeRawBufferPointer, frameBytesMax: Int, into emit: ([UInt8]) -> Void
   ) throws(FrameError) {

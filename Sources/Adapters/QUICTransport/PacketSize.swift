@@ -1,43 +1,41 @@
-/// The largest packet that a connection writes, in bytes of UDP payload.
+/// A connection's maximum packet size, in bytes of UDP payload.
 ///
-/// It begins with what every path passes. An operator may have chosen more for networks that pass
-/// more; then it goes back for good when the network says that a packet was too long, or when a
-/// peer that is heard of acknowledges nothing of a stream for a while, as larger packets that get
-/// lost without a word make it look.
+/// It starts at QUIC's minimum. An operator may configure more for networks with a larger MTU. The
+/// size then drops permanently when the network reports a packet as too long, or when a responsive
+/// peer acknowledges nothing on a stream for a while, which indicates an MTU black hole.
 struct PacketSize {
   private(set) var bytes = QUICConfiguration.packetBytesMin
-  /// How long a stream may be stuck.
-  private let patience: UInt64
-  private var heardAt: UInt64 = 0
-  /// Since when the peer has been heard of without a long silence, after which it has more to catch
-  /// up with.
-  private var livelySince: UInt64 = 0
+  /// The time without progress after which a stream counts as stuck.
+  private let timeout: UInt64
+  private var receivedAt: UInt64 = 0
+  /// The end of the peer's last long silence, after which it needs time to catch up.
+  private var responsiveSince: UInt64 = 0
 
-  init(patience: UInt64) { self.patience = patience }
+  init(timeout: UInt64) { self.timeout = timeout }
 
-  /// Whether larger packets than every path passes are in use.
+  /// Whether the size exceeds QUIC's minimum.
   var isRaised: Bool { bytes > QUICConfiguration.packetBytesMin }
 
-  /// Takes the size that the operator has chosen.
+  /// Switches to the configured size.
   mutating func raise(to chosen: Int) { bytes = chosen }
 
-  /// Goes back to at most `most`; whether that is less than before.
-  mutating func lower(to most: Int) -> Bool {
-    let lowered = max(QUICConfiguration.packetBytesMin, most)
+  /// Lowers the size to `limit`, but not below the minimum; returns whether it changed.
+  mutating func lower(to limit: Int) -> Bool {
+    let lowered = max(QUICConfiguration.packetBytesMin, limit)
     guard lowered < bytes else { return false }
     bytes = lowered
     return true
   }
 
-  /// Takes note that the peer was heard of.
-  mutating func heard(at now: UInt64) {
-    if now &- heardAt > patience / 2 { livelySince = now }
-    heardAt = now
+  /// Records the arrival of a packet from the peer.
+  mutating func recordPacket(at now: UInt64) {
+    if now &- receivedAt > timeout / 2 { responsiveSince = now }
+    receivedAt = now
   }
 
-  /// Whether a stream is stuck of which nothing was acknowledged since `progress`.
+  /// Whether a stream last acknowledged at `progress` is stuck.
   func isStuck(since progress: UInt64) -> Bool {
-    let start = max(progress, livelySince)
-    return heardAt > start && heardAt - start > patience
+    let start = max(progress, responsiveSince)
+    return receivedAt > start && receivedAt - start > timeout
   }
 }

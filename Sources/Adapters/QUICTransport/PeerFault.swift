@@ -1,23 +1,23 @@
-/// A disturbance of the UDP packets between this node and one peer, for drills.
+/// A fault injected into the UDP packets between this node and one peer, for drills.
 ///
-/// It acts below QUIC, as a bad network would: what it takes away is lost without a word.
+/// It acts below QUIC, as a bad network would: packets are dropped silently.
 package struct PeerFault: Hashable, Sendable {
-  /// The peer whose packets are disturbed.
+  /// The affected peer.
   package var key: PeerKey
-  /// Nothing of the peer's arrives.
+  /// Whether all packets from the peer are dropped.
   package var blocksIn = false
-  /// Nothing reaches the peer.
+  /// Whether all packets to the peer are dropped.
   package var blocksOut = false
-  /// How much later each packet leaves.
+  /// The delay of each outgoing packet.
   package var delayNanoseconds: UInt64 = 0
-  /// The most that chance adds to the delay of a packet; packets may overtake each other.
+  /// The maximum random extra delay, which may reorder packets.
   package var jitterNanoseconds: UInt64 = 0
-  /// How many of a million packets are lost, each way.
+  /// The loss rate in each direction.
   package var lossMillionths: UInt32 = 0
 
   package init(key: PeerKey) { self.key = key }
 
-  /// A fault that cuts a peer off both ways.
+  /// Returns a fault that partitions a peer in both directions.
   package static func block(_ key: PeerKey) -> PeerFault {
     var fault = PeerFault(key: key)
     fault.blocksIn = true
@@ -25,20 +25,20 @@ package struct PeerFault: Hashable, Sendable {
     return fault
   }
 
-  /// The faults in force once `later` ones have come to `earlier` ones.
-  package static func joined(_ earlier: [PeerFault], _ later: [PeerFault]) -> [PeerFault] {
+  /// Merges `later` faults into `earlier` ones, peer by peer.
+  package static func merged(_ earlier: [PeerFault], _ later: [PeerFault]) -> [PeerFault] {
     later.reduce(into: earlier) { all, fault in
       if let index = all.firstIndex(where: { $0.key == fault.key }) {
-        all[index] = all[index].joined(by: fault)
+        all[index] = all[index].merged(with: fault)
       } else {
         all.append(fault)
       }
     }
   }
 
-  /// This disturbance and a later one of the same peer together: what either blocks stays blocked,
-  /// and a delay or loss that the later one has takes the place of this one's.
-  private func joined(by later: PeerFault) -> PeerFault {
+  /// Merges a later fault for the same peer: blocks accumulate, and its delay or loss, if set,
+  /// replaces this one's.
+  private func merged(with later: PeerFault) -> PeerFault {
     precondition(later.key == key, "faults of two peers")
     var both = self
     both.blocksIn = blocksIn || later.blocksIn
@@ -51,6 +51,6 @@ package struct PeerFault: Hashable, Sendable {
     return both
   }
 
-  /// Whether packets are lost for certain, one way at least.
+  /// Whether at least one direction is blocked.
   var blocks: Bool { blocksIn || blocksOut }
 }

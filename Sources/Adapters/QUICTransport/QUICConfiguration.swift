@@ -1,7 +1,7 @@
 internal import CQUIC
 package import Reactor
 
-/// What a transport is made of, and its limits. Times are in nanoseconds.
+/// A transport's identity, addresses and limits. Times are in nanoseconds.
 package struct QUICConfiguration: Sendable {
   /// The congestion controllers the library has.
   package enum CongestionControl: UInt32, Sendable {
@@ -10,7 +10,7 @@ package struct QUICConfiguration: Sendable {
     case bbr = 2
   }
 
-  /// What the node shows in the handshake. Only an Ed25519 certificate is accepted by others.
+  /// The certificate presented in the handshake. Peers accept only Ed25519.
   package enum Credential: Sendable {
     case ed25519
     case none
@@ -23,24 +23,24 @@ package struct QUICConfiguration: Sendable {
   package var bindAddresses: [SocketAddress]
   /// Seeds the jitter of reconnecting.
   package var jitterSeed: UInt64
-  /// What the node shows; anything but the default exists to prove that it is refused.
+  /// Values other than the default exist only to test that they are rejected.
   package var credential = Credential.ed25519
   /// The application protocol (RFC 7301); both sides must name the same.
   package var applicationProtocol = "swarmoracle/2"
 
-  /// The largest packet that a connection writes once it is made, in bytes of UDP payload. More
-  /// than the least is worth choosing where every path passes it.
+  /// The maximum UDP payload of an established connection. Raise it only if every path's MTU
+  /// allows.
   package var packetBytes = packetBytesMin
 
-  /// How long a peer that is heard of may acknowledge nothing of a stream before larger packets
-  /// than the least are given up.
-  package var packetPatience: UInt64 = 1_000_000_000
+  /// The time without stream progress from a responsive peer after which the packet size drops to
+  /// the minimum.
+  package var blackHoleTimeout: UInt64 = 1_000_000_000
 
-  /// Connections held, handshakes included; further ones are refused.
+  /// Open connections, handshakes included; further ones are refused.
   package var connectionsMax = 512
   /// Inbound handshakes in progress; further ones are refused.
   package var handshakesMax = 128
-  /// Inbound handshakes in progress from which a Retry round trip is asked for.
+  /// The number of inbound handshakes in progress at which a Retry round trip is required.
   package var handshakesBeforeRetry = 32
   /// Bytes of frames waiting or unacknowledged on a connection, over all streams, above which
   /// bundles and requests are held back.
@@ -65,35 +65,33 @@ package struct QUICConfiguration: Sendable {
   package var delayedPacketsMax = 16_384
   /// Bytes of packets delayed by faults; further ones are dropped.
   package var delayedBytesMax = 16 << 20
-  /// Bytes a peer may send on one stream before we have taken them.
+  /// The flow control window of one inbound stream.
   package var receiveWindowBytes = 2 << 20
-  /// Bytes a peer may send on a connection before we have taken them.
+  /// The inbound flow control window of a connection.
   package var connectionReceiveWindowBytes = 8 << 20
 
-  /// Quiet time after which a PING is sent.
+  /// Idle time after which a PING is sent.
   package var keepAliveInterval: UInt64 = 5_000_000_000
-  /// Quiet time after which a connection is given up.
+  /// Idle time after which a connection is closed.
   package var idleTimeout: UInt64 = 20_000_000_000
   /// Time for a handshake to complete.
   package var handshakeTimeout: UInt64 = 5_000_000_000
-  /// Time for a dialled peer to answer at all.
-  package var answerTimeout: UInt64 = 2_000_000_000
-  /// Quiet time after which a request is given up.
+  /// Time for a dialled peer to send its first packet.
+  package var dialTimeout: UInt64 = 2_000_000_000
+  /// Idle time after which a request fails.
   package var requestTimeout: UInt64 = 10_000_000_000
   /// The first delay before dialling again.
   package var reconnectDelayMin: UInt64 = 100_000_000
   /// The longest delay before dialling again.
   package var reconnectDelayMax: UInt64 = 1_000_000_000
-  /// The least time between two hints that a peer's host refuses packets.
+  /// The minimum time between two hints that a peer's host refuses packets.
   package var refusalInterval: UInt64 = 100_000_000
-  /// Time for which a Retry token is good.
   package var retryTokenLifetime: UInt64 = 10_000_000_000
-  /// The congestion controller.
   package var congestionControl = CongestionControl.cubic
 
-  /// Bytes of UDP payload that every path passes (RFC 9000, section 14).
+  /// The UDP payload size that every path must support (RFC 9000, section 14).
   package static let packetBytesMin = Int(CQUIC_PACKET_BYTES_MIN)
-  /// The most that `packetBytes` may be.
+  /// The upper bound of `packetBytes`.
   package static let packetBytesMax = Int(CQUIC_PACKET_BYTES_MAX)
   /// Bytes a datagram may carry: what fits the smallest path QUIC allows, 1,200 bytes (RFC 9000,
   /// section 14), after packet and frame headers.

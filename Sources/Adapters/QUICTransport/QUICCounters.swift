@@ -1,35 +1,35 @@
 package import Primitives
 
-/// What a transport has counted since it was made; all but `connections` only grow.
+/// A transport's counters since its creation; all but `connections` are monotonic.
 package struct QUICCounters: Sendable, Equatable {
   package var handshakesConfirmed: UInt64 = 0
-  /// Handshakes ended by a judgement: of this node, or of the peer.
+  /// Handshakes rejected by this node or the peer.
   package var handshakesRefused: UInt64 = 0
   /// Handshakes that ended otherwise: timed out, unreachable, broken.
   package var handshakesFailed: UInt64 = 0
-  /// First packets refused because a limit was reached.
+  /// Initial packets refused because a limit was reached.
   package var refusedByLimit: UInt64 = 0
   package var packetsIn: UInt64 = 0
   package var packetsOut: UInt64 = 0
   package var bytesIn: UInt64 = 0
   package var bytesOut: UInt64 = 0
-  /// UDP datagrams that were no QUIC packet for anybody here.
+  /// UDP datagrams that were not a QUIC packet for any connection.
   package var packetsDropped: UInt64 = 0
-  /// UDP datagrams the kernel refused to send, other than for want of buffer space.
+  /// UDP datagrams the kernel refused to send, other than for lack of buffer space.
   package var sendFailures: UInt64 = 0
-  /// ICMP messages and local refusals to send, taken from the sockets' error queues.
+  /// ICMP messages and local send errors, read from the sockets' error queues.
   package var socketErrors: UInt64 = 0
   /// Hints given to the owner that a peer's host refuses packets.
   package var refusalHints: UInt64 = 0
-  /// Packets lost, either way, because a fault blocks their peer.
+  /// Packets dropped in either direction by a blocking fault.
   package var faultsBlocked: UInt64 = 0
-  /// Packets lost, either way, by a fault's chance.
+  /// Packets dropped in either direction by injected random loss.
   package var faultsLost: UInt64 = 0
   /// Packets delayed by a fault.
   package var faultsDelayed: UInt64 = 0
-  /// Packets that were to be delayed and found no room.
+  /// Packets dropped because the delay queue was full.
   package var faultsDelayDropped: UInt64 = 0
-  /// Datagrams withheld from a peer that does not answer.
+  /// Datagrams withheld from an unresponsive peer.
   package var datagramsWithheld: UInt64 = 0
   /// Connections that the owner has abandoned.
   package var abandoned: UInt64 = 0
@@ -53,7 +53,7 @@ package struct QUICCounters: Sendable, Equatable {
   package var responseFramesIn: UInt64 = 0
   /// Response frames queued.
   package var responseFramesOut: UInt64 = 0
-  /// Breaches of the framing rules, each of which closed a connection.
+  /// Framing violations, each of which closed a connection.
   package var malformedFrames: UInt64 = 0
   package var sendsHeldBack: UInt64 = 0
   package var retriesSent: UInt64 = 0
@@ -68,7 +68,7 @@ package struct QUICCounters: Sendable, Equatable {
   package var datagramsDropped: UInt64 = 0
   package var relayFramesForwarded: UInt64 = 0
   package var relayFramesDropped: UInt64 = 0
-  /// Connections now, handshakes included.
+  /// Open connections, handshakes included.
   package var connections = 0
 
   package init() {}

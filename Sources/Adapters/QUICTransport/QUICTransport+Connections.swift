@@ -4,10 +4,10 @@ import CQUIC
 import Reactor
 
 extension QUICTransport {
-  /// Closed connections that still answer; further ones are forgotten at once.
-  private static let lingerersMax = 1_024
+  /// The maximum number of connections in the closing state; further ones are dropped immediately.
+  private static let closingMax = 1_024
 
-  // MARK: Making
+  // MARK: Creating
 
   func librarySettings() -> cquic_settings {
     cquic_settings(
@@ -30,7 +30,7 @@ extension QUICTransport {
       transport: self, id: id, role: role, socket: socket, address: address, expectedKey: key)
   }
 
-  /// Takes a connection in: its library object, its routes and its timer.
+  /// Registers a connection with its library object, routes and timer.
   func adopt(_ connection: Connection, _ raw: OpaquePointer) {
     connection.raw = raw
     connections[connection.id] = connection
@@ -63,7 +63,7 @@ extension QUICTransport {
   private func timerFired(_ connection: Connection) {
     guard !connection.hasEnded else { return }
     let now = loop.now()
-    connection.answersAt = nil
+    connection.ackDeadline = nil
     if connection.handshakeDeadline <= now {
       end(connection, .handshakeTimedOut, closePacket: nil)
       return
@@ -83,7 +83,7 @@ extension QUICTransport {
 
   // MARK: Announcing
 
-  /// Both sides have judged each other: keeps one connection per peer and announces it.
+  /// Handles a mutually authenticated handshake: keeps one connection per peer and announces it.
   func confirm(_ connection: Connection) {
     guard let key = connection.key else {
       preconditionFailure("connection \(connection.id) was confirmed without a key")
@@ -91,20 +91,21 @@ extension QUICTransport {
     if connection.role == .acceptor { handshakesInbound -= 1 }
     connection.isConfirmed = true
     counters.handshakesConfirmed += 1
-    settle(connection, key)
+    deduplicate(connection, key)
   }
 
-  /// Keeps the one of two connections with a peer that should stay.
-  func settle(_ connection: Connection, _ key: PeerKey) {
+  /// Chooses between a new connection and any existing one to the peer; announces the new one if it
+  /// wins.
+  func deduplicate(_ connection: Connection, _ key: PeerKey) {
     if let existing = byKey[key] {
-      if existing.life != connection.life, !connection.isOnlyLife {
-        ask(existing, whetherItLivesBeside: connection)
+      if existing.incarnation != connection.incarnation, !connection.isOnlyIncarnation {
+        probeLiveness(existing, against: connection)
         return
       }
-      // A newer connection of the same life is a sign of life, too.
+      // A newer connection from the same incarnation also proves liveness.
       refuseContender(of: existing)
-      if existing.role == connection.role || existing.life != connection.life
-        || hasForgotten(existing, whoDials: connection)
+      if existing.role == connection.role || existing.incarnation != connection.incarnation
+        || isStale(existing, given: connection)
       {
         close(existing, .replaced, .replaced)
       } else if isPreferred(connection.role, to: key) {
@@ -130,12 +131,12 @@ extension QUICTransport {
     }
   }
 
-  /// Whether a peer that dials must have lost the connection that this side still holds: it dials
-  /// only while it knows none, and one announced longer ago than any dial goes unanswered cannot
-  /// have crossed this one.
-  private func hasForgotten(_ existing: Connection, whoDials connection: Connection) -> Bool {
+  /// Whether an inbound `connection` shows that the peer has lost `existing`. A peer dials only
+  /// while it has no connection, and one announced more than `dialTimeout` earlier cannot be a
+  /// simultaneous open.
+  private func isStale(_ existing: Connection, given connection: Connection) -> Bool {
     connection.role == .acceptor
-      && connection.startedAt > existing.announcedAt &+ configuration.answerTimeout
+      && connection.startedAt > existing.announcedAt &+ configuration.dialTimeout
   }
 
   private func announce(_ connection: Connection, _ key: PeerKey) {
@@ -147,9 +148,9 @@ extension QUICTransport {
     if connection.role == .dialler { targets[key]?.dialling = nil }
     cancelRedial(key)
     emit(.connected(connection.id, key, connection.address, connection.role))
-    let early = connection.early
-    connection.early = []
-    for event in early { emit(event) }
+    let earlyEvents = connection.earlyEvents
+    connection.earlyEvents = []
+    for event in earlyEvents { emit(event) }
     log(
       .info, "connected",
       [
@@ -174,17 +175,17 @@ extension QUICTransport {
     sendClose(length, connection, reason)
   }
 
-  /// Closes a connection whose peer broke the framing rules.
-  func endForBreach(_ connection: Connection, _ breach: (code: ApplicationError, what: String)) {
+  /// Closes a connection after a framing violation by its peer.
+  func endForViolation(_ connection: Connection, _ violation: (code: ApplicationError, detail: String)) {
     counters.malformedFrames += 1
-    close(connection, breach.code, .malformed(breach.what))
+    close(connection, violation.code, .malformed(violation.detail))
   }
 
   /// Ends a connection on which the library has failed.
   func fail(_ connection: Connection, with error: Int64) {
     guard !connection.hasEnded else { return }
-    if let breach = connection.breach {
-      endForBreach(connection, breach)
+    if let violation = connection.violation {
+      endForViolation(connection, violation)
       return
     }
     let alert = cquic_connection_alert(connection.library)
@@ -216,14 +217,14 @@ extension QUICTransport {
     end(connection, reason, closePacket: packet)
   }
 
-  /// Takes a connection out, tells the owner, and sees to the next attempt.
+  /// Removes a connection, notifies the owner, and schedules the next attempt.
   ///
-  /// Late packets are answered with `closePacket`; with an empty one (the peer has closed) they are
-  /// ignored, and without one they are a stranger's.
+  /// Late packets get `closePacket` in response. If it is empty (the peer has closed) they are
+  /// ignored; if it is `nil` they are treated as packets of an unknown connection.
   func end(_ connection: Connection, _ reason: DisconnectReason, closePacket: [UInt8]?) {
     guard !connection.hasEnded else { return }
     for stream in connection.streams.values where stream.kind == .requestOut {
-      connection.settleRequest(stream, .disconnected, code: nil)
+      connection.endRequest(stream, .disconnected, code: nil)
     }
     connection.hasEnded = true
     linger(connection, closePacket)
@@ -237,8 +238,8 @@ extension QUICTransport {
       countFailure(reason)
     }
     logEnd(connection, reason)
-    if connection.isAnnounced, lived(connection) >= configuration.reconnectDelayMax {
-      forgetAttempts(connection)
+    if connection.isAnnounced, uptime(connection) >= configuration.reconnectDelayMax {
+      resetBackoff(connection)
     }
     if let key = connection.key, connection.isAnnounced {
       if byKey[key] === connection { byKey[key] = nil }
@@ -248,14 +249,14 @@ extension QUICTransport {
     }
     connection.release()
     if let contender = connection.contender, let key = contender.key, !contender.hasEnded {
-      contender.isOnlyLife = true
-      settle(contender, key)
+      contender.isOnlyIncarnation = true
+      deduplicate(contender, key)
     }
     connection.contender = nil
     if let key = connection.expectedKey ?? connection.key {
-      // The reset came from the peer, which is there and has forgotten the connection.
-      let isBack = reason == .reset && connection.isAnnounced
-      connectionEnded(key, connection.id, isBack: isBack, atOnce: connection.redialsAtOnce)
+      // A reset shows that the peer is running and has lost the connection's state.
+      let wasReset = reason == .reset && connection.isAnnounced
+      connectionEnded(key, connection.id, wasReset: wasReset, immediately: connection.redialsImmediately)
     }
   }
 
@@ -264,7 +265,7 @@ extension QUICTransport {
     if byAddress[connection.address]?.isEmpty == true { byAddress[connection.address] = nil }
   }
 
-  private func lived(_ connection: Connection) -> UInt64 { loop.now() &- connection.announcedAt }
+  private func uptime(_ connection: Connection) -> UInt64 { loop.now() &- connection.announcedAt }
 
   private func countFailure(_ reason: DisconnectReason) {
     switch reason {
@@ -277,14 +278,14 @@ extension QUICTransport {
   }
 
   private func logEnd(_ connection: Connection, _ reason: DisconnectReason) {
-    let who = connection.key ?? connection.expectedKey
+    let peer = connection.key ?? connection.expectedKey
     let fields = [
-      ("peer", who.map { "\($0)" } ?? "unknown"), ("address", "\(connection.address)"),
+      ("peer", peer.map { "\($0)" } ?? "unknown"), ("address", "\(connection.address)"),
       ("role", connection.role == .dialler ? "dialler" : "acceptor"),
       ("connection", "\(connection.id)"), ("reason", "\(reason)"),
     ]
-    // Nobody has to be where a knock leads, and it may lead back here.
-    if connection.isKnock && who == nil || ownAddresses.contains(connection.address) {
+    // A discovery dial may reach no peer, or this node itself.
+    if connection.isDiscovery && peer == nil || ownAddresses.contains(connection.address) {
       log(.debug, "nobody met", fields)
       return
     }
@@ -297,49 +298,50 @@ extension QUICTransport {
     }
   }
 
-  /// Keeps answering late packets for three probe time-outs (RFC 9000, section 10.2).
+  /// Keeps responding to late packets for three probe timeouts (RFC 9000, section 10.2).
   private func linger(_ connection: Connection, _ closePacket: [UInt8]?) {
     let identifiers = connection.identifiers
-    guard let closePacket, lingerersCount < QUICTransport.lingerersMax, !isShuttingDown else {
+    guard let closePacket, closingCount < QUICTransport.closingMax, !isShuttingDown else {
       for identifier in identifiers { routes[identifier] = nil }
       return
     }
-    let lingerer = Lingerer(
+    let closing = ClosingConnection(
       closePacket: closePacket, identifiers: identifiers,
       key: connection.key ?? connection.expectedKey)
-    for identifier in identifiers { routes[identifier] = .lingering(lingerer) }
-    lingerersCount += 1
-    let patience = 3 * cquic_connection_probe_timeout(connection.library)
-    loop.schedule(at: loop.now() &+ patience) { [weak self] in
+    for identifier in identifiers { routes[identifier] = .closing(closing) }
+    closingCount += 1
+    let closingPeriod = 3 * cquic_connection_probe_timeout(connection.library)
+    loop.schedule(at: loop.now() &+ closingPeriod) { [weak self] in
       guard let self else { return }
-      for identifier in lingerer.identifiers { self.routes[identifier] = nil }
-      self.lingerersCount -= 1
+      for identifier in closing.identifiers { self.routes[identifier] = nil }
+      self.closingCount -= 1
     }
   }
 
-  /// Closes one connection; a peer that is still dialled is dialled again. The peer is told the
-  /// reason, up to 78 bytes of it.
+  /// Closes a connection; a dial target is redialled. The peer receives up to 78 bytes of the
+  /// reason.
   package func disconnect(_ id: PeerConnectionID, because reason: String? = nil) {
     guard let connection = connections[id] else { return }
     close(connection, .closed, reason.map { .refusedHere($0) } ?? .closedHere)
   }
 
-  /// Gives a connection up without waiting for the idle time-out, because the owner believes that
-  /// the peer's process or the way to it is gone.
+  /// Aborts a connection without waiting for the idle timeout, because the owner suspects that the
+  /// peer's process or its network path is down.
   ///
-  /// A peer that is still dialled is dialled again soon, as often as after its first loss.
+  /// A dial target is redialled with its backoff reset.
   package func abandon(_ id: PeerConnectionID) {
     guard let connection = connections[id], connection.isAnnounced else { return }
-    forgetAttempts(connection)
+    resetBackoff(connection)
     counters.abandoned += 1
     close(connection, .closed, .abandoned)
   }
 
-  private func forgetAttempts(_ connection: Connection) {
+  private func resetBackoff(_ connection: Connection) {
     if let key = connection.key { targets[key]?.attempts = 0 }
   }
 
-  /// Closes everything, accepts nothing more, and calls `completion` once the farewells are sent.
+  /// Closes all connections, stops accepting, and calls `completion` once the close packets are
+  /// sent.
   package func shutdown(completion: @escaping () -> Void) {
     isShuttingDown = true
     for key in targets.keys { cancelRedial(key) }

@@ -6,8 +6,8 @@ package import Reactor
 extension QUICTransport {
   /// Keeps a connection to a peer until `forget`: dials now, and again whenever it is lost.
   ///
-  /// A peer that is connected already, whoever dialled, is not dialled. Naming a peer again changes
-  /// its address for later attempts.
+  /// A peer that is already connected, in either direction, is not dialled. Calling this again
+  /// changes the peer's address for later attempts.
   package func connect(to address: SocketAddress, expecting key: PeerKey) {
     precondition(key != self.key, "a node cannot dial itself")
     precondition(
@@ -23,7 +23,7 @@ extension QUICTransport {
     dial(key)
   }
 
-  /// Closes the connection to a peer, if there is one, and dials it no more.
+  /// Closes any connection to a peer and stops dialling it.
   package func forget(_ key: PeerKey) {
     cancelRedial(key)
     let target = targets.removeValue(forKey: key)
@@ -58,15 +58,15 @@ extension QUICTransport {
     }
   }
 
-  /// Dials an address once, whoever may be there: the key that is shown says who it is, and the
-  /// owner judges it. Does nothing where a connection is up or on its way.
-  package func knock(at address: SocketAddress) {
+  /// Dials an address once without an expected key; the owner accepts or rejects the presented one.
+  /// Does nothing if a connection to the address is established or in progress.
+  package func discover(at address: SocketAddress) {
     guard !isShuttingDown, byAddress[address] == nil, !boundAddresses.contains(address),
       !ownAddresses.contains(address),
       connections.count < configuration.connectionsMax,
       let socket = sockets.first(where: { $0.address.family == address.family })
     else { return }
-    // What cannot even be started now may be later, when the owner knocks again.
+    // The owner retries discovery later.
     _ = try? startHandshake(at: address, on: socket, nil)
   }
 
@@ -75,7 +75,7 @@ extension QUICTransport {
     let code: Int32
   }
 
-  /// Begins a handshake with whoever is at an address, who must show `key` if there is one.
+  /// Starts a handshake with an address. The peer must present `key`, if given.
   private func startHandshake(
     at address: SocketAddress, on socket: UDPSocket, _ key: PeerKey?
   ) throws(DialFailure) -> Connection {
@@ -102,42 +102,42 @@ extension QUICTransport {
     return connection
   }
 
-  /// A connection with this peer has ended: dials again unless another is there or under way.
+  /// Redials a peer whose connection ended, unless another is established or in progress.
   ///
-  /// A peer that `isBack` is dialled without delay, but not time and again.
-  func connectionEnded(_ key: PeerKey, _ id: PeerConnectionID, isBack: Bool, atOnce: Bool) {
+  /// After a stateless reset the backoff is skipped, at most once per `reconnectDelayMax`.
+  func connectionEnded(_ key: PeerKey, _ id: PeerConnectionID, wasReset: Bool, immediately: Bool) {
     guard let target = targets[key] else { return }
     if target.dialling == id { targets[key]?.dialling = nil }
     guard targets[key]?.dialling == nil, byKey[key] == nil, target.timer == nil else { return }
     let now = loop.now()
-    if atOnce {
+    if immediately {
       dial(key)
-    } else if isBack, now >= target.mayDialAtOnceFrom {
-      targets[key]?.mayDialAtOnceFrom = now &+ configuration.reconnectDelayMax
+    } else if wasReset, now >= target.nextImmediateDialAt {
+      targets[key]?.nextImmediateDialAt = now &+ configuration.reconnectDelayMax
       dial(key)
     } else {
       scheduleRedial(key)
     }
   }
 
-  /// The host of a dialled peer says that nobody listens there: the attempt is repeated after the
-  /// usual delay, unless the peer answers it by then.
+  /// Handles an ICMP port unreachable for a dial: retries after the usual backoff, unless the peer
+  /// responds first.
   ///
-  /// The delay grows beyond any round trip, so a forged message cannot keep a peer from answering.
+  /// The backoff grows beyond any round trip, so forged messages cannot prevent a connection.
   func dialWasRefused(_ connection: Connection) {
-    guard connection.role == .dialler, !connection.hasHeard, let key = connection.expectedKey,
+    guard connection.role == .dialler, !connection.hasReceived, let key = connection.expectedKey,
       targets[key]?.dialling == connection.id, targets[key]?.timer == nil
     else { return }
     scheduleRedial(key)
   }
 
-  /// Dials a peer now, unless it is connected or has responded to the present attempt.
+  /// Dials a peer now, unless it is connected or has responded to the current attempt.
   func restartDial(_ key: PeerKey) {
     cancelRedial(key)
     redial(key)
   }
 
-  /// The delay before the next attempt is over.
+  /// Starts the next attempt once the backoff has elapsed.
   private func redial(_ key: PeerKey) {
     guard let target = targets[key] else { return }
     targets[key]?.timer = nil
@@ -145,13 +145,13 @@ extension QUICTransport {
       dial(key)
       return
     }
-    guard !connection.hasHeard else { return }
-    connection.redialsAtOnce = true
+    guard !connection.hasReceived else { return }
+    connection.redialsImmediately = true
     end(connection, .unreachable("nothing is listening at that address"), closePacket: nil)
   }
 
-  /// Doubles the delay with each attempt, between its bounds, and takes a random part of its upper
-  /// half.
+  /// Schedules an attempt with capped exponential backoff, jittered over the upper half of the
+  /// delay.
   private func scheduleRedial(_ key: PeerKey) {
     guard let target = targets[key], !isShuttingDown else { return }
     let doublings = UInt64(min(target.attempts, 16))

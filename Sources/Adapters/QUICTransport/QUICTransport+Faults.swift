@@ -1,16 +1,16 @@
 import Reactor
 
-/// Disturbing the packets of chosen peers. A connection carries the fault of its peer, if there is
-/// one; without, neither way costs more than looking.
+/// Fault injection for the packets of chosen peers. A connection caches its peer's fault, so
+/// without one each direction costs only a `nil` check.
 extension QUICTransport {
-  /// Puts these faults in force instead of those before.
+  /// Replaces the active faults.
   ///
-  /// A fault holds for every connection whose peer's key is known: for the peer that was dialled
-  /// from the first packet, for one that dials as soon as it has shown its key, and from then on
-  /// for its address, so that nothing is answered there outside of connections. Connections of a
-  /// blocked peer stay, and are heard of no more: new ones are not announced, old ones end with
-  /// the idle time-out unless the block ends first. Delayed packets that are on their way stay so.
-  /// Chance follows from the seed and the packets.
+  /// A fault applies to every connection whose peer key is known: outbound from the first packet,
+  /// inbound once the peer has presented its key. From then on it also applies to the peer's
+  /// address, which gets no stateless responses either. A blocked peer's connections stay open but
+  /// silent: new ones are not announced, and old ones hit the idle timeout unless the block ends
+  /// first. Packets that are already delayed stay queued. Random choices are determined by the seed
+  /// and the packets.
   package func setFaults(_ faults: [PeerFault], seed: UInt64 = 0) {
     injector.set(faults, seed: seed)
     for connection in connections.values {
@@ -18,19 +18,19 @@ extension QUICTransport {
     }
   }
 
-  /// The fault of a connection's peer, as far as its key is known.
+  /// Returns the fault of a connection's peer, if its key is known.
   func fault(of connection: Connection) -> PeerFault? {
     guard let key = connection.key ?? connection.expectedKey,
       let fault = injector.fault(for: key)
     else { return nil }
-    injector.note(connection.address, of: fault)
+    injector.record(connection.address, of: fault)
     return fault
   }
 
   func fault(for key: PeerKey) -> PeerFault? { injector.fault(for: key) }
 
-  /// Whether a packet that arrived from a peer with a fault is to be taken for lost.
-  func loses(packetUnder fault: PeerFault) -> Bool {
+  /// Whether a fault drops an inbound packet.
+  func drops(packetUnder fault: PeerFault) -> Bool {
     if fault.blocksIn {
       counters.faultsBlocked += 1
       return true
@@ -40,7 +40,7 @@ extension QUICTransport {
     return true
   }
 
-  /// Sends a burst of one connection's packets; false when the kernel has no room.
+  /// Sends a burst of one connection's packets; false if the socket's send buffer is full.
   func send(
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, for connection: Connection,
     to remote: UnsafeRawBufferPointer
@@ -52,9 +52,9 @@ extension QUICTransport {
         to: remote)
       {
       case .done: return true
-      case .waits: return false
+      case .blocked: return false
       case .tooLong:
-        narrow(connection, to: QUICConfiguration.packetBytesMin)
+        lowerPacketSize(connection, to: QUICConfiguration.packetBytesMin)
         return true
       }
     }
@@ -65,31 +65,31 @@ extension QUICTransport {
       send(packet, under: fault, for: connection, to: remote)
       offset = end
     }
-    return connection.socket.waiting == nil
+    return connection.socket.pendingBurst == nil
   }
 
   private func send(
     _ packet: UnsafeRawBufferPointer, under fault: PeerFault, for connection: Connection,
     to remote: UnsafeRawBufferPointer
   ) {
-    switch injector.fate(under: fault) {
-    case .passes:
+    switch injector.verdict(under: fault) {
+    case .pass:
       _ = send(
         packet, segmentBytes: packet.count, on: connection.socket, from: connection.source,
         to: remote)
-    case .isBlocked:
+    case .block:
       counters.faultsBlocked += 1
-    case .isLost:
+    case .drop:
       counters.faultsLost += 1
-    case .isDelayed(let delay):
-      let (due, isEndless) = loop.now().addingReportingOverflow(delay)
-      let isKept =
-        !isEndless
+    case .delay(let delay):
+      let (due, overflows) = loop.now().addingReportingOverflow(delay)
+      let isQueued =
+        !overflows
         && injector.delay(
           .init(
             due: due, socket: connection.socket, remote: [UInt8](remote),
             source: connection.source, bytes: [UInt8](packet)))
-      if isKept {
+      if isQueued {
         counters.faultsDelayed += 1
         armDelay()
       } else {
@@ -101,8 +101,8 @@ extension QUICTransport {
   private func armDelay() {
     guard let due = injector.nextDue else { return }
     let timer: TimerToken
-    if let made = injector.timer {
-      timer = made
+    if let existing = injector.timer {
+      timer = existing
     } else {
       timer = loop.makeTimer { [weak self] in self?.sendDelayed() }
       injector.timer = timer

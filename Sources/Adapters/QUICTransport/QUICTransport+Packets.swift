@@ -3,13 +3,14 @@ import CPlatform
 import CQUIC
 import Reactor
 
-/// Bounds answers to packets of unknown origin, which could be aimed at a third party.
+/// A rate limit on responses to packets of unknown origin, which could be reflected at a third
+/// party.
 struct UnsolicitedBudget {
   private static let perSecond = 200
   private var windowStart: UInt64 = 0
   private var used = 0
 
-  mutating func take(at now: UInt64) -> Bool {
+  mutating func acquire(at now: UInt64) -> Bool {
     if now &- windowStart >= 1_000_000_000 {
       windowStart = now
       used = 0
@@ -21,9 +22,9 @@ struct UnsolicitedBudget {
 }
 
 extension QUICTransport {
-  /// The least size of a datagram that opens a connection (RFC 9000, section 14.1).
+  /// The minimum size of a datagram that opens a connection (RFC 9000, section 14.1).
   private static let initialDatagramBytesMin = 1_200
-  /// The least size of a stateless reset (RFC 9000, section 10.3).
+  /// The minimum size of a stateless reset (RFC 9000, section 10.3).
   private static let resetBytesMin = 21
 
   func process(_ packet: UnsafeBufferPointer<UInt8>, _ path: ReturnPath, at now: UInt64) {
@@ -36,11 +37,11 @@ extension QUICTransport {
     switch routes[ConnectionIdentifier(header.destination)] {
     case .connection(let connection):
       read(packet, path, for: connection, at: now)
-    case .lingering(let lingerer):
-      if let fault = lingerer.key.flatMap(fault(for:)), fault.blocks { return }
-      lingerer.packetsSeen += 1
-      guard !lingerer.closePacket.isEmpty, lingerer.packetsSeen.nonzeroBitCount == 1 else { return }
-      lingerer.closePacket.withUnsafeBytes { bytes in
+    case .closing(let closing):
+      if let fault = closing.key.flatMap(fault(for:)), fault.blocks { return }
+      closing.packetsSeen += 1
+      guard !closing.closePacket.isEmpty, closing.packetsSeen.nonzeroBitCount == 1 else { return }
+      closing.closePacket.withUnsafeBytes { bytes in
         _ = send(bytes, segmentBytes: bytes.count, on: path)
       }
     case nil:
@@ -49,13 +50,13 @@ extension QUICTransport {
       } else if kind == CQUIC_ROUTE_LONG {
         accept(packet, header, path, at: now)
       } else {
-        answerStranger(packet, header, kind, path, at: now)
+        respondStatelessly(packet, header, kind, path, at: now)
       }
     }
   }
 
-  /// Answers a packet of an unknown version or connection, within the budget.
-  private func answerStranger(
+  /// Responds to a packet of an unknown version or connection, within the budget.
+  private func respondStatelessly(
     _ packet: UnsafeBufferPointer<UInt8>, _ header: cquic_header, _ kind: Int32,
     _ path: ReturnPath, at now: UInt64
   ) {
@@ -63,7 +64,7 @@ extension QUICTransport {
     let isShort = kind == CQUIC_ROUTE_SHORT
     if isShort, isReset(packet, path, at: now) { return }
     guard isShort || packet.count >= QUICTransport.initialDatagramBytesMin,
-      unsolicited.take(at: now)
+      unsolicited.acquire(at: now)
     else {
       counters.packetsDropped += 1
       return
@@ -88,8 +89,8 @@ extension QUICTransport {
 
   /// Whether the packet is a stateless reset of a connection with the sender.
   ///
-  /// A reset looks like a packet for an identifier nobody has; only the connection can tell it, by
-  /// the token in its last bytes (RFC 9000, section 10.3.1).
+  /// A reset looks like a packet for an unknown connection ID; only the connection can recognize
+  /// it, by the token in its last bytes (RFC 9000, section 10.3.1).
   private func isReset(
     _ packet: UnsafeBufferPointer<UInt8>, _ path: ReturnPath, at now: UInt64
   ) -> Bool {
@@ -121,7 +122,7 @@ extension QUICTransport {
       || handshakesInbound >= configuration.handshakesMax
     {
       counters.refusedByLimit += 1
-      guard unsolicited.take(at: now) else { return }
+      guard unsolicited.acquire(at: now) else { return }
       log(
         .warning, "connection refused",
         [
@@ -206,10 +207,10 @@ extension QUICTransport {
   ) {
     guard !connection.hasEnded else { return }
     if !path.isRelayed {
-      if let fault = connection.fault, loses(packetUnder: fault) { return }
-      heardDirectly(on: connection, at: now)
+      if let fault = connection.fault, drops(packetUnder: fault) { return }
+      recordDirectPacket(on: connection, at: now)
     }
-    connection.unansweredBytes += packet.count
+    connection.ackPendingBytes += packet.count
     let inFlight = connection.contender == nil ? 0 : bytesInFlight(on: connection)
     let result = cquic_connection_read(
       connection.library, path.libraryRemote, packet.baseAddress, packet.count, now)
@@ -219,7 +220,7 @@ extension QUICTransport {
     }
     switch Int32(clamping: result) {
     case CQUIC_READ_OK:
-      if cquic_connection_heard(connection.library) { connection.heard(at: now) }
+      if cquic_connection_heard(connection.library) { connection.recordPacket(at: now) }
       if inFlight > 0, bytesInFlight(on: connection) < inFlight { refuseContender(of: connection) }
       afterRead(connection)
     case CQUIC_READ_DRAINING:
@@ -234,8 +235,8 @@ extension QUICTransport {
   }
 
   private func afterRead(_ connection: Connection) {
-    if let breach = connection.breach {
-      endForBreach(connection, breach)
+    if let violation = connection.violation {
+      endForViolation(connection, violation)
       return
     }
     let isConfirmedByBoth =
@@ -248,7 +249,7 @@ extension QUICTransport {
     {
       confirm(connection)
     }
-    if !connection.hasEnded { markHeard(connection) }
+    if !connection.hasEnded { markReceived(connection) }
   }
 
   /// Turns the peer's CONNECTION_CLOSE into a reason.
@@ -261,7 +262,7 @@ extension QUICTransport {
     if information.application {
       if information.code == ApplicationError.duplicate.rawValue { return .duplicate }
       if information.code == ApplicationError.keyInUse.rawValue {
-        // The address is the last word of what the peer's description of this reason says.
+        // The address is the last word of the peer's reason phrase.
         return .keyInUse(at: text.split(separator: " ").last.map(String.init) ?? "another address")
       }
       return .closedByPeer(code: information.code, reason: text)

@@ -8,13 +8,13 @@ struct RelayRoute {
   /// Longer than the keep-alive interval, so that only a route that carries nothing expires.
   static let lifetime: UInt64 = 8_000_000_000
   /// The time for which a direct packet shows that the link works.
-  static let directSpan: UInt64 = 2_000_000_000
+  static let directInterval: UInt64 = 2_000_000_000
 
   var relay: PeerKey
   var expiry: UInt64
   /// Whether packets have come back through the relay.
   var isConfirmed = false
-  var hearsDirectlyUntil: UInt64 = 0
+  var receivesDirectlyUntil: UInt64 = 0
 }
 
 /// Relaying around a broken link (docs/decisions/0045-broken-links-are-relayed-below-quic.md).
@@ -30,15 +30,15 @@ extension QUICTransport {
     }
   }
 
-  /// Relays a silent peer's packets through the first usable candidate; not through the present
+  /// Relays a silent peer's packets through the first usable candidate; not through the current
   /// relay, which has evidently failed, if there is another.
   package func relay(_ peer: PeerKey, through candidates: [PeerKey]) {
-    let (usable, present) = (candidates.filter { carrier(to: $0) != nil }, route(to: peer)?.relay)
-    guard targets[peer] != nil, let relay = usable.first(where: { $0 != present }) ?? usable.first
+    let (usable, current) = (candidates.filter { carrier(to: $0) != nil }, route(to: peer)?.relay)
+    guard targets[peer] != nil, let relay = usable.first(where: { $0 != current }) ?? usable.first
     else { return }
     setRoute(to: peer, through: relay)
     // A handshake would otherwise wait for its retransmission timer.
-    if present == nil { restartDial(peer) }
+    if current == nil { restartDial(peer) }
   }
 
   /// Forwards or delivers a frame that begins with `RelayFrame.tag`; false if it is malformed.
@@ -61,15 +61,15 @@ extension QUICTransport {
   func relay(_ bytes: UnsafeRawBufferPointer, segmentBytes: Int, of connection: Connection) {
     guard let peer = relayedPeer(of: connection), let route = route(to: peer) else { return }
     let frame = RelayFrame(
-      flags: loop.now() < route.hearsDirectlyUntil ? .hearsDirectly : [], peer: peer,
+      flags: loop.now() < route.receivesDirectlyUntil ? .receivesDirectly : [], peer: peer,
       segmentBytes: segmentBytes, packets: ArraySlice(bytes))
     send(frame, through: route.relay)
   }
 
   /// Records a packet that has come over the direct link.
-  func heardDirectly(on connection: Connection, at now: UInt64) {
+  func recordDirectPacket(on connection: Connection, at now: UInt64) {
     guard let peer = relayedPeer(of: connection) else { return }
-    relays[peer]?.hearsDirectlyUntil = now + RelayRoute.directSpan
+    relays[peer]?.receivesDirectlyUntil = now + RelayRoute.directInterval
   }
 
   /// The peer of a connection that has a route. Before the handshake its address identifies it.
@@ -87,15 +87,16 @@ extension QUICTransport {
       let socket = sockets.first(where: { $0.address.family == address.family })
     else { return }
     if frame.flags.contains(.restored) { return endRoute(to: peer) }
-    let present = route(to: peer)
-    if frame.flags.contains(.hearsDirectly), now < present?.hearsDirectlyUntil ?? 0 {
+    let current = route(to: peer)
+    if frame.flags.contains(.receivesDirectly), now < current?.receivesDirectlyUntil ?? 0 {
       send(RelayFrame(flags: .restored, peer: peer), through: relay)
       endRoute(to: peer)
-    } else if present != nil || now >= byKey[peer]?.staysDirectUntil ?? 0 {
+    } else if current != nil || now >= byKey[peer]?.staysDirectUntil ?? 0 {
       setRoute(to: peer, through: relay)
       relays[peer]?.isConfirmed = true
     }
-    // To QUIC the packets come from where the peer is, or it would migrate the connection.
+    // The packets must appear to come from the peer's address, or QUIC would migrate the
+    // connection.
     let remote = (byKey[peer].map(currentAddress) ?? address).kernelAddress
     withUnsafeBytes(of: remote.bytes) { bytes in
       let path = ReturnPath(
@@ -141,6 +142,6 @@ extension QUICTransport {
 
   private func endRoute(to peer: PeerKey) {
     relays[peer] = nil
-    byKey[peer]?.staysDirectUntil = loop.now() + RelayRoute.directSpan
+    byKey[peer]?.staysDirectUntil = loop.now() + RelayRoute.directInterval
   }
 }

@@ -3,9 +3,9 @@ import CQUIC
 import Reactor
 
 extension QUICTransport {
-  /// A peer that has not answered a datagram for this long is silent.
+  /// The time without a response to a datagram after which a peer counts as silent.
   private static let silenceNanoseconds: UInt64 = 500_000_000
-  /// The least time between two datagrams to a silent peer.
+  /// The minimum time between two datagrams to a silent peer.
   private static let probeIntervalNanoseconds: UInt64 = 100_000_000
 
   /// Queues a frame on a channel.
@@ -44,21 +44,21 @@ extension QUICTransport {
     return .queued
   }
 
-  /// Whether a datagram may be sent to a peer as often as it has answered lately.
+  /// Whether a datagram may be sent now; datagrams to a silent peer are rate limited.
   ///
-  /// What a peer does not acknowledge counts against the congestion window until it does. A full
-  /// window would leave only QUIC's own probes, whose intervals double, and a peer that comes back
-  /// would be found as late again as it was away. So a silent peer gets few datagrams.
+  /// Unacknowledged packets count against the congestion window. A full window would leave only
+  /// QUIC's own probes, whose intervals double, so detecting a peer's recovery would take as long
+  /// as its outage.
   private func mayProbe(_ connection: Connection) -> Bool {
     let now = loop.now()
-    if connection.unansweredSince == .max { connection.unansweredSince = now }
-    guard now &- connection.unansweredSince > QUICTransport.silenceNanoseconds else { return true }
+    if connection.unresponsiveSince == .max { connection.unresponsiveSince = now }
+    guard now &- connection.unresponsiveSince > QUICTransport.silenceNanoseconds else { return true }
     guard now >= connection.nextProbeAt else { return false }
     connection.nextProbeAt = now &+ QUICTransport.probeIntervalNanoseconds
     return true
   }
 
-  /// Asks a peer; the answer arrives as response frames and one end.
+  /// Sends a request. The response arrives as frames followed by one end event.
   package func request(_ frame: [UInt8], to id: PeerConnectionID) -> RequestResult {
     requireSize(frame)
     guard let connection = announced(id) else { return .notConnected }
@@ -82,10 +82,10 @@ extension QUICTransport {
     return .sent(RequestID(connection: id, stream: number))
   }
 
-  /// Queues one frame of an answer; the last one ends it.
+  /// Queues one frame of a response; the last one ends it.
   ///
-  /// `.full` queues nothing; `responseWritable` follows. `.notConnected` means that nobody waits
-  /// any more.
+  /// `.full` queues nothing; `responseWritable` follows. `.notConnected` means that the request has
+  /// ended.
   package func respond(to request: RequestID, frame: [UInt8], last: Bool) -> SendResult {
     requireSize(frame)
     guard let (connection, stream) = inbound(request) else { return .notConnected }
@@ -95,7 +95,7 @@ extension QUICTransport {
     return .queued
   }
 
-  /// Ends an answer without a further frame.
+  /// Ends a response without a further frame.
   package func finishResponse(to request: RequestID) -> SendResult {
     guard let (connection, stream) = inbound(request) else { return .notConnected }
     stream.finishing = true
@@ -103,29 +103,29 @@ extension QUICTransport {
     return .queued
   }
 
-  /// Gives up a request of either side; the canceller hears nothing more of it.
+  /// Cancels an inbound or outbound request; the caller gets no further events for it.
   package func cancel(_ request: RequestID) {
     guard let connection = announced(request.connection),
-      let stream = connection.streams[request.stream], !stream.isSettled
+      let stream = connection.streams[request.stream], !stream.hasEnded
     else { return }
-    stream.isSettled = true
+    stream.hasEnded = true
     connection.abandoned.append((request.stream, .requestCancelled))
     markDirty(connection)
   }
 
-  /// Stops giving a peer room for bundles; those under way, up to the receive window, still arrive.
+  /// Withholds flow control credit for bundles. Up to a receive window of them can still arrive.
   package func pauseBundles(_ id: PeerConnectionID) {
     announced(id)?.bundlesPaused = true
   }
 
-  /// Gives a peer room for bundles again.
+  /// Resumes flow control credit for bundles.
   package func resumeBundles(_ id: PeerConnectionID) {
     guard let connection = announced(id), connection.bundlesPaused else { return }
     connection.resumeBundles()
     markDirty(connection)
   }
 
-  /// What is known of a connection, or `nil` when it has ended.
+  /// Returns a connection's statistics; `nil` if it has ended.
   package func statistics(_ id: PeerConnectionID) -> ConnectionStatistics? {
     guard let connection = announced(id), let key = connection.key else { return nil }
     var values = cquic_statistics()
@@ -136,13 +136,13 @@ extension QUICTransport {
       minimumRoundTripNanoseconds: values.minimum_rtt, bytesInFlight: values.bytes_in_flight,
       congestionWindowBytes: values.congestion_window_bytes,
       bufferedBytes: connection.bufferedBytes,
-      unansweredNanoseconds: connection.unansweredSince == .max
-        ? 0 : loop.now() &- connection.unansweredSince)
+      unresponsiveNanoseconds: connection.unresponsiveSince == .max
+        ? 0 : loop.now() &- connection.unresponsiveSince)
   }
 
-  /// The peer's address now, which changes when its network does.
+  /// Returns the peer's current address, which changes on migration.
   func currentAddress(of connection: Connection) -> SocketAddress {
-    // Not the memory for writing packets: this is also asked while a burst is on its way out.
+    // Do not use `scratch`: this is also called while a burst is being sent.
     var remote = cplatform_address()
     let address = withUnsafeMutableBytes(of: &remote.bytes) { bytes in
       var length: UInt32 = 0
@@ -165,24 +165,24 @@ extension QUICTransport {
   private func inbound(_ request: RequestID) -> (Connection, Stream)? {
     guard let connection = announced(request.connection),
       let stream = connection.streams[request.stream], stream.kind == .requestIn,
-      !stream.isSettled, !stream.finishing
+      !stream.hasEnded, !stream.finishing
     else { return nil }
     return (connection, stream)
   }
 
   /// Queues a frame unless that would overfill the stream or the connection.
   ///
-  /// A stream that holds nothing takes one frame of any permitted size, so that a window smaller
-  /// than a frame cannot stop a channel for ever.
+  /// An empty stream accepts one frame of any permitted size, so that a window smaller than a frame
+  /// cannot block a channel forever.
   private func append(_ frame: [UInt8], to stream: Stream, of connection: Connection) -> Bool {
     let size = FrameAssembler.headerBytes + frame.count
-    let held = stream.outgoing.bufferedBytes
-    let fitsStream = held + size <= connection.window(of: stream) || held <= 1
+    let buffered = stream.outgoing.bufferedBytes
+    let fitsStream = buffered + size <= connection.window(of: stream) || buffered <= 1
     let fitsConnection =
       connection.isUrgent(stream)
       || connection.bufferedBytes + size <= configuration.bufferedBytesMax
     guard fitsStream, fitsConnection else {
-      if !stream.owesWritable { connection.owing.append(stream) }
+      if !stream.owesWritable { connection.fullStreams.append(stream) }
       stream.owesWritable = true
       counters.sendsHeldBack += 1
       return false
@@ -193,7 +193,8 @@ extension QUICTransport {
     return true
   }
 
-  /// Has a stream written in its turn, and its connection at the end of this one.
+  /// Adds a response stream to the rotation, and flushes its connection at the end of this
+  /// iteration.
   private func schedule(_ stream: Stream, of connection: Connection) {
     if stream.kind == .requestIn, !connection.requestRotation.contains(where: { $0 === stream }) {
       connection.requestRotation.append(stream)

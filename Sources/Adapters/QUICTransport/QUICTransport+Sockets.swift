@@ -4,13 +4,13 @@ import Glibc
 import Reactor
 
 extension QUICTransport {
-  /// Receive calls per readiness, so that one busy socket cannot hold the turn.
+  /// Receive calls per readiness event, so that one busy socket cannot monopolize the loop.
   private static let fillsPerReadiness = 2
-  /// How often one call is made again because it failed for an earlier packet.
+  /// The maximum retries of a call that fails with an earlier packet's error.
   private static let failuresPerCall = 8
 
-  func socketIsReady(_ place: Int, _ readiness: Readiness) {
-    let socket = sockets[place]
+  func socketIsReady(_ index: Int, _ readiness: Readiness) {
+    let socket = sockets[index]
     if readiness.contains(.failed) { drainErrors(of: socket) }
     if readiness.contains(.writable) { resend(on: socket) }
     guard readiness.contains(.readable) || readiness.contains(.failed) else { return }
@@ -19,7 +19,8 @@ extension QUICTransport {
     while fills < QUICTransport.fillsPerReadiness {
       let count = cplatform_receiver_fill(receiver, socket.descriptor)
       if count < 0, failures < QUICTransport.failuresPerCall {
-        // An ICMP message about an earlier packet came in between; what waits is still there.
+        // The error is an ICMP message about an earlier packet; the queued datagrams are
+        // unaffected.
         failures += 1
         drainErrors(of: socket)
         continue
@@ -32,7 +33,7 @@ extension QUICTransport {
         receive(datagrams, on: socket, at: now)
       }
       deliverEvents()
-      // There was room for more: what comes from now on makes the socket ready again.
+      // The socket is drained; the next datagram makes it readable again.
       if count < QUICTransport.receiveSlots { break }
     }
   }
@@ -56,13 +57,13 @@ extension QUICTransport {
     }
   }
 
-  /// What became of a burst.
+  /// The result of sending a burst.
   enum SendOutcome {
-    /// It is on its way, or lost.
+    /// The burst was sent or lost.
     case done
-    /// The kernel has no room: it waits in the socket.
-    case waits
-    /// Its packets exceed what the network device takes; to QUIC they are lost.
+    /// The send buffer is full; the burst is held until the socket is writable.
+    case blocked
+    /// The packets exceed the device's MTU; to QUIC they are lost.
     case tooLong
   }
 
@@ -71,27 +72,27 @@ extension QUICTransport {
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, on socket: UDPSocket,
     from source: cplatform_address?, to remote: UnsafeRawBufferPointer
   ) -> SendOutcome {
-    guard socket.waiting == nil else {
+    guard socket.pendingBurst == nil else {
       // Only the second half of a split burst comes here; it is treated as lost.
       counters.sendFailures += 1
-      return .waits
+      return .blocked
     }
     var offset = 0
     var failures = 0
     while offset < bytes.count {
       let rest = UnsafeRawBufferPointer(rebasing: bytes[offset...])
-      let sent = call(rest, segmentBytes: segmentBytes, on: socket, from: source, to: remote)
+      let sent = sendOnce(rest, segmentBytes: segmentBytes, on: socket, from: source, to: remote)
       if sent > 0 {
         offset += Int(sent)
         counters.bytesOut += UInt64(sent)
         counters.packetsOut += UInt64((Int(sent) + segmentBytes - 1) / segmentBytes)
       } else if sent == Int64(-EAGAIN) {
-        socket.waiting = UDPSocket.Burst(
+        socket.pendingBurst = UDPSocket.Burst(
           bytes: [UInt8](rest), segmentBytes: segmentBytes, remote: [UInt8](remote), source: source)
         watch(socket, for: [.readable, .writable])
-        return .waits
+        return .blocked
       } else if sent == Int64(-EIO), socket.segmentsOnSend {
-        // The device behind this route cannot segment: cut bursts here from now on.
+        // This route's device lacks segmentation offload: split bursts in software from now on.
         socket.segmentsOnSend = false
       } else if sent == Int64(-EINTR) {
         continue
@@ -101,7 +102,7 @@ extension QUICTransport {
         // The call failed for an earlier packet, perhaps another peer's: this one was not tried.
         failures += 1
       } else {
-        // To QUIC this is loss: unreachable, forbidden, too long, or no room in the device's queue.
+        // To QUIC this is loss: unreachable, forbidden, too long, or a full device queue.
         counters.sendFailures += 1
         return isTooLong(sent, isSegmented: rest.count > segmentBytes) ? .tooLong : .done
       }
@@ -109,7 +110,7 @@ extension QUICTransport {
     return .done
   }
 
-  private func call(
+  private func sendOnce(
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, on socket: UDPSocket,
     from source: cplatform_address?, to remote: UnsafeRawBufferPointer
   ) -> Int64 {
@@ -124,14 +125,14 @@ extension QUICTransport {
       segmentBytes, socket.segmentsOnSend)
   }
 
-  /// Some kernels call segments that a device cannot take invalid.
+  /// Some kernels return `EINVAL` for segments that exceed the device's MTU.
   private func isTooLong(_ result: Int64, isSegmented: Bool) -> Bool {
     result == Int64(-EMSGSIZE) || (result == Int64(-EINVAL) && isSegmented)
   }
 
   private func resend(on socket: UDPSocket) {
-    guard let waiting = socket.waiting else { return }
-    socket.waiting = nil
+    guard let waiting = socket.pendingBurst else { return }
+    socket.pendingBurst = nil
     let outcome = waiting.bytes.withUnsafeBytes { bytes in
       waiting.remote.withUnsafeBytes { remote in
         send(
@@ -140,7 +141,7 @@ extension QUICTransport {
     }
     switch outcome {
     case .done, .tooLong: watch(socket, for: .readable)
-    case .waits: break
+    case .blocked: break
     }
     loop.requestTurnEnd()
   }
@@ -154,7 +155,7 @@ extension QUICTransport {
     }
   }
 
-  /// Answers a datagram.
+  /// Responds to a datagram.
   func send(
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, on path: ReturnPath
   ) -> SendOutcome {
@@ -163,7 +164,7 @@ extension QUICTransport {
       bytes, segmentBytes: segmentBytes, on: path.socket, from: path.source, to: path.remote)
   }
 
-  /// Answers a datagram with one packet that belongs to no connection.
+  /// Responds to a datagram with one packet that belongs to no connection.
   func sendSingle(
     _ length: Int64, from buffer: UnsafeMutablePointer<UInt8>, on path: ReturnPath
   ) {

@@ -15,27 +15,25 @@ package import Reactor
 /// Invariants:
 ///
 /// - T1: at most one announced connection per peer key.
-/// - T2: the owner hears `connected` only after both sides have judged each other, and
+/// - T2: the owner receives `connected` only after both sides have authenticated each other, and
 ///   `disconnected` exactly once for each `connected`.
 /// - T3: no delegate method but `shouldAccept` is called while the QUIC library is on the stack.
 /// - T4: every queue is bounded: see ``QUICConfiguration``.
 ///
 /// Deviations from RFC 9000: no 0-RTT, no NEW_TOKEN, ECN is not marked, and packets are written
-/// only at the end of a loop turn, so that frames sent in one turn share packets.
+/// only at the end of a loop iteration, so that frames sent in one iteration share packets.
 package final class QUICTransport {
-  /// The limits and times in force.
   package let configuration: QUICConfiguration
   /// This node's public key.
   package let key: PeerKey
-  /// The number that tells this life of the node from others with its key.
-  let life: UInt64
-  /// What has been counted.
+  /// The number that distinguishes this process from others with the same key.
+  let incarnation: UInt64
   package internal(set) var counters = QUICCounters()
 
   let loop: EventLoop
   weak var delegate: (any QUICTransportDelegate)?
   let log: QUICLogger
-  /// Writes what the turn has left to send.
+  /// The hook that flushes at the end of a loop iteration.
   private var turnEnd: TurnEndHook?
   let identity: OpaquePointer
   var sockets: [UDPSocket] = []
@@ -45,13 +43,13 @@ package final class QUICTransport {
   var connections: [PeerConnectionID: Connection] = [:]
   var byKey: [PeerKey: Connection] = [:]
   var routes: [ConnectionIdentifier: Route] = [:]
-  /// The connections with a peer at some address, for the resets that carry no identifier of ours.
+  /// Connections by peer address, for stateless resets, which carry no known connection ID.
   var byAddress: [SocketAddress: [Connection]] = [:]
-  var lingerersCount = 0
+  var closingCount = 0
   var targets: [PeerKey: DialTarget] = [:]
   /// The routes around broken links, at most one per target.
   var relays: [PeerKey: RelayRoute] = [:]
-  /// Where a knock has led to this very node.
+  /// The addresses at which discovery reached this node itself.
   var ownAddresses: Set<SocketAddress> = []
   var jitter: Xoshiro256
   var nextConnectionNumber: UInt64 = 1
@@ -61,10 +59,10 @@ package final class QUICTransport {
   var isDelivering = false
   var isShuttingDown = false
   var shutdownCompletion: (() -> Void)?
-  /// The faults in force, for drills.
+  /// The active faults, for drills.
   var injector: FaultInjector
-  /// Connections to end before anything more is written: their processes are gone.
-  var givenUp: [Connection] = []
+  /// Connections whose peer process has exited, to close before the next flush.
+  var deadConnections: [Connection] = []
   /// Stateless resets and version negotiations still allowed in this second.
   var unsolicited = UnsolicitedBudget()
 
@@ -72,7 +70,7 @@ package final class QUICTransport {
   static let receiveSlots = 16
   private static let receiveSlotBytes = 65_536
 
-  /// Binds the sockets and starts to receive with the loop's next turn.
+  /// Binds the sockets and starts receiving in the next loop iteration.
   ///
   /// - Throws: ``SystemCallError`` when an address cannot be bound, ``IdentityError`` when the
   ///   certificate cannot be made.
@@ -90,7 +88,7 @@ package final class QUICTransport {
       packetsMax: configuration.delayedPacketsMax, bytesMax: configuration.delayedBytesMax)
     identity = try QUICTransport.makeIdentity(configuration)
     key = QUICTransport.publicKey(of: identity)
-    life = cquic_identity_life(identity)
+    incarnation = cquic_identity_life(identity)
     guard
       let receiver = cplatform_receiver_new(
         QUICTransport.receiveSlots, QUICTransport.receiveSlotBytes)
@@ -150,11 +148,11 @@ package final class QUICTransport {
 
   private func open(_ address: SocketAddress) throws {
     let socket = try UDPSocket(bindingTo: address)
-    let place = sockets.count
+    let index = sockets.count
     sockets.append(socket)
     socket.registration = try loop.register(descriptor: socket.descriptor, interest: .readable) {
       [weak self] readiness in
-      self?.socketIsReady(place, readiness)
+      self?.socketIsReady(index, readiness)
     }
     log(
       .info, "bound",
@@ -171,18 +169,18 @@ package final class QUICTransport {
     delegate?.transport(self, shouldAccept: key, role: role) ?? false
   }
 
-  // MARK: The turn's end
+  // MARK: End of a loop iteration
 
-  /// Delivers events, then writes what they and everybody else left to send.
+  /// Delivers events, then flushes all pending output.
   private func endTurn() {
-    endGivenUp()
+    closeDeadConnections()
     deliverEvents()
     flush()
-    // Flushing can end connections, which is news too.
+    // Flushing can end connections, which emits more events.
     deliverEvents()
-    if dirty.contains(where: { $0.socket.waiting == nil }) { loop.requestTurnEnd() }
+    if dirty.contains(where: { $0.socket.pendingBurst == nil }) { loop.requestTurnEnd() }
     if let completion = shutdownCompletion, connections.isEmpty,
-      sockets.allSatisfy({ $0.waiting == nil })
+      sockets.allSatisfy({ $0.pendingBurst == nil })
     {
       shutdownCompletion = nil
       completion()
@@ -195,14 +193,14 @@ package final class QUICTransport {
   }
 
   func markDirty(_ connection: Connection) {
-    connection.hasOnlyHeard = false
+    connection.hasOnlyReceived = false
     keepDirty(connection)
     loop.requestTurnEnd(of: turnEnd)
   }
 
-  /// Takes note that packets came, which may call for an answer.
-  func markHeard(_ connection: Connection) {
-    if !connection.isDirty { connection.hasOnlyHeard = true }
+  /// Records that packets arrived, which may require an ACK.
+  func markReceived(_ connection: Connection) {
+    if !connection.isDirty { connection.hasOnlyReceived = true }
     keepDirty(connection)
     loop.requestTurnEnd(of: turnEnd)
   }
@@ -222,41 +220,41 @@ package final class QUICTransport {
     for connection in batch {
       connection.isDirty = false
       guard !connection.hasEnded else { continue }
-      if connection.socket.waiting != nil {
-        // Written to again once the socket has room.
+      if connection.socket.pendingBurst != nil {
+        // Flushed again once the socket is writable.
         keepDirty(connection)
         continue
       }
-      if connection.mayAnswerLater(at: now) {
+      if connection.mayDelayAck(at: now) {
         rearm(connection)
         continue
       }
-      connection.hasOnlyHeard = false
+      connection.hasOnlyReceived = false
       switch connection.flush(at: now) {
       case .drained: break
       case .hasMore, .socketBlocked: keepDirty(connection)
       case .failed(let error): fail(connection, with: error)
       }
-      if connection.contender != nil { stopAsking(connection) }
-      if !connection.hasEnded, let breach = connection.breach { endForBreach(connection, breach) }
+      if connection.contender != nil { stopProbing(connection) }
+      if !connection.hasEnded, let violation = connection.violation { endForViolation(connection, violation) }
       if !connection.hasEnded { rearm(connection) }
     }
   }
 
-  /// Sends what is urgent on any connection, so that it does not wait for another one's bulk.
+  /// Sends all connections' urgent data first, so that it never waits behind bulk traffic.
   private func flushUrgent(_ batch: [Connection], at now: UInt64) {
     for connection in batch
-    where !connection.hasEnded && connection.hasUrgent && connection.socket.waiting == nil {
+    where !connection.hasEnded && connection.hasUrgent && connection.socket.pendingBurst == nil {
       if case .failed(let error) = connection.flushUrgent(at: now) {
         fail(connection, with: error)
       }
     }
   }
 
-  /// Sets a connection's timer to what is due first.
+  /// Arms a connection's timer for its earliest deadline.
   func rearm(_ connection: Connection) {
     guard let timer = connection.timer else { return }
-    let expiry = connection.putOff(cquic_connection_expiry(connection.library), at: loop.now())
+    let expiry = connection.delayedExpiry(cquic_connection_expiry(connection.library), at: loop.now())
     let deadline = min(expiry, connection.requestDeadline, connection.handshakeDeadline)
     if deadline == .max {
       loop.disarm(timer)
@@ -301,18 +299,17 @@ package final class QUICTransport {
       delegate.transport(self, requestCancelled: id)
     case .response(let id, let frame):
       delegate.transport(self, receivedResponse: frame, id: id)
-    case .responseEnded(let id, let how):
-      delegate.transport(self, responseEnded: id, how: how)
+    case .responseEnded(let id, let end):
+      delegate.transport(self, responseEnded: id, reason: end)
     }
   }
 }
 
-/// The node's certificate could not be made.
+/// A failure to create the node's certificate.
 package struct IdentityError: Error, CustomStringConvertible {
   /// The TLS library's code.
   package let code: Int32
   /// The TLS library's text.
   package let reason: String
-  /// The text and the code.
   package var description: String { "cannot create the certificate: \(reason) (\(code))" }
 }

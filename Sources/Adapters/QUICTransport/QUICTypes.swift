@@ -2,7 +2,7 @@ package import Primitives
 package import Telemetry
 package import Reactor
 
-/// One connection during its life; never used twice.
+/// A connection's identifier, which is never reused.
 package struct PeerConnectionID: Hashable, Sendable, CustomStringConvertible {
   let number: UInt64
   /// The number that log lines carry.
@@ -16,7 +16,7 @@ package struct RequestID: Hashable, Sendable {
   let stream: Int64
 }
 
-/// The three long-lived channels of a connection, in the order in which they are sent.
+/// The three long-lived channels of a connection, in priority order.
 package enum Channel: Hashable, Sendable, CaseIterable {
   /// Frames of the control plane, for which a leader and its followers wait.
   case consensus
@@ -26,7 +26,7 @@ package enum Channel: Hashable, Sendable, CaseIterable {
   case bundles
 }
 
-/// Who opened a connection.
+/// This node's role in opening a connection.
 package enum ConnectionRole: Hashable, Sendable {
   /// This node dialled.
   case dialler
@@ -46,21 +46,21 @@ package enum SendResult: Hashable, Sendable {
 
 /// The outcome of starting a request.
 package enum RequestResult: Hashable, Sendable {
-  /// The request is on its way.
+  /// The request is in flight.
   case sent(RequestID)
-  /// The peer serves as many as it allows, or the connection's buffers are full.
+  /// The peer's limit of concurrent requests is reached, or the connection's buffers are full.
   case full
   /// There is no such connection.
   case notConnected
 }
 
-/// How a response ended.
+/// The reason that a response ended.
 package enum ResponseEnd: Hashable, Sendable {
   /// The peer finished it.
   case complete
-  /// The peer gave it up, with an application error code.
+  /// The peer cancelled it, with an application error code.
   case cancelledByPeer(UInt64)
-  /// Nothing came for the configured time.
+  /// No frame arrived within the request timeout.
   case timedOut
   /// It exceeded the configured size.
   case tooLarge
@@ -68,35 +68,35 @@ package enum ResponseEnd: Hashable, Sendable {
   case disconnected
 }
 
-/// Why a connection ended or was never made.
+/// The reason that a connection ended or was never established.
 package enum DisconnectReason: Hashable, Sendable, CustomStringConvertible {
-  /// The owner asked for it.
+  /// The owner closed it.
   case closedHere
-  /// The owner gave it up, believing the peer's process or the way to it gone.
+  /// The owner aborted it, suspecting that the peer's process or its network path is down.
   case abandoned
   /// The transport shut down.
   case shutDown
   /// The peer closed it, with an application error code and a reason.
   case closedByPeer(code: UInt64, reason: String)
-  /// The peer judged this node's certificate or protocol and refused (a TLS alert).
+  /// The peer rejected this node's certificate or protocol with a TLS alert.
   case refusedByPeer(alert: UInt64)
-  /// This node judged the peer and refused.
+  /// This node rejected the peer.
   case refusedHere(String)
-  /// Nothing was heard for the idle time-out.
+  /// The idle timeout expired.
   case idle
   /// The handshake took too long.
   case handshakeTimedOut
-  /// The peer has forgotten the connection.
+  /// The peer sent a stateless reset.
   case reset
   /// Both nodes dialled, and the other connection is kept.
   case duplicate
   /// The same peer made a newer connection.
   case replaced
-  /// Another process with the same key is connected there, from this address.
+  /// Another process with the same key is already connected, from this address.
   case keyInUse(at: String)
-  /// The peer broke the framing rules.
+  /// The peer violated the framing protocol.
   case malformed(String)
-  /// The QUIC layer failed: a peer's breach of the protocol, or want of memory.
+  /// The QUIC layer failed: the peer violated the protocol, or memory ran out.
   case protocolFailure(String)
   /// The connection could not even be started.
   case unreachable(String)
@@ -109,16 +109,16 @@ package enum DisconnectReason: Hashable, Sendable, CustomStringConvertible {
     case .shutDown: "this node is shutting down"
     case .closedByPeer(let code, let reason): "closed by the peer: code \(code) \(reason)"
     case .refusedByPeer(let alert): "the peer rejected this node: TLS alert \(alert)"
-    case .refusedHere(let why): "rejected by this node: \(why)"
+    case .refusedHere(let cause): "rejected by this node: \(cause)"
     case .idle: "idle timeout"
     case .handshakeTimedOut: "the handshake timed out"
     case .reset: "the peer no longer knows the connection"
     case .duplicate: "both nodes dialed, and the other connection was kept"
     case .replaced: "the peer opened a newer connection"
-    case .keyInUse(let place): "another process uses the same key, at \(place)"
-    case .malformed(let what): "the peer sent a malformed frame: \(what)"
-    case .protocolFailure(let what): "QUIC failed: \(what)"
-    case .unreachable(let what): "could not start: \(what)"
+    case .keyInUse(let address): "another process uses the same key, at \(address)"
+    case .malformed(let detail): "the peer sent a malformed frame: \(detail)"
+    case .protocolFailure(let detail): "QUIC failed: \(detail)"
+    case .unreachable(let detail): "could not start: \(detail)"
     }
   }
 }
@@ -131,53 +131,46 @@ package enum ApplicationError: UInt64, Sendable {
   case shutDown = 1
   /// The other connection of the pair is kept.
   case duplicate = 2
-  /// A newer connection took its place.
+  /// A newer connection replaced this one.
   case replaced = 3
-  /// A frame broke the rules.
   case malformedFrame = 4
   /// A stream of a kind that does not exist, or one too many of a kind.
   case unknownStream = 5
-  /// A request was given up.
   case requestCancelled = 6
   /// A response exceeded its size.
   case responseTooLarge = 7
   /// A request timed out.
   case requestTimedOut = 8
-  /// Another process with the same key is connected, and lives.
+  /// Another live process with the same key is connected.
   case keyInUse = 9
 }
 
 /// Receives a transport's log lines: level, event, fields.
 package typealias QUICLogger = (LogLevel, String, [(String, String)]) -> Void
 
-/// A connection as operators see it.
+/// A connection's statistics, for operators.
 package struct ConnectionStatistics: Sendable {
-  /// The peer's key.
   package var key: PeerKey
-  /// Where the peer is now.
+  /// The peer's current address.
   package var address: SocketAddress
-  /// Who dialled.
   package var role: ConnectionRole
-  /// The smoothed round trip, in nanoseconds.
   package var smoothedRoundTripNanoseconds: UInt64
-  /// The least round trip, in nanoseconds.
   package var minimumRoundTripNanoseconds: UInt64
   /// Bytes sent and not yet acknowledged or lost.
   package var bytesInFlight: UInt64
-  /// The congestion window.
   package var congestionWindowBytes: UInt64
   /// Bytes of frames waiting or unacknowledged.
   package var bufferedBytes: Int
-  /// For how long a datagram has gone unanswered, in nanoseconds; 0 when none has.
-  package var unansweredNanoseconds: UInt64
+  /// The time since the first datagram after the peer's last packet; 0 if there is none.
+  package var unresponsiveNanoseconds: UInt64
 }
 
-/// What a transport tells its owner, always on the loop's thread.
+/// A transport's callbacks to its owner, always on the loop's thread.
 ///
-/// Only `shouldAccept` is called from inside the handshake and must do no more than answer; all
-/// others may call the transport freely.
+/// `shouldAccept` runs inside the handshake and must only return its decision; all others may call
+/// the transport freely.
 package protocol QUICTransportDelegate: AnyObject {
-  /// Judges a peer's key. A dialled peer has already shown the expected one.
+  /// Returns whether to accept a peer's key. A dialled peer has already presented the expected one.
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool
@@ -189,10 +182,10 @@ package protocol QUICTransportDelegate: AnyObject {
   func transport(
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason)
-  /// A peer's host says that nobody listens where the peer was: its process has probably ended.
+  /// A peer's host reported its port as unreachable, so its process has probably exited.
   ///
-  /// Anybody on the way can forge this (it is an ICMP message), so it is a reason to ask, not to
-  /// believe, and the connection stays as it is. At most one per peer and
+  /// An on-path attacker can forge this ICMP message, so it is only a hint to probe the peer, and
+  /// the connection is unaffected. Called at most once per peer and
   /// ``QUICConfiguration/refusalInterval``.
   func transport(_ transport: QUICTransport, refusedBy id: PeerConnectionID, key: PeerKey)
   /// One attempt to reach a peer failed; another follows until `forget`.
@@ -203,21 +196,21 @@ package protocol QUICTransportDelegate: AnyObject {
   func transport(
     _ transport: QUICTransport, received frame: [UInt8], on channel: Channel,
     from id: PeerConnectionID)
-  /// A channel that had answered `.full` has drained below half of its window.
+  /// A channel that returned `.full` has drained below half of its window.
   func transport(_ transport: QUICTransport, writable id: PeerConnectionID, channel: Channel)
   /// A datagram arrived.
   func transport(
     _ transport: QUICTransport, receivedDatagram datagram: [UInt8], from id: PeerConnectionID)
-  /// A peer asks; answer with `respond`.
+  /// A request arrived; reply with `respond`.
   func transport(_ transport: QUICTransport, receivedRequest frame: [UInt8], id: RequestID)
-  /// A response that had answered `.full` has drained below half of its window.
+  /// A response that returned `.full` has drained below half of its window.
   func transport(_ transport: QUICTransport, responseWritable id: RequestID)
-  /// The peer gave up a request that was not yet answered.
+  /// The peer cancelled a request before its response was complete.
   func transport(_ transport: QUICTransport, requestCancelled id: RequestID)
   /// One frame of a response arrived.
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID)
   /// A response ended; nothing follows.
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd)
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd)
 }
 
 extension QUICTransportDelegate {
@@ -227,5 +220,5 @@ extension QUICTransportDelegate {
   ) {}
 }
 
-/// A node's raw Ed25519 public key (RFC 8032), by which connections know each other.
+/// A node's raw Ed25519 public key (RFC 8032), which identifies it to peers.
 package typealias PeerKey = Digest

@@ -12,7 +12,7 @@ package struct RelayFrame {
     /// The frame has passed the relay: `peer` is its origin, and no longer its destination.
     static let forwarded = Flags(rawValue: 1)
     /// The origin receives the destination's packets directly.
-    static let hearsDirectly = Flags(rawValue: 2)
+    static let receivesDirectly = Flags(rawValue: 2)
     /// The direct link works both ways again.
     static let restored = Flags(rawValue: 4)
   }

@@ -2,7 +2,7 @@ import CQUIC
 
 /// A stream's outgoing bytes, at addresses that do not move until the peer has acknowledged them.
 ///
-/// The bytes stand in chunks that never grow; the QUIC layer keeps pointers into them for
+/// The bytes are stored in chunks that never grow; the QUIC layer keeps pointers into them for
 /// retransmission. Offsets count from the stream's start: `acknowledged <= sent <= appended`.
 struct SendBuffer: ~Copyable {
   private struct Chunk {
@@ -20,7 +20,7 @@ struct SendBuffer: ~Copyable {
   private var head = 0
   /// The stream offset at which `chunks[head]` begins.
   private var headOffset: UInt64 = 0
-  /// The next byte to send: a chunk and a place in it.
+  /// The next byte to send: a chunk and an offset in it.
   private var cursorChunk = 0
   private var cursorOffset = 0
 
@@ -28,7 +28,7 @@ struct SendBuffer: ~Copyable {
   private(set) var appended: UInt64 = 0
   /// Bytes handed to the QUIC layer.
   private(set) var sent: UInt64 = 0
-  /// Bytes the peer has.
+  /// Bytes that the peer has acknowledged.
   private(set) var acknowledged: UInt64 = 0
 
   /// Bytes waiting or unacknowledged.
@@ -83,7 +83,7 @@ struct SendBuffer: ~Copyable {
     }
   }
 
-  /// Points the vectors at the bytes to send next; gives how many vectors and bytes.
+  /// Points the vectors at the bytes to send next; returns the number of vectors and bytes.
   func fill(_ vectors: UnsafeMutablePointer<cquic_vector>) -> (vectors: Int, bytes: Int) {
     var used = 0
     var bytes = 0
@@ -103,7 +103,7 @@ struct SendBuffer: ~Copyable {
     return (used, bytes)
   }
 
-  /// Moves past bytes that the QUIC layer has taken.
+  /// Advances past bytes that the QUIC layer has accepted.
   mutating func markSent(_ count: Int) {
     precondition(count <= unsentBytes, "\(count) bytes sent of \(unsentBytes)")
     sent += UInt64(count)
@@ -120,7 +120,7 @@ struct SendBuffer: ~Copyable {
     }
   }
 
-  /// Frees what lies wholly below an acknowledged offset.
+  /// Frees the chunks that are entirely below an acknowledged offset.
   mutating func acknowledge(upTo offset: UInt64) {
     precondition(offset <= sent, "offset \(offset) acknowledged, \(sent) sent")
     acknowledged = max(acknowledged, offset)

@@ -1,16 +1,17 @@
-/// One stream of a connection; a class because both its buffer and its record are shared by place.
+/// One stream of a connection. It is a class because several collections share its buffer and
+/// state.
 final class Stream {
-  /// What a stream carries, fixed by who opened it and its first byte.
+  /// A stream's purpose, determined by its initiator and its first byte.
   enum Kind: Equatable {
-    /// A channel of ours.
+    /// An outbound channel.
     case channelOut(Channel)
-    /// The peer's, before its first byte.
+    /// An inbound unidirectional stream, before its first byte.
     case unknownIn
-    /// A channel of the peer's.
+    /// An inbound channel.
     case channelIn(Channel)
-    /// A request of ours.
+    /// An outbound request.
     case requestOut
-    /// The peer's request, before its first byte.
+    /// An inbound request, before its first byte.
     case unknownRequest
     case requestIn
   }
@@ -39,22 +40,22 @@ final class Stream {
   /// No more will be appended; a FIN follows the last byte.
   var finishing = false
   var finishSent = false
-  /// The peer's flow control holds the stream back, as far as this flush knows.
+  /// Whether this flush found the stream blocked by flow control.
   var isBlocked = false
-  /// The owner was told `.full` and waits for `writable`.
+  /// Whether a send returned `.full`, so that the owner awaits `writable`.
   var owesWritable = false
-  /// Nothing more is to be told to the owner about this request.
-  var isSettled = false
+  /// Whether the owner gets no further events for this request.
+  var hasEnded = false
   /// The peer's whole request, until its FIN shows that nothing follows.
   var pendingRequest: [UInt8]?
   var responseBytes = 0
-  /// When the peer has last acknowledged something new, or something was sent after all was.
+  /// The time of the last new acknowledgement, or of a send with nothing in flight.
   var progressedAt: UInt64 = 0
-  /// Packets with its bytes that were lost, as far as this side has taken note.
+  /// The last observed count of lost packets with this stream's data.
   private var losses = 0
-  /// What had been sent when the last of them was found lost.
-  private var repairEnd: UInt64 = 0
-  /// When a request of ours is given up.
+  /// The sent offset when the last loss was observed.
+  private var retransmitEnd: UInt64 = 0
+  /// The deadline of an outbound request.
   var deadline: UInt64 = .max
 
   init(id: Int64, kind: Kind) {
@@ -62,30 +63,30 @@ final class Stream {
     self.kind = kind
   }
 
-  /// Appends bytes that are no frame: the kind of the stream.
+  /// Appends unframed bytes: the stream's kind.
   func append(bytes: [UInt8]) {
     for byte in bytes { outgoing.append(byte: byte) }
   }
 
-  /// Whether bytes are on their way.
+  /// Whether bytes are in flight.
   var isUnacknowledged: Bool { outgoing.sent > outgoing.acknowledged }
 
-  /// Takes note that bytes were handed to the QUIC layer.
+  /// Records that bytes were handed to the QUIC layer.
   func markSent(_ count: Int, at now: UInt64) {
     if !isUnacknowledged { progressedAt = now }
     outgoing.markSent(count)
   }
 
-  /// Whether bytes that were lost may not have arrived yet, when so many packets were lost in all.
-  func isRepairing(after losses: Int) -> Bool {
+  /// Whether lost bytes may still be unacknowledged, given the total count of lost packets.
+  func isRetransmitting(after losses: Int) -> Bool {
     if losses != self.losses {
       self.losses = losses
-      repairEnd = outgoing.sent
+      retransmitEnd = outgoing.sent
     }
-    return outgoing.acknowledged < repairEnd
+    return outgoing.acknowledged < retransmitEnd
   }
 
-  /// Whether something is to be sent, now or once the peer and the path allow it.
+  /// Whether data or a FIN is pending, even if flow or congestion control blocks it.
   var hasUnsent: Bool { outgoing.unsentBytes > 0 || (finishing && !finishSent) }
 
   var hasWork: Bool { !isBlocked && hasUnsent }

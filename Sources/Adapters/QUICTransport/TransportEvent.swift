@@ -1,7 +1,7 @@
 import CQUIC
 import Reactor
 
-/// Something to tell the owner once the QUIC library has returned.
+/// An event for the owner, delivered once the QUIC library has returned.
 enum TransportEvent {
   case connected(PeerConnectionID, PeerKey, SocketAddress, ConnectionRole)
   case disconnected(PeerConnectionID, PeerKey, DisconnectReason)
@@ -39,20 +39,20 @@ struct ConnectionIdentifier: Hashable {
   }
 }
 
-/// Where packets with some connection id go.
+/// The destination of the packets with a connection ID.
 enum Route {
   case connection(Connection)
-  case lingering(Lingerer)
+  case closing(ClosingConnection)
 }
 
-/// A closed connection's last words, repeated to a peer that goes on sending (RFC 9000, section
-/// 10.2).
-final class Lingerer {
+/// A connection in the closing state, which repeats its close packet to a peer that keeps sending
+/// (RFC 9000, section 10.2).
+final class ClosingConnection {
   let closePacket: [UInt8]
   let identifiers: [ConnectionIdentifier]
-  /// The peer, where it is known.
+  /// The peer, if known.
   let key: PeerKey?
-  /// Packets seen since; answered at 1, 2, 4, 8, … so that answers stay few.
+  /// Packets seen since the close. Only powers of two get a response, to limit the rate.
   var packetsSeen: UInt64 = 0
 
   init(closePacket: [UInt8], identifiers: [ConnectionIdentifier], key: PeerKey?) {

@@ -2,9 +2,9 @@ import CPlatform
 import CQUIC
 import Reactor
 
-/// One bound UDP socket, with the burst the kernel had no room for.
+/// A bound UDP socket, with any burst that did not fit in the kernel's send buffer.
 final class UDPSocket {
-  /// A burst that waits for room.
+  /// A burst of packets waiting for send buffer space.
   struct Burst {
     let bytes: [UInt8]
     let segmentBytes: Int
@@ -15,23 +15,22 @@ final class UDPSocket {
   let descriptor: Int32
   let address: SocketAddress
   let kernelAddress: cplatform_address
-  /// Whether the kernel cuts a burst into packets; withdrawn when a device turns out not to.
+  /// Whether the kernel segments bursts (GSO); cleared if a device turns out not to support it.
   var segmentsOnSend: Bool
   let coalescesOnReceive: Bool
   var registration: Registration?
-  /// What the kernel has not taken yet.
-  var waiting: Burst?
+  var pendingBurst: Burst?
 
-  /// What to ask the kernel for; it grants at most `net.core.rmem_max` and `wmem_max`.
+  /// The requested socket buffer size; the kernel caps it at `net.core.rmem_max` and `wmem_max`.
   private static let bufferBytes: Int32 = 4 << 20
 
-  init(bindingTo wanted: SocketAddress) throws {
-    var kernel = wanted.kernelAddress
+  init(bindingTo requested: SocketAddress) throws {
+    var kernel = requested.kernelAddress
     var options = cplatform_udp_options(
       receive_buffer_bytes: UDPSocket.bufferBytes, send_buffer_bytes: UDPSocket.bufferBytes)
-    var abilities = cplatform_udp_abilities()
+    var capabilities = cplatform_udp_abilities()
     let opened = try SystemCallError.check(
-      cplatform_udp_open(&kernel, &options, &abilities), "bind \(wanted)")
+      cplatform_udp_open(&kernel, &options, &capabilities), "bind \(requested)")
     let bound = withUnsafeBytes(of: kernel.bytes) { SocketAddress(kernelBytes: $0) }
     guard let bound else {
       _ = cplatform_close(opened)
@@ -40,19 +39,19 @@ final class UDPSocket {
     descriptor = opened
     address = bound
     kernelAddress = bound.kernelAddress
-    segmentsOnSend = abilities.segments_on_send
-    coalescesOnReceive = abilities.coalesces_on_receive
+    segmentsOnSend = capabilities.segments_on_send
+    coalescesOnReceive = capabilities.coalesces_on_receive
   }
 
   deinit { _ = cplatform_close(descriptor) }
 }
 
-/// The way that an answer to a datagram takes: back to where it came from, and from the address
-/// that it came to, for the sender knows no other.
+/// The path for replying to a datagram: to its source and from its destination address, the only
+/// one that the sender knows.
 struct ReturnPath {
   let socket: UDPSocket
   let remote: UnsafeRawBufferPointer
-  /// The address of this host that the datagram was sent to; `nil` when the socket has no other.
+  /// The local address that the datagram was sent to; `nil` if the socket has only one.
   let source: cplatform_address?
 
   /// Whether the datagram came through a relay, so that `remote` may be unreachable.
@@ -69,7 +68,7 @@ struct ReturnPath {
     source = datagrams.destination.length > 0 ? datagrams.destination : nil
   }
 
-  /// The remote address as the QUIC layer takes it, for as long as the datagram is there.
+  /// The remote address in the QUIC library's format; valid only as long as the datagram is.
   var libraryRemote: cquic_address {
     cquic_address(bytes: remote.baseAddress, length: UInt32(remote.count))
   }

@@ -79,8 +79,8 @@ final class Joiner: VisitingDelegate {
     if id == requestID && frame == [1] { isAdmitted = true }
   }
 
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
-    switch how {
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
+    switch reason {
     case .complete:
       lastReason = "its response was malformed"
     case .cancelledByPeer:
@@ -90,7 +90,7 @@ final class Joiner: VisitingDelegate {
         node has used
         """
     case .timedOut, .tooLarge, .disconnected:
-      lastReason = "its response was lost (\(how)); start again with the same join token"
+      lastReason = "its response was lost (\(reason)); start again with the same join token"
     }
     loop.stop()
   }

@@ -39,7 +39,7 @@ final class KeyCheck: VisitingDelegate {
       }
       var quic = QUICConfiguration(
         identitySeed: seed, bindAddresses: [any], jitterSeed: loop.now())
-      quic.answerTimeout = patienceNanoseconds
+      quic.dialTimeout = patienceNanoseconds
       quic.reconnectDelayMin = 2_000_000
       let check = KeyCheck(key, at: place)
       // Without this family of addresses nothing of it can be reached from here.

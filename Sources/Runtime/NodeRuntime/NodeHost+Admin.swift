@@ -114,7 +114,7 @@ extension NodeHost {
     case .acknowledgeLoss, .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
-      let all = isAddition ? PeerFault.joined(links.injected.local, faults) : faults
+      let all = isAddition ? PeerFault.merged(links.injected.local, faults) : faults
       guard all.count <= AdminCommand.faultsMax else {
         throw AdminCommandError(
           "this would make \(all.count) faults; the maximum is \(AdminCommand.faultsMax)")

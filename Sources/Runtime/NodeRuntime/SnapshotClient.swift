@@ -52,7 +52,7 @@ final class SnapshotClient: VisitingDelegate {
     defer { loop.deregister(signals) }
     dial(transport)
     let seeds = SeedLookup(configuration.settings.transportSeeds, loop) { addresses in
-      for address in addresses { transport.knock(at: address) }
+      for address in addresses { transport.discover(at: address) }
     }
     seek(seeds, after: SeedSearch.patience)
     try loop.run()
@@ -147,7 +147,7 @@ final class SnapshotClient: VisitingDelegate {
     requests.receive(frame, id)
   }
 
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
-    if let event = requests.end(id, how) { give(event) }
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
+    if let event = requests.end(id, reason) { give(event) }
   }
 }

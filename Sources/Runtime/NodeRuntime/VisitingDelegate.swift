@@ -46,6 +46,6 @@ extension VisitingDelegate {
   ) {}
 
   func transport(
-    _ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd
+    _ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd
   ) {}
 }

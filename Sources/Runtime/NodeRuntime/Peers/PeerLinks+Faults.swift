@@ -18,7 +18,7 @@ struct InjectedFaults {
 extension PeerLinks {
   /// The faults in force.
   var faults: [PeerFault] {
-    PeerFault.joined(injected.local, injected.remote?.lease.faults.map(PeerFault.init) ?? [])
+    PeerFault.merged(injected.local, injected.remote?.lease.faults.map(PeerFault.init) ?? [])
   }
 
   /// Replaces the faults of the admin socket. With none, those of a drill end too.

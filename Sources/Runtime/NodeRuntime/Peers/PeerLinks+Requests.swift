@@ -27,10 +27,10 @@ extension PeerLinks {
     for swarm in node.swarms { swarm.receiveResponse(frame, id) }
   }
 
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
     if nameRequests.removeValue(forKey: id) != nil { return }
-    node.fleet.calls.end(id, isComplete: how == .complete)
-    for swarm in node.swarms { swarm.endResponse(id, how) }
+    node.fleet.calls.end(id, isComplete: reason == .complete)
+    for swarm in node.swarms { swarm.endResponse(id, reason) }
   }
 
   func transport(_ transport: QUICTransport, receivedRequest frame: [UInt8], id: RequestID) {

@@ -36,7 +36,7 @@ extension PeerLinks {
     let lookup =
       seeds.lookup
       ?? SeedLookup(configuration.settings.transportSeeds, loop) { [unowned self] addresses in
-        for address in addresses { transport.knock(at: address) }
+        for address in addresses { transport.discover(at: address) }
       }
     seeds.lookup = lookup
     lookup.begin()

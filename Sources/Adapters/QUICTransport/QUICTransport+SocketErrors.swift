@@ -3,17 +3,17 @@ import CPlatform
 import CQUIC
 import Reactor
 
-/// What ICMP and this host's devices say about packets sent earlier.
+/// ICMP and local device errors for packets sent earlier.
 ///
-/// A socket that asks for these messages (`IP_RECVERR`) fails one later call for each, whatever
-/// that call is about; senders and receivers therefore drain the queue and try again.
+/// With `IP_RECVERR`, each error fails one later, unrelated call on the socket; senders and
+/// receivers therefore drain the queue and retry.
 extension QUICTransport {
-  /// Messages taken at once; the rest is left for the next turn.
+  /// The maximum errors per drain; the rest wait for the next loop iteration.
   private static let errorsPerDrain = 1_024
-  /// Addresses per drain for which every connection is looked at.
+  /// The maximum linear searches over all connections per drain.
   private static let searchesPerDrain = 8
 
-  /// Takes what is in a socket's error queue, and gives how much that was.
+  /// Drains a socket's error queue and returns the number of errors.
   @discardableResult
   func drainErrors(of socket: UDPSocket) -> Int {
     var count = 0
@@ -31,9 +31,9 @@ extension QUICTransport {
       guard let address else { continue }
       for connection in connections(at: address, searches: &searches) {
         if error.port_unreachable {
-          hint(about: connection)
+          handleRefusal(of: connection)
         } else {
-          narrow(connection, to: Int(error.path_bytes_max) - address.headerBytes)
+          lowerPacketSize(connection, to: Int(error.path_bytes_max) - address.headerBytes)
         }
       }
     }
@@ -41,18 +41,18 @@ extension QUICTransport {
     return count
   }
 
-  /// Finds who is at an address.
+  /// Returns the connections whose peer is at an address.
   private func connections(at address: SocketAddress, searches: inout Int) -> [Connection] {
     let found = byAddress[address, default: []].filter { currentAddress(of: $0) == address }
-    // A peer whose address has changed since it connected is found the long way.
+    // A peer that has migrated since it connected needs a linear search.
     guard found.isEmpty, searches < QUICTransport.searchesPerDrain else { return found }
     searches += 1
     return byKey.values.filter { currentAddress(of: $0) == address }
   }
 
-  /// Has a connection write smaller packets from now on. What was too long is lost, and sent again
-  /// in packets of the new size.
-  func narrow(_ connection: Connection, to bytes: Int) {
+  /// Lowers a connection's packet size. The oversized packets are lost, and their data is
+  /// retransmitted at the new size.
+  func lowerPacketSize(_ connection: Connection, to bytes: Int) {
     if connection.packetSize.lower(to: bytes) {
       log(
         .info, "reduced the packet size",
@@ -60,8 +60,8 @@ extension QUICTransport {
           ("address", "\(connection.address)"), ("bytes", "\(connection.packetSize.bytes)"),
         ])
     }
-    guard bytes < QUICConfiguration.packetBytesMin, !connection.isPathTooNarrow else { return }
-    connection.isPathTooNarrow = true
+    guard bytes < QUICConfiguration.packetBytesMin, !connection.isPathMTUTooSmall else { return }
+    connection.isPathMTUTooSmall = true
     log(
       .warning, "the path MTU to a peer is too small",
       [
@@ -71,7 +71,7 @@ extension QUICTransport {
       ])
   }
 
-  private func hint(about connection: Connection) {
+  private func handleRefusal(of connection: Connection) {
     // A firewall that rejects packets sends the same error as a host without the process.
     guard relayedPeer(of: connection) == nil else { return }
     guard connection.isAnnounced, let key = connection.key else {
@@ -79,8 +79,8 @@ extension QUICTransport {
       return
     }
     guard connection.contender == nil else {
-      // This may be heard in the middle of a write to that very connection.
-      givenUp.append(connection)
+      // Defer the close: this may run during a write to the same connection.
+      deadConnections.append(connection)
       loop.requestTurnEnd()
       return
     }
@@ -91,10 +91,10 @@ extension QUICTransport {
     emit(.refused(connection.id, key))
   }
 
-  /// Ends the connections of processes that are gone and whose successors wait.
-  func endGivenUp() {
-    let batch = givenUp
-    givenUp = []
+  /// Closes the connections of exited processes whose successors are waiting.
+  func closeDeadConnections() {
+    let batch = deadConnections
+    deadConnections = []
     for connection in batch where !connection.hasEnded && connection.contender != nil {
       close(connection, .replaced, .replaced)
     }

@@ -1,48 +1,48 @@
-// Breaks in: a transport offers no way to break its own rules, so these tests reach into one to
-// make it misbehave.
+// Breaks in: the transport's API cannot violate the protocol, so these tests modify its internal
+// state.
 @testable import QUICTransport
 import Reactor
 import Testing
 
-@Suite struct BreachTests {
-  /// What a misbehaving peer can do.
-  enum Breach: CaseIterable {
+@Suite struct ProtocolViolationTests {
+  /// A protocol violation by a faulty peer.
+  enum Violation: CaseIterable {
     case emptyFrame
     case frameTooLong
-    case unknownKindOfRequest
+    case unknownRequestKind
     case consensusFrameTooLong
-    case requestOfTwoFrames
-    case requestCutShort
-    case requestOfNothing
+    case twoFrameRequest
+    case truncatedRequest
+    case emptyRequest
     case controlEnded
     case controlReset
-    case bundlesCutShort
+    case truncatedBundles
 
     var expected: ApplicationError {
       switch self {
-      case .emptyFrame, .frameTooLong, .requestOfTwoFrames, .requestCutShort, .requestOfNothing,
-        .bundlesCutShort, .consensusFrameTooLong:
+      case .emptyFrame, .frameTooLong, .twoFrameRequest, .truncatedRequest, .emptyRequest,
+        .truncatedBundles, .consensusFrameTooLong:
         .malformedFrame
-      case .unknownKindOfRequest, .controlEnded, .controlReset: .unknownStream
+      case .unknownRequestKind, .controlEnded, .controlReset: .unknownStream
       }
     }
   }
 
-  @Test(arguments: Breach.allCases)
-  func `a breach closes the connection, is named and is counted`(breach: Breach) throws {
-    let world = try World()
+  @Test(arguments: Violation.allCases)
+  func `a protocol violation closes the connection with an error code and is counted`(violation: Violation) throws {
+    let world = try TestNetwork()
     let (bad, good) = (try world.node(1), try world.node(2))
     try world.connect(bad, to: good)
     let id = try #require(bad.connection(to: good))
     let connection = try #require(bad.transport.connections[id])
-    // The channels are known to the other side before they are misused.
+    // Open all channels at the peer before injecting the violation.
     _ = bad.transport.send(frame: [1], on: .control, to: id)
     _ = bad.transport.send(frame: [1], on: .bundles, to: id)
     _ = bad.transport.send(frame: [1], on: .consensus, to: id)
     try world.run("the channels work") {
       good.control.count + good.bundles.count + good.consensus.count == 3
     }
-    try commit(breach, on: connection, of: bad.transport)
+    try inject(violation, on: connection, of: bad.transport)
     try world.run("both sides hear of the end") {
       bad.disconnected.count == 1 && good.disconnected.count == 1
     }
@@ -50,7 +50,7 @@ import Testing
       Issue.record("the good node gave \(good.disconnected[0].reason)")
       return
     }
-    let expected = breach.expected.rawValue
+    let expected = violation.expected.rawValue
     guard case .closedByPeer(expected, _) = bad.disconnected[0].reason else {
       Issue.record("the bad node heard \(bad.disconnected[0].reason)")
       return
@@ -60,8 +60,8 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 2, 3, 5, 255] as [UInt8])
-  func `a channel of an unknown kind or a second of one is refused`(kind: UInt8) throws {
-    let world = try World()
+  func `an unknown or duplicate channel is rejected`(kind: UInt8) throws {
+    let world = try TestNetwork()
     let (bad, good) = (try world.node(1), try world.node(2))
     bad.onConnected = { [unowned bad] id in
       // The stream's first byte has not been sent yet.
@@ -83,24 +83,24 @@ import Testing
     #expect(good.counters.malformedFrames == 1)
   }
 
-  private func commit(
-    _ breach: Breach, on connection: Connection, of transport: QUICTransport
+  private func inject(
+    _ violation: Violation, on connection: Connection, of transport: QUICTransport
   ) throws {
     let control = try #require(connection.controlOut)
     let bundles = try #require(connection.bundlesOut)
     let consensus = try #require(connection.consensusOut)
-    switch breach {
+    switch violation {
     case .emptyFrame: control.append(bytes: [0, 0, 0, 0])
     case .frameTooLong: bundles.append(bytes: [0xff, 0xff, 0xff, 0xff])
     case .consensusFrameTooLong: consensus.append(bytes: [1, 0, 16, 0])
-    case .unknownKindOfRequest: try open([9], on: connection, of: transport)
-    case .requestOfTwoFrames:
+    case .unknownRequestKind: try open([9], on: connection, of: transport)
+    case .twoFrameRequest:
       try open([3, 1, 0, 0, 0, 7, 1, 0, 0, 0, 7], on: connection, of: transport)
-    case .requestCutShort: try open([3, 5, 0, 0, 0, 7], on: connection, of: transport)
-    case .requestOfNothing: try open([3], on: connection, of: transport)
+    case .truncatedRequest: try open([3, 5, 0, 0, 0, 7], on: connection, of: transport)
+    case .emptyRequest: try open([3], on: connection, of: transport)
     case .controlEnded: control.finishing = true
     case .controlReset: connection.abandoned.append((control.id, .closed))
-    case .bundlesCutShort:
+    case .truncatedBundles:
       bundles.append(bytes: [9, 0, 0, 0, 1])
       bundles.finishing = true
     }
@@ -121,7 +121,7 @@ import Testing
 
 @Suite struct FrameAssemblerTests {
   @Test(arguments: 1...9)
-  func `frames are found however the bytes are cut`(step: Int) throws {
+  func `frames are reassembled from chunks of any size`(step: Int) throws {
     let longest = [UInt8](repeating: 1, count: 40)
     let frames: [[UInt8]] = [[1], [2, 3, 4, 5, 6, 7, 8], [9, 10], longest]
     let wire = Array(frames.map { [UInt8($0.count), 0, 0, 0] + $0 }.joined())
@@ -137,7 +137,7 @@ import Testing
     #expect(assembler.isAtBoundary)
   }
 
-  @Test func `a length is judged before its bytes arrive`() {
+  @Test func `an oversized length is rejected before its payload arrives`() {
     var assembler = FrameAssembler()
     #expect(throws: FrameError.tooLong(41)) {
       try [41, 0, 0, 0].withUnsafeBytes { bytes in
@@ -146,7 +146,7 @@ import Testing
     }
   }
 
-  @Test func `an empty frame is refused`() {
+  @Test func `an empty frame is rejected`() {
     var assembler = FrameAssembler()
     #expect(throws: FrameError.empty) {
       try [0, 0, 0, 0].withUnsafeBytes { bytes in

@@ -3,19 +3,19 @@ import QUICTransport
 import Reactor
 import Testing
 
-/// One loop with the transports of a test, driven until something is true.
-final class World {
+/// A test's transports and sockets on one event loop, which the test drives.
+final class TestNetwork {
   let loop: EventLoop
   private var nodes: [TestNode] = []
   private var taps: [Tap] = []
-  /// After this long without the awaited event a test has failed.
-  private static let patience: UInt64 = 20_000_000_000
+  /// The maximum wait for a condition before the test fails.
+  private static let timeoutNanoseconds: UInt64 = 20_000_000_000
 
   init() throws {
     loop = try EventLoop()
   }
 
-  /// Makes a node whose key comes from a one-byte seed.
+  /// Creates a node whose key is derived from a one-byte seed.
   func node(
     _ seed: UInt8, bind: String = "127.0.0.1:0",
     configure: (inout QUICConfiguration) -> Void = { _ in }
@@ -29,32 +29,32 @@ final class World {
     return node
   }
 
-  /// Makes a bare socket.
+  /// Creates a plain UDP socket.
   func tap() throws -> Tap {
     let tap = try Tap(loop: loop)
     taps.append(tap)
     return tap
   }
 
-  /// Breaks the cycles that a test's closures make.
+  /// Breaks the retain cycles of a test's closures.
   deinit {
-    for node in nodes { node.forgetClosures() }
+    for node in nodes { node.clearCallbacks() }
     for tap in taps { tap.onDatagram = nil }
   }
 
   /// Runs the loop until the condition holds.
   func run(
-    _ what: Comment, sourceLocation: SourceLocation = #_sourceLocation,
+    _ description: Comment, sourceLocation: SourceLocation = #_sourceLocation,
     until condition: () -> Bool
   ) throws {
-    let deadline = loop.refreshClock() + World.patience
+    let deadline = loop.refreshClock() + TestNetwork.timeoutNanoseconds
     while !condition() {
-      try #require(loop.refreshClock() < deadline, what, sourceLocation: sourceLocation)
+      try #require(loop.refreshClock() < deadline, description, sourceLocation: sourceLocation)
       try loop.runOnce(until: deadline)
     }
   }
 
-  /// Connects two nodes that accept each other, and waits until both know.
+  /// Connects two nodes and waits until both report the connection.
   func connect(_ dialler: TestNode, to acceptor: TestNode) throws {
     dialler.transport.connect(to: acceptor.address, expecting: acceptor.key)
     try run("both sides announce the connection") {
@@ -63,7 +63,7 @@ final class World {
   }
 }
 
-/// A transport with an owner that writes down what it hears.
+/// A transport with a delegate that records every callback.
 final class TestNode: QUICTransportDelegate {
   struct Log: CustomStringConvertible {
     var level: LogLevel
@@ -72,18 +72,18 @@ final class TestNode: QUICTransportDelegate {
     var description: String { "\(level) \(event) \(fields)" }
   }
 
-  private final class LogBook {
+  private final class LogBuffer {
     var lines: [Log] = []
   }
 
-  private var holder: QUICTransport?
-  private let book = LogBook()
+  private var liveTransport: QUICTransport?
+  private let logBuffer = LogBuffer()
   var accepts: (PeerKey) -> Bool = { _ in true }
   var connected: [(id: PeerConnectionID, key: PeerKey, role: ConnectionRole)] = []
   var disconnected: [(id: PeerConnectionID, key: PeerKey, reason: DisconnectReason)] = []
   var failures: [(key: PeerKey, reason: DisconnectReason)] = []
   var consensus: [[UInt8]] = []
-  var refusals: [PeerKey] = []
+  var crashHints: [PeerKey] = []
   var control: [[UInt8]] = []
   var bundles: [[UInt8]] = []
   var datagrams: [[UInt8]] = []
@@ -94,34 +94,34 @@ final class TestNode: QUICTransportDelegate {
   var responses: [RequestID: [[UInt8]]] = [:]
   var ends: [RequestID: ResponseEnd] = [:]
   var onConnected: ((PeerConnectionID) -> Void)?
-  var onRefusal: ((PeerConnectionID) -> Void)?
+  var onCrashHint: ((PeerConnectionID) -> Void)?
   var onFrame: (([UInt8], Channel, PeerConnectionID) -> Void)?
   var onRequest: ((RequestID, [UInt8]) -> Void)?
   var onResponseWritable: ((RequestID) -> Void)?
   var onWritable: ((PeerConnectionID, Channel) -> Void)?
 
   init(configuration: QUICConfiguration, loop: EventLoop) throws {
-    let book = book
-    holder = try QUICTransport(configuration: configuration, loop: loop, delegate: self) {
-      book.lines.append(Log(level: $0, event: $1, fields: Dictionary(uniqueKeysWithValues: $2)))
+    let logBuffer = logBuffer
+    liveTransport = try QUICTransport(configuration: configuration, loop: loop, delegate: self) {
+      logBuffer.lines.append(Log(level: $0, event: $1, fields: Dictionary(uniqueKeysWithValues: $2)))
     }
   }
 
   var transport: QUICTransport {
-    guard let holder else { preconditionFailure("the node was dropped") }
-    return holder
+    guard let liveTransport else { preconditionFailure("the node was dropped") }
+    return liveTransport
   }
 
-  var logs: [Log] { book.lines }
+  var logs: [Log] { logBuffer.lines }
   var key: PeerKey { transport.key }
   var address: SocketAddress { transport.boundAddresses[0] }
   var counters: QUICCounters { transport.counters }
 
   func connection(to other: TestNode) -> PeerConnectionID? { transport.connection(to: other.key) }
 
-  func forgetClosures() {
+  func clearCallbacks() {
     onConnected = nil
-    onRefusal = nil
+    onCrashHint = nil
     onFrame = nil
     onRequest = nil
     onResponseWritable = nil
@@ -129,8 +129,8 @@ final class TestNode: QUICTransportDelegate {
     accepts = { _ in true }
   }
 
-  /// Lets the transport vanish without a farewell, as a crash does.
-  func crash() { holder = nil }
+  /// Simulates a crash: drops the transport without notifying peers.
+  func crash() { liveTransport = nil }
 
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
@@ -150,8 +150,8 @@ final class TestNode: QUICTransportDelegate {
   ) { disconnected.append((id, key, reason)) }
 
   func transport(_ transport: QUICTransport, refusedBy id: PeerConnectionID, key: PeerKey) {
-    refusals.append(key)
-    onRefusal?(id)
+    crashHints.append(key)
+    onCrashHint?(id)
   }
 
   func transport(
@@ -198,7 +198,7 @@ final class TestNode: QUICTransportDelegate {
     responses[id, default: []].append(frame)
   }
 
-  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
-    ends[id] = how
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
+    ends[id] = reason
   }
 }
