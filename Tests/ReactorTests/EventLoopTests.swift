@@ -3,7 +3,7 @@ import Reactor
 import Synchronization
 import Testing
 
-/// A pipe whose ends are closed with it.
+/// A non-blocking pipe that closes both ends on deinit.
 private final class Pipe {
   let readEnd: Int32
   let writeEnd: Int32
@@ -69,7 +69,7 @@ private final class Pipe {
     loop.deregister(registration)
   }
 
-  @Test func `a handler removed earlier in the turn is not called`() throws {
+  @Test func `a handler removed earlier in the iteration is not called`() throws {
     let loop = try EventLoop()
     let pipes = (try Pipe(), try Pipe())
     var registrations: [Registration] = []
@@ -94,7 +94,7 @@ private final class Pipe {
     }
   }
 
-  @Test func `a hook runs once after all handlers of a turn`() throws {
+  @Test func `a hook runs once after all handlers of an iteration`() throws {
     let loop = try EventLoop()
     let pipes = (try Pipe(), try Pipe())
     var order: [String] = []
@@ -110,7 +110,7 @@ private final class Pipe {
     #expect(order == ["handler", "handler", "hook"])
   }
 
-  @Test func `a requested turn end comes without an event`() throws {
+  @Test func `requested hooks run without an event`() throws {
     let loop = try EventLoop()
     var hooks = 0
     loop.onTurnEnd { [unowned loop] in
@@ -122,7 +122,7 @@ private final class Pipe {
     #expect(hooks == 3)
   }
 
-  @Test func `a hook that is still to come in a turn is asked for without another turn`() throws {
+  @Test func `requesting a hook still pending in this iteration adds no iteration`() throws {
     let loop = try EventLoop()
     var last: TurnEndHook?
     var calls = 0
@@ -130,23 +130,23 @@ private final class Pipe {
     last = loop.onTurnEnd { calls += 1 }
     loop.schedule(at: loop.now() + 5_000_000) { [unowned loop] in loop.stop() }
     try loop.run()
-    // It would go round as fast as it can.
+    // Otherwise the loop would spin.
     #expect(loop.metrics.turns < 10)
-    // Asked for when it is over, the hook comes although nothing else does.
+    // A hook requested after it has run does run again, even without an event.
     let before = calls
     loop.requestTurnEnd(of: last)
     try loop.runOnce(until: .max)
     #expect(calls == before + 1)
   }
 
-  @Test func `time stands still within a turn and never goes back`() throws {
+  @Test func `the clock is constant within an iteration and monotonic`() throws {
     let loop = try EventLoop()
     let before = loop.now()
     #expect(loop.now() == before)
     #expect(loop.refreshClock() >= before)
   }
 
-  @Test func `turns and events are counted`() throws {
+  @Test func `iterations and events are counted`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     _ = try loop.register(descriptor: pipe.readEnd, interest: .readable) { _ in _ = pipe.read() }
@@ -171,24 +171,24 @@ private final class Pipe {
     loop.deregister(registration)
   }
 
-  @Test func `signals that mean nothing to a process do not end it`() async {
+  @Test func `ignored signals do not terminate the process`() async {
     await #expect(processExitsWith: .success) {
-      // Without a terminal there is none whose end SIGHUP could tell of.
+      // SIGHUP is ignored only without a controlling terminal.
       _ = setsid()
       TerminationSignals.block()
       for number in [SIGHUP, SIGUSR1, SIGUSR2, SIGPIPE, SIGXFSZ, SIGTTOU] { raise(number) }
     }
   }
 
-  @Test func `using a loop off its thread is a programming error`() async {
+  @Test func `using a loop off its thread traps`() async {
     await #expect(processExitsWith: .failure) {
       let thread = try LoopThread { _ in }
       let escaped = Mutex<UInt>(0)
-      try await withCheckedThrowingContinuation { (next: CheckedContinuation<Void, any Error>) in
+      try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
         _ = thread.handle.post { loop in
           let address = UInt(bitPattern: Unmanaged.passUnretained(loop).toOpaque())
           escaped.withLock { $0 = address }
-          next.resume()
+          continuation.resume()
         }
       }
       let address = escaped.withLock { $0 }
@@ -222,7 +222,7 @@ private final class Pipe {
       state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
       return (state >> 33) % bound
     }
-    // All deadlines lie in the past, so one turn fires everything, and only the order matters.
+    // All deadlines lie in the past, so one iteration fires everything, and only the order matters.
     let base = loop.now() - 1_000_000
     var fired: [Int] = []
     var tokens: [TimerToken] = []
@@ -246,7 +246,7 @@ private final class Pipe {
     #expect(fired == expected.sorted { $0.value < $1.value }.map(\.key))
   }
 
-  @Test func `timers of one deadline fire in the order of arming`() throws {
+  @Test func `timers with equal deadlines fire in the order of arming`() throws {
     let loop = try EventLoop()
     var fired: [Int] = []
     let deadline = loop.now()
@@ -255,7 +255,7 @@ private final class Pipe {
     #expect(fired == Array(0..<50))
   }
 
-  @Test func `a cancelled timer does not fire, not even when it was due`() throws {
+  @Test func `a cancelled timer does not fire even if it was due`() throws {
     let loop = try EventLoop()
     var fired: [String] = []
     let deadline = loop.now()
@@ -269,7 +269,7 @@ private final class Pipe {
     #expect(fired == ["first"])
   }
 
-  @Test func `a timer can arm itself again`() throws {
+  @Test func `a timer can rearm itself`() throws {
     let loop = try EventLoop()
     var count = 0
     var timer: TimerToken?
@@ -291,7 +291,7 @@ private final class Pipe {
     loop.cancel(timer)
   }
 
-  @Test func `arming a removed timer is a programming error`() async {
+  @Test func `arming a cancelled timer traps`() async {
     await #expect(processExitsWith: .failure) {
       let loop = try EventLoop()
       let timer = loop.makeTimer {}

@@ -3,7 +3,7 @@ import Synchronization
 import Testing
 
 @Suite struct MailboxTests {
-  @Test func `messages of several threads all arrive, each thread's in order`() async throws {
+  @Test func `messages from several threads all arrive, in order per thread`() async throws {
     let received = Mutex<[(Int, Int)]>([])
     let slot = Mutex<Mailbox<(Int, Int)>?>(nil)
     let thread = try LoopThread { loop in
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func `a full mailbox refuses and counts, and all of a batch or nothing`() throws {
+  @Test func `a full mailbox rejects entire batches and counts their messages`() throws {
     let loop = try EventLoop()
     var received: [Int] = []
     let mailbox = loop.makeMailbox(limit: 3) { (batch: [Int]) in received += batch }
@@ -36,13 +36,13 @@ import Testing
     #expect(mailbox.post(contentsOf: [3, 4]) == .full)
     #expect(mailbox.post(5) == .accepted)
     #expect(mailbox.post(6) == .full)
-    #expect(mailbox.refusedCount == 3)
+    #expect(mailbox.rejectedCount == 3)
     try loop.runOnce(until: .max)
     #expect(received == [1, 2, 5])
     #expect(mailbox.post(7) == .accepted)
   }
 
-  @Test func `a mailbox outlives its loop and says so`() throws {
+  @Test func `a mailbox that outlives its loop reports that it is closed`() throws {
     var loop: EventLoop? = try EventLoop()
     let mailbox = loop?.makeMailbox(limit: 3) { (_: [Int]) in }
     #expect(mailbox?.post(1) == .accepted)
@@ -50,7 +50,7 @@ import Testing
     #expect(mailbox?.post(1) == .closed)
   }
 
-  @Test func `no posted closure is lost, however many a long turn leaves waiting`() throws {
+  @Test func `no posted closure is lost, regardless of the backlog`() throws {
     let loop = try EventLoop()
     let count = Mutex(0)
     let handle = loop.handle
@@ -65,7 +65,7 @@ import Testing
     let thread = try LoopThread { _ in }
     let turns = await withCheckedContinuation { continuation in
       let result = thread.handle.post { loop in
-        // Touching the loop is allowed here and nowhere else.
+        // This call would trap on any other thread.
         loop.requestTurnEnd()
         continuation.resume(returning: loop.metrics.turns)
       }
@@ -76,20 +76,20 @@ import Testing
     #expect(thread.handle.post { _ in } == .closed)
   }
 
-  @Test func `what set-up throws is thrown to the starter`() {
-    struct Unwilling: Error {}
-    #expect(throws: Unwilling.self) { _ = try LoopThread { _ in throw Unwilling() } }
+  @Test func `a setup error propagates to the caller that starts the thread`() {
+    struct SetupError: Error {}
+    #expect(throws: SetupError.self) { _ = try LoopThread { _ in throw SetupError() } }
   }
 
   @Test func `attached objects are released when the loop ends`() throws {
-    final class Witness: Sendable {
-      let released: @Sendable () -> Void
-      init(_ released: @escaping @Sendable () -> Void) { self.released = released }
-      deinit { released() }
+    final class DeinitObserver: Sendable {
+      let onDeinit: @Sendable () -> Void
+      init(_ onDeinit: @escaping @Sendable () -> Void) { self.onDeinit = onDeinit }
+      deinit { onDeinit() }
     }
     let count = Counter()
     let thread = try LoopThread { loop in
-      loop.attach(Witness { count.increment() })
+      loop.attach(DeinitObserver { count.increment() })
     }
     #expect(count.value == 0)
     try thread.stopAndJoin()
@@ -105,7 +105,7 @@ private final class Counter: Sendable {
 
 @Suite struct SocketAddressTests {
   @Test(arguments: ["127.0.0.1:80", "0.0.0.0:0", "[::1]:65535", "[2001:db8::1]:1"])
-  func `an address is what it was parsed from`(text: String) {
+  func `an address round-trips through its string form`(text: String) {
     #expect(SocketAddress(text)?.description == text)
   }
 
@@ -113,7 +113,7 @@ private final class Counter: Sendable {
     "", "127.0.0.1", "127.0.0.1:", "127.0.0.1:65536", "::1:80", "[127.0.0.1:80", "localhost:80",
     "[]:80", "256.0.0.1:80", "127.0.0.1:-1",
   ])
-  func `what is no address is refused`(text: String) {
+  func `malformed addresses are rejected`(text: String) {
     #expect(SocketAddress(text) == nil)
   }
 

@@ -2,17 +2,17 @@ import CPlatform
 
 /// The open files and sockets of the process.
 package enum Descriptors {
-  /// More than any node has use for.
-  private static let wanted: Int64 = 1 << 17
+  /// More descriptors than any node needs.
+  private static let targetLimit: Int64 = 1 << 17
 
-  /// Raises the limit as far as the process may, and gives it.
+  /// Raises the descriptor limit as far as permitted and returns the new limit.
   package static func raiseLimit() throws -> Int {
-    let limit = cplatform_descriptors_raise(wanted)
+    let limit = cplatform_descriptors_raise(targetLimit)
     return Int(try SystemCallError.check(Int32(clamping: limit), "getrlimit"))
   }
 
-  /// Takes the numbers of standard streams that are closed, so that no database gets them and is
-  /// written to as if it were a log.
+  /// Occupies the descriptors of closed standard streams, so that a database file cannot get one
+  /// and be overwritten with log output.
   package static func fillStandardStreams() {
     cplatform_descriptors_fill_standard()
   }

@@ -2,22 +2,22 @@ import CPlatform
 import Glibc
 import Platform
 
-/// An epoll event loop for one thread's descriptors, timers and mailboxes; each turn handles one
-/// batch of events.
+/// An epoll event loop for one thread's descriptors, timers and mailboxes; each iteration (a turn)
+/// handles one batch of events.
 ///
-/// A turn is: wait, read the clock, drain mailboxes, call descriptor handlers, call due timers,
-/// call the turn-end hooks. Hooks are where batched work belongs: flushing sockets, driving a node
-/// core.
+/// An iteration waits, reads the clock, drains mailboxes, then calls descriptor handlers, due
+/// timers and turn-end hooks. Batched work, such as flushing sockets or driving a node core,
+/// belongs in hooks.
 ///
-/// The loop is confined to the thread that made it and is deliberately not `Sendable`: other
-/// threads reach it through a ``LoopHandle`` or a ``Mailbox``. Invariants:
+/// The loop is confined to the thread that created it and is deliberately not `Sendable`: other
+/// threads use a ``LoopHandle`` or a ``Mailbox``. Invariants:
 ///
-/// - I1: registering, arming and hooking happen on the loop's own thread.
-/// - I2: `now()` does not change within a turn, except through `refreshClock()`.
-/// - I3: a handler is not called after its registration or timer was removed, not even when its
-///   event was already collected in the same turn.
+/// - I1: descriptors, timers and hooks are registered only on the loop's thread.
+/// - I2: `now()` does not change within an iteration, except through `refreshClock()`.
+/// - I3: a handler is not called after its registration or timer was removed, even if its event was
+///   already collected in the same iteration.
 package final class EventLoop {
-  /// Events taken from the kernel per turn.
+  /// The maximum number of epoll events per iteration.
   package static let eventsPerTurnMax = 256
 
   private let poll: Int32
@@ -32,17 +32,16 @@ package final class EventLoop {
   private var inboxes: [(flag: MailFlag, inbox: any Inbox)] = []
   private var turnEndHooks: [() -> Void] = []
   private var wantsAnotherTurn = false
-  /// The first of the hooks that are still to come in this turn; between turns there is none.
+  /// The index of the next hook to run in this iteration; `Int.max` between iterations.
   private var nextHook = Int.max
   private var attachments: [AnyObject] = []
 
-  /// What the loop has done so far.
   package private(set) var metrics = EventLoopMetrics()
 
-  /// A way for other threads to post closures and to stop the loop.
+  /// The handle through which other threads post closures and stop the loop.
   package private(set) var handle: LoopHandle
 
-  /// Makes a loop that belongs to the calling thread.
+  /// Creates a loop owned by the calling thread.
   ///
   /// - Throws: ``SystemCallError`` when the kernel has no descriptors left.
   package init() throws {
@@ -62,7 +61,7 @@ package final class EventLoop {
     let inbox = Mailbox<LoopHandle.Command>(limit: .max, waker: waker)
     handle = LoopHandle(mailbox: inbox)
     inboxes.append(
-      (inbox.flag, ReceivingInbox(mailbox: inbox) { [unowned self] in self.obey($0) }))
+      (inbox.flag, ReceivingInbox(mailbox: inbox) { [unowned self] in self.execute($0) }))
   }
 
   deinit {
@@ -75,16 +74,16 @@ package final class EventLoop {
 
   // MARK: Time
 
-  /// The time at which the current turn began, in monotonic nanoseconds.
+  /// Returns the start time of the current iteration, in monotonic nanoseconds.
   package func now() -> UInt64 { clock }
 
-  /// How long ago ``now()`` was, in nanoseconds.
+  /// The time elapsed since ``now()``, in nanoseconds.
   package var age: UInt64 {
-    let present = SystemClock.nanoseconds
-    return present > clock ? present - clock : 0
+    let current = SystemClock.nanoseconds
+    return current > clock ? current - clock : 0
   }
 
-  /// Reads the clock again; for work so long that the turn's time is stale.
+  /// Rereads the clock, for use after work long enough to make the cached time stale.
   @discardableResult
   package func refreshClock() -> UInt64 {
     clock = max(clock, SystemClock.nanoseconds)
@@ -95,7 +94,7 @@ package final class EventLoop {
 
   /// Watches a descriptor, level-triggered, until the registration is removed.
   ///
-  /// - Throws: ``SystemCallError`` when the kernel refuses the descriptor.
+  /// - Throws: ``SystemCallError`` when the kernel rejects the descriptor.
   package func register(
     descriptor: Int32, interest: Interest, handler: @escaping (Readiness) -> Void
   ) throws -> Registration {
@@ -109,7 +108,7 @@ package final class EventLoop {
     return Registration(descriptor: descriptor, slot: slot)
   }
 
-  /// Changes what a registration waits for.
+  /// Changes a registration's interest set.
   package func modify(_ registration: Registration, interest: Interest) throws {
     requireOwnThread()
     precondition(registrations.contains(registration.slot), "\(registration) is not registered")
@@ -129,13 +128,13 @@ package final class EventLoop {
 
   // MARK: Timers
 
-  /// Makes a timer that stays, unarmed, until it is removed. Arming again moves it.
+  /// Creates a disarmed timer that can be reused until it is cancelled.
   package func makeTimer(_ handler: @escaping () -> Void) -> TimerToken {
     requireOwnThread()
     return timers.insert(handler, repeats: true)
   }
 
-  /// Arms a timer, or moves it when it is armed. O(log timers).
+  /// Arms a timer, or reschedules it if already armed. O(log timers).
   package func arm(_ timer: TimerToken, at deadline: UInt64) {
     requireOwnThread()
     timers.arm(timer, at: deadline)
@@ -147,7 +146,7 @@ package final class EventLoop {
     timers.disarm(timer)
   }
 
-  /// Calls the handler once, at the deadline, and then forgets the timer.
+  /// Schedules a one-shot timer.
   @discardableResult
   package func schedule(at deadline: UInt64, _ handler: @escaping () -> Void) -> TimerToken {
     requireOwnThread()
@@ -156,7 +155,7 @@ package final class EventLoop {
     return token
   }
 
-  /// Forgets a timer; a token whose timer has already fired is accepted.
+  /// Removes a timer; safe to call after it has fired.
   package func cancel(_ timer: TimerToken) {
     requireOwnThread()
     timers.remove(timer)
@@ -164,9 +163,9 @@ package final class EventLoop {
 
   // MARK: Mailboxes and hooks
 
-  /// Makes a mailbox whose messages are handed to `receive`, in batches, on this loop.
+  /// Creates a mailbox whose messages are passed to `receive` in batches, on this loop.
   ///
-  /// It holds at most `limit` messages; then `post` answers `.full`.
+  /// It holds at most `limit` messages; beyond that `post` returns `.full`.
   package func makeMailbox<Message: Sendable>(
     limit: Int, receive: @escaping ([Message]) -> Void
   ) -> Mailbox<Message> {
@@ -176,26 +175,26 @@ package final class EventLoop {
     return mailbox
   }
 
-  /// Closes a mailbox and forgets it.
+  /// Closes and removes a mailbox.
   package func remove<Message>(_ mailbox: Mailbox<Message>) {
     mailbox.close()
     inboxes.removeAll { $0.flag === mailbox.flag }
   }
 
-  /// Adds a hook that runs once at the end of every turn, after all handlers and earlier hooks.
+  /// Adds a hook that runs at the end of every iteration, after all handlers and earlier hooks.
   @discardableResult
   package func onTurnEnd(_ hook: @escaping () -> Void) -> TurnEndHook {
     requireOwnThread()
     turnEndHooks.append(hook)
-    return TurnEndHook(place: turnEndHooks.count - 1)
+    return TurnEndHook(index: turnEndHooks.count - 1)
   }
 
-  /// Makes sure that a turn-end hook runs soon, or all of them, although no event is waiting.
+  /// Ensures that `hook`, or every hook if `nil`, runs soon even if no event is pending.
   ///
-  /// Free of charge where it is still to come in this turn.
+  /// Costs nothing if the hook has yet to run in this iteration.
   package func requestTurnEnd(of hook: TurnEndHook? = nil) {
     requireOwnThread()
-    if hook?.place ?? 0 < nextHook { wantsAnotherTurn = true }
+    if hook?.index ?? 0 < nextHook { wantsAnotherTurn = true }
   }
 
   /// Keeps an object alive as long as the loop's thread runs.
@@ -208,7 +207,7 @@ package final class EventLoop {
 
   // MARK: Running
 
-  /// Runs turns until `stop()`.
+  /// Runs the loop until `stop()`.
   package func run() throws {
     requireOwnThread()
     precondition(!running, "the loop is already running")
@@ -220,13 +219,13 @@ package final class EventLoop {
     }
   }
 
-  /// Runs one turn, waiting at most until `deadline`; for owners with a loop of their own.
+  /// Runs one iteration, waiting at most until `deadline`; for callers that drive the loop.
   package func runOnce(until deadline: UInt64) throws {
     requireOwnThread()
     try turn(waitingUntil: deadline)
   }
 
-  /// Ends `run()` after the current turn.
+  /// Ends `run()` after the current iteration.
   package func stop() {
     requireOwnThread()
     stopping = true
@@ -242,8 +241,8 @@ package final class EventLoop {
     while let handler = timers.popDue(at: clock) {
       handler()
     }
-    for (place, hook) in turnEndHooks.enumerated() {
-      nextHook = place + 1
+    for (hookIndex, hook) in turnEndHooks.enumerated() {
+      nextHook = hookIndex + 1
       hook()
     }
     nextHook = .max
@@ -268,15 +267,15 @@ package final class EventLoop {
   private func dispatch(_ event: cplatform_event) {
     if event.tag == EventLoop.wakeTag {
       waker.drain()
-      for entry in inboxes where entry.flag.lower() { entry.inbox.deliver() }
+      for entry in inboxes where entry.flag.testAndClear() { entry.inbox.deliver() }
       return
     }
-    // A handler called earlier in this turn may have removed this registration (I3).
+    // A handler called earlier in this iteration may have removed this registration (I3).
     guard let handler = registrations.value(taggedBy: event.tag) else { return }
     handler(Readiness(rawValue: event.readiness))
   }
 
-  private func obey(_ commands: [LoopHandle.Command]) {
+  private func execute(_ commands: [LoopHandle.Command]) {
     for command in commands {
       switch command {
       case .call(let body): body(self)

@@ -2,7 +2,7 @@ import CPlatform
 import Glibc
 import Platform
 
-/// What a registration waits for.
+/// The I/O events that a registration waits for.
 package struct Interest: OptionSet, Sendable {
   /// The kernel-independent bits of the platform shim.
   package let rawValue: UInt32
@@ -13,7 +13,7 @@ package struct Interest: OptionSet, Sendable {
   package static let writable = Interest(rawValue: CPLATFORM_WRITABLE)
 }
 
-/// What a descriptor is ready for.
+/// The I/O events reported for a descriptor.
 package struct Readiness: OptionSet, Sendable {
   /// The kernel-independent bits of the platform shim.
   package let rawValue: UInt32
@@ -22,7 +22,7 @@ package struct Readiness: OptionSet, Sendable {
   package static let readable = Readiness(rawValue: CPLATFORM_READABLE)
   /// Writing will not block.
   package static let writable = Readiness(rawValue: CPLATFORM_WRITABLE)
-  /// The other side has closed its direction, or both.
+  /// The peer has shut down writing, or closed the connection.
   package static let hangup = Readiness(rawValue: CPLATFORM_HANGUP)
   /// The descriptor has a pending error.
   package static let failed = Readiness(rawValue: CPLATFORM_FAILED)
@@ -30,28 +30,28 @@ package struct Readiness: OptionSet, Sendable {
 
 /// A watched descriptor.
 package struct Registration: Sendable {
-  /// The descriptor, owned by whoever registered it.
+  /// Owned by the caller that registered it.
   package let descriptor: Int32
   let slot: Slot
 }
 
-/// A hook at the end of turns, by which its owner asks for it.
+/// A handle to a turn-end hook, used to request that it runs.
 package struct TurnEndHook: Sendable {
-  let place: Int
+  let index: Int
 }
 
-/// A timer of one loop.
+/// A handle to a timer of one loop.
 package struct TimerToken: Hashable, Sendable {
   let slot: Slot
 }
 
-/// What a loop has done, for a watchdog.
+/// Event loop statistics, for a watchdog.
 package struct EventLoopMetrics: Sendable {
-  /// Turns run.
+  /// Iterations run.
   package private(set) var turns: UInt64 = 0
   /// Descriptor events handled.
   package private(set) var events: UInt64 = 0
-  /// The longest turn, waiting excluded, in nanoseconds.
+  /// The longest iteration, excluding the wait for events.
   package private(set) var longestTurnNanoseconds: UInt64 = 0
 
   mutating func record(events count: Int, turnNanoseconds: UInt64) {
@@ -68,13 +68,12 @@ package struct SystemCallError: Error, CustomStringConvertible, Equatable {
   /// The name of the call.
   package let call: String
 
-  /// Makes an error from an `errno` value and the call it came from.
   package init(number: Int32, call: String) {
     self.number = number
     self.call = call
   }
 
-  /// The call and the system's text for the number.
+  /// The call's name and the system's error message.
   package var description: String {
     "\(call): \(SystemError.text(number))"
   }

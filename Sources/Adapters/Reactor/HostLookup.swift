@@ -1,17 +1,17 @@
 import Glibc
 
-/// What a host's name leads to.
+/// Host name resolution.
 package enum HostLookup {
-  /// Addresses of one host that count.
+  /// The maximum number of addresses returned per host.
   private static let addressesMax = 8
 
-  /// The addresses of a host, by name or number, each with `port`; none when it is not known.
+  /// Resolves a host name or IP literal to addresses with `port`; empty if resolution fails.
   ///
-  /// Blocks for as long as the name servers take, so it belongs on a thread of its own.
+  /// Blocks on DNS, so call it on a dedicated thread.
   package static func addresses(of host: String, port: UInt16) -> [SocketAddress] {
     if let address = SocketAddress(host: host, port: port) { return [address] }
     var hints = addrinfo()
-    // Without it every address comes once for each kind of socket.
+    // Otherwise every address is returned once per socket type.
     hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
     var first: UnsafeMutablePointer<addrinfo>?
     guard getaddrinfo(host, nil, &hints, &first) == 0 else { return [] }

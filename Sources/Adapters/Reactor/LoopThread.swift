@@ -2,18 +2,17 @@ internal import Platform
 import Glibc
 import Synchronization
 
-/// A thread of its own that runs one loop from start to `stop()`.
+/// A dedicated thread that runs one event loop until `stop()`.
 package final class LoopThread: Sendable {
-  /// How other threads reach the loop.
   package let handle: LoopHandle
   private let run: Computation<Void>
 
-  /// Starts a thread, makes a loop on it, and runs `setUp` there before the first turn.
+  /// Starts a thread, creates a loop on it, and runs `setUp` there before the first iteration.
   ///
-  /// Returns once `setUp` has returned. What `setUp` makes and nobody else owns is handed to
-  /// ``EventLoop/attach(_:)``, and released on the loop's thread when the loop ends.
+  /// Returns once `setUp` has returned. Pass objects that have no other owner to
+  /// ``EventLoop/attach(_:)``; they are released on the loop's thread when the loop ends.
   ///
-  /// - Throws: what `setUp` threw, or ``SystemCallError`` when the loop cannot be made.
+  /// - Throws: the error from `setUp`, or ``SystemCallError`` if the loop cannot be created.
   package init(setUp: @escaping @Sendable (EventLoop) throws -> Void) throws {
     let start = Monitor<LoopHandle??>(nil)
     run = Computation {
@@ -31,9 +30,9 @@ package final class LoopThread: Sendable {
     self.handle = handle
   }
 
-  /// Stops the loop and waits for its thread.
+  /// Stops the loop and joins its thread.
   ///
-  /// - Throws: what ended the loop early, if anything did.
+  /// - Throws: the error that ended the loop early, if any.
   package func stopAndJoin() throws {
     handle.stop()
     try join()

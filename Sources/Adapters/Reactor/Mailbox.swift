@@ -3,29 +3,29 @@ import Synchronization
 
 /// The outcome of posting to a loop.
 package enum PostResult: Sendable, Equatable {
-  /// The loop will see the message.
+  /// The message is queued for the loop.
   case accepted
-  /// The mailbox holds its limit; the poster must hold back or drop.
+  /// The mailbox is at its limit; the sender must apply backpressure or drop the message.
   case full
-  /// The loop is gone.
+  /// The loop has shut down.
   case closed
 }
 
-/// Hands messages from any thread to a loop, in batches.
+/// A bounded queue that delivers messages from any thread to a loop, in batches.
 ///
-/// Posting takes a lock and, only when the mailbox was empty, one `eventfd` write. The lock is held
-/// for no callback. Refused messages are counted.
+/// Posting costs a lock and, only if the mailbox was empty, one `eventfd` write. The lock is never
+/// held during a callback. Rejected messages are counted.
 package final class Mailbox<Message: Sendable>: Sendable {
   private struct State {
     var messages: [Message] = []
     var closed = false
-    var refused: UInt64 = 0
+    var rejected: UInt64 = 0
   }
 
   private let state = Mutex(State())
   private let waker: Waker
   let flag = MailFlag()
-  /// The most messages held between two turns of the loop.
+  /// The maximum number of messages queued between two loop iterations.
   package let limit: Int
 
   init(limit: Int, waker: Waker) {
@@ -34,12 +34,12 @@ package final class Mailbox<Message: Sendable>: Sendable {
     self.waker = waker
   }
 
-  /// Hands over one message.
+  /// Enqueues one message.
   package func post(_ message: Message) -> PostResult {
     post(count: 1) { $0.append(message) }
   }
 
-  /// Hands over all messages, or none when they do not fit.
+  /// Enqueues all messages, or none if they do not fit.
   package func post(contentsOf batch: some Collection<Message>) -> PostResult {
     post(count: batch.count) { $0.append(contentsOf: batch) }
   }
@@ -48,7 +48,7 @@ package final class Mailbox<Message: Sendable>: Sendable {
     let outcome = state.withLock { state -> (result: PostResult, wake: Bool) in
       if state.closed { return (.closed, false) }
       if count > limit - state.messages.count {
-        state.refused += UInt64(count)
+        state.rejected += UInt64(count)
         return (.full, false)
       }
       let wasEmpty = state.messages.isEmpty
@@ -56,14 +56,14 @@ package final class Mailbox<Message: Sendable>: Sendable {
       return (.accepted, wasEmpty && count > 0)
     }
     if outcome.wake {
-      flag.raise()
+      flag.set()
       waker.wake()
     }
     return outcome.result
   }
 
-  /// Messages refused because the mailbox was full.
-  package var refusedCount: UInt64 { state.withLock { $0.refused } }
+  /// Messages rejected because the mailbox was full.
+  package var rejectedCount: UInt64 { state.withLock { $0.rejected } }
 
   func take() -> [Message] {
     state.withLock { state in
@@ -81,18 +81,18 @@ package final class Mailbox<Message: Sendable>: Sendable {
   }
 }
 
-/// Says that something came into an empty mailbox. A loop has a dozen of them and is woken for one:
-/// looking into a generic type of another module takes many times as long.
+/// A flag set when a mailbox becomes non-empty. A loop has about a dozen mailboxes and wakes for
+/// one; checking the flag is many times faster than calling cross-module generic code.
 final class MailFlag: Sendable {
-  private let isRaised = Atomic(false)
+  private let isSet = Atomic(false)
 
-  func raise() { isRaised.store(true, ordering: .sequentiallyConsistent) }
+  func set() { isSet.store(true, ordering: .sequentiallyConsistent) }
 
-  /// Whether it was raised; to be called before the messages are taken.
-  func lower() -> Bool { isRaised.exchange(false, ordering: .sequentiallyConsistent) }
+  /// Clears the flag and returns whether it was set. Call before draining the messages.
+  func testAndClear() -> Bool { isSet.exchange(false, ordering: .sequentiallyConsistent) }
 }
 
-/// A loop's end of a mailbox, whatever its messages are.
+/// The type-erased receiving end of a mailbox.
 protocol Inbox: AnyObject {
   func deliver()
   func close()
@@ -135,11 +135,11 @@ final class Waker: Sendable {
   }
 }
 
-/// A loop as other threads see it.
+/// A thread-safe handle to an event loop.
 ///
-/// It takes whatever it is given, for as long as the loop lives: who posts here answers something
-/// that the loop has asked for and bounded there, and an answer that got lost would be waited for
-/// without end. News that nobody asked for belong into a `Mailbox` with a limit.
+/// Its queue is unbounded: it carries completions of work that the loop itself requested and
+/// bounded, and the loop would wait forever for a dropped one. Unsolicited events belong in a
+/// bounded `Mailbox`.
 package struct LoopHandle: Sendable {
   enum Command: Sendable {
     case call(@Sendable (EventLoop) -> Void)
@@ -148,7 +148,7 @@ package struct LoopHandle: Sendable {
 
   let mailbox: Mailbox<Command>
 
-  /// Runs a closure on the loop's thread, soon; `.closed` when the loop is gone, never `.full`.
+  /// Schedules a closure on the loop's thread. Returns `.closed` after shutdown, never `.full`.
   package func post(_ body: @escaping @Sendable (EventLoop) -> Void) -> PostResult {
     mailbox.post(.call(body))
   }

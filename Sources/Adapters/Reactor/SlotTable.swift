@@ -1,9 +1,9 @@
-/// The place of a value in a slot table; the generation tells a reused place from the old one.
+/// A generational index into a slot table; the generation distinguishes reuses of an index.
 struct Slot: Hashable, Sendable {
   let index: UInt32
   let generation: UInt32
 
-  /// Both numbers in one word, for the kernel to carry.
+  /// The index and generation packed into one word, for epoll's user data.
   var tag: UInt64 { UInt64(generation) << 32 | UInt64(index) }
 
   init(index: UInt32, generation: UInt32) {
@@ -16,8 +16,7 @@ struct Slot: Hashable, Sendable {
   }
 }
 
-/// Values in reusable places, found in constant time and never confused with a place's former
-/// value.
+/// A slot map with O(1) lookup, in which a stale slot never resolves to a newer value.
 struct SlotTable<Value> {
   private var values: [Value?] = []
   private var generations: [UInt32] = []

@@ -9,7 +9,6 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     case ipv6
   }
 
-  /// The family.
   package let family: Family
   /// The first eight bytes of an IPv6 address, big-endian; zero for IPv4.
   private let high: UInt64
@@ -34,7 +33,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Makes an address from a numeric host and a port.
+  /// Creates an address from an IP literal and a port.
   package init?(host: String, port: UInt16) {
     var ipv4 = in_addr()
     var ipv6 = in6_addr()
@@ -64,7 +63,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     self.port = port
   }
 
-  /// Reads a kernel address; `nil` when its family or length is neither IPv4's nor IPv6's.
+  /// Parses a `sockaddr`; `nil` unless its family and length are those of IPv4 or IPv6.
   package init?(kernelBytes: UnsafeRawBufferPointer) {
     guard kernelBytes.count >= MemoryLayout<sockaddr_in>.size else { return nil }
     let family = kernelBytes.loadUnaligned(as: sa_family_t.self)
@@ -90,7 +89,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The address as the kernel lays it out.
+  /// The address as a `sockaddr`.
   package var kernelAddress: cplatform_address {
     var result = cplatform_address()
     withUnsafeMutableBytes(of: &result.bytes) { bytes in
@@ -119,7 +118,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     return result
   }
 
-  /// The same host with another port.
+  /// Returns the same host with another port.
   package func withPort(_ port: UInt16) -> SocketAddress {
     SocketAddress(family: family, high: high, low: low, scope: scope, port: port)
   }

@@ -1,4 +1,4 @@
-/// Timers in a binary heap that knows each timer's place, so that moving one costs O(log n).
+/// An indexed binary heap of timers, in which rescheduling costs O(log n).
 ///
 /// Timers due at the same nanosecond fire in the order in which they were armed.
 struct TimerQueue {
@@ -35,13 +35,13 @@ struct TimerQueue {
 
   mutating func arm(_ token: TimerToken, at deadline: UInt64) {
     precondition(timers.contains(token.slot), "\(token) was armed after it was removed")
-    let place = positions[Int(token.slot.index)]
-    if place >= 0 {
-      if heap[place].deadline == deadline { return }
+    let position = positions[Int(token.slot.index)]
+    if position >= 0 {
+      if heap[position].deadline == deadline { return }
       sequence += 1
-      heap[place].deadline = deadline
-      heap[place].sequence = sequence
-      siftUp(place)
+      heap[position].deadline = deadline
+      heap[position].sequence = sequence
+      siftUp(position)
       siftDown(positions[Int(token.slot.index)])
     } else {
       sequence += 1
@@ -53,8 +53,8 @@ struct TimerQueue {
 
   mutating func disarm(_ token: TimerToken) {
     guard timers.contains(token.slot) else { return }
-    let place = positions[Int(token.slot.index)]
-    if place >= 0 { removeEntry(at: place) }
+    let position = positions[Int(token.slot.index)]
+    if position >= 0 { removeEntry(at: position) }
   }
 
   mutating func remove(_ token: TimerToken) {
@@ -62,7 +62,7 @@ struct TimerQueue {
     timers.remove(token.slot)
   }
 
-  /// Takes the next timer that is due, or `nil`.
+  /// Pops the next due timer and returns its handler, or `nil` if none is due.
   mutating func popDue(at now: UInt64) -> (() -> Void)? {
     guard let first = heap.first, first.deadline <= now else { return nil }
     removeEntry(at: 0)
@@ -73,36 +73,36 @@ struct TimerQueue {
     return timer.handler
   }
 
-  private mutating func removeEntry(at place: Int) {
-    positions[Int(heap[place].slot.index)] = -1
+  private mutating func removeEntry(at position: Int) {
+    positions[Int(heap[position].slot.index)] = -1
     let last = heap.removeLast()
-    guard place < heap.count else { return }
-    heap[place] = last
-    positions[Int(last.slot.index)] = place
-    siftUp(place)
+    guard position < heap.count else { return }
+    heap[position] = last
+    positions[Int(last.slot.index)] = position
+    siftUp(position)
     siftDown(positions[Int(last.slot.index)])
   }
 
   private mutating func siftUp(_ start: Int) {
-    var place = start
-    while place > 0 {
-      let parent = (place - 1) / 2
-      guard heap[place].isBefore(heap[parent]) else { return }
-      swapEntries(place, parent)
-      place = parent
+    var position = start
+    while position > 0 {
+      let parent = (position - 1) / 2
+      guard heap[position].isBefore(heap[parent]) else { return }
+      swapEntries(position, parent)
+      position = parent
     }
   }
 
   private mutating func siftDown(_ start: Int) {
-    var place = start
+    var position = start
     while true {
-      var least = place
-      let left = 2 * place + 1
-      if left < heap.count, heap[left].isBefore(heap[least]) { least = left }
-      if left + 1 < heap.count, heap[left + 1].isBefore(heap[least]) { least = left + 1 }
-      guard least != place else { return }
-      swapEntries(place, least)
-      place = least
+      var smallest = position
+      let left = 2 * position + 1
+      if left < heap.count, heap[left].isBefore(heap[smallest]) { smallest = left }
+      if left + 1 < heap.count, heap[left + 1].isBefore(heap[smallest]) { smallest = left + 1 }
+      guard smallest != position else { return }
+      swapEntries(position, smallest)
+      position = smallest
     }
   }
 
