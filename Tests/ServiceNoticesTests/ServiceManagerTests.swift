@@ -10,37 +10,37 @@ import Testing
 
   init() throws { listener = try NoticeSocket() }
 
-  private func manager(_ more: ServiceManager.Variable...) throws -> ServiceManager {
-    try #require(ServiceManager([("NOTIFY_SOCKET", listener.name)] + more))
+  private func manager(_ extraVariables: ServiceNotifier.Variable...) throws -> ServiceNotifier {
+    try #require(ServiceNotifier([("NOTIFY_SOCKET", listener.name)] + extraVariables))
   }
 
-  @Test func `without a manager there is nobody to tell`() {
-    #expect(ServiceManager([]) == nil)
-    #expect(ServiceManager([("WATCHDOG_USEC", "1000")]) == nil)
+  @Test func `notifications are disabled without a valid NOTIFY_SOCKET`() {
+    #expect(ServiceNotifier([]) == nil)
+    #expect(ServiceNotifier([("WATCHDOG_USEC", "1000")]) == nil)
     for name in ["", "vsock:2:1", "notify"] {
-      #expect(ServiceManager([("NOTIFY_SOCKET", name)]) == nil)
+      #expect(ServiceNotifier([("NOTIFY_SOCKET", name)]) == nil)
     }
   }
 
-  @Test func `a manager listens at a path, too`() throws {
+  @Test func `NOTIFY_SOCKET can be a file system path`() throws {
     let path = "/tmp/swarmoracle-test-\(getpid())-\(UInt64.random(in: 0 ... .max))"
     let listener = try NoticeSocket(path: path)
-    let manager = try #require(ServiceManager([("NOTIFY_SOCKET", path)]))
-    manager.hear(.began("reads"))
+    let manager = try #require(ServiceNotifier([("NOTIFY_SOCKET", path)]))
+    manager.reportProgress(.began("reads"))
     #expect(listener.take() == ["STATUS=reads\nEXTEND_TIMEOUT_USEC=300000000"])
-    manager.end()
+    manager.reportStopping()
     #expect(listener.take().first?.hasPrefix("STOPPING=1\nSTATUS=") == true)
   }
 
-  @Test func `a watchdog hears of every turn of the loop, and of nothing else`() throws {
-    // The shortest time there is: it is over whenever somebody looks.
+  @Test func `only event loop iterations ping the watchdog`() throws {
+    // The minimum interval, so a ping is due in every iteration.
     let manager = try manager(("WATCHDOG_USEC", "1"), ("WATCHDOG_PID", "\(getpid())"))
     let loop = try EventLoop()
-    manager.follow(loop)
+    manager.attach(loop)
     for _ in 0..<5 {
-      // Whatever else the process does, a loop that hangs is silent.
-      manager.hear(.advanced)
-      manager.hear(.began("something else"))
+      // Other activity in the process must not hide a hung loop.
+      manager.reportProgress(.advanced)
+      manager.reportProgress(.began("something else"))
       #expect(listener.take().isEmpty)
       try loop.runOnce(until: .max)
       #expect(listener.take() == ["WATCHDOG=1"])
@@ -48,42 +48,42 @@ import Testing
   }
 
   @Test(arguments: [("1", "1"), ("0", "own"), ("soon", "own"), ("-1", "own")])
-  func `a watchdog of somebody else, or none, hears nothing`(time: String, process: String) throws {
+  func `an invalid or foreign watchdog is not pinged`(time: String, process: String) throws {
     let number = process == "own" ? "\(getpid())" : process
     let manager = try manager(("WATCHDOG_USEC", time), ("WATCHDOG_PID", number))
     let loop = try EventLoop()
-    manager.follow(loop)
+    manager.attach(loop)
     try loop.runOnce(until: 0)
     #expect(listener.take().isEmpty)
   }
 
-  @Test func `what a full socket did not take is said again, and nobody waits`() throws {
+  @Test func `a notification that a full socket drops is retried, without blocking`() throws {
     let manager = try manager()
     let loop = try EventLoop()
-    manager.follow(loop)
-    // The kernel holds some hundred at most; another one is refused.
+    manager.attach(loop)
+    // The kernel queues at most a few hundred datagrams and rejects the rest.
     let count = 5_000
-    for number in 0..<count { manager.tell(isReady: false, status: "\(number)") }
-    manager.tell(isReady: true, status: "serves")
-    let held = listener.take()
-    #expect(held.count < count)
-    manager.tell(isReady: true, status: "serves")
+    for number in 0..<count { manager.report(isReady: false, status: "\(number)") }
+    manager.report(isReady: true, status: "serves")
+    let queued = listener.take()
+    #expect(queued.count < count)
+    manager.report(isReady: true, status: "serves")
     #expect(listener.take() == ["READY=1\nSTATUS=serves"])
-    manager.tell(isReady: true, status: "serves")
+    manager.report(isReady: true, status: "serves")
     #expect(listener.take().isEmpty)
   }
 
-  @Test func `what a manager says leaves the environment`() async {
+  @Test func `the service manager's variables are removed from the environment`() async {
     await #expect(processExitsWith: .success) {
       setenv("NOTIFY_SOCKET", "@nobody", 1)
       setenv("WATCHDOG_USEC", "30000000", 1)
       unsetenv("WATCHDOG_PID")
-      let manager = ServiceManager.take()
+      let manager = ServiceNotifier.takeFromEnvironment()
       precondition(manager != nil)
       precondition(getenv("NOTIFY_SOCKET") == nil && getenv("WATCHDOG_USEC") == nil)
-      // Nobody listens: nothing comes of it.
-      manager?.tell(isReady: true, status: "serves")
-      manager?.end()
+      // Without a listener, these calls have no effect.
+      manager?.report(isReady: true, status: "serves")
+      manager?.reportStopping()
     }
   }
 }

@@ -73,7 +73,7 @@ final class NodeHost {
   /// Where the log goes.
   var logOutput: LogOutput?
   /// Who has started the node as a service.
-  var service: ServiceManager?
+  var service: ServiceNotifier?
   /// What keeps the node from serving as it should.
   var watch = TroubleWatch()
   /// What the process takes of its host.

@@ -132,7 +132,7 @@ package final class NodeProcess {
   }
 
   /// Lets the node reach what outlives it.
-  func equip(_ output: LogOutput, _ service: ServiceManager?) {
+  func equip(_ output: LogOutput, _ service: ServiceNotifier?) {
     node.logOutput = output
     node.service = service
   }
@@ -161,7 +161,7 @@ package final class NodeProcess {
       [loop, logger, service = node.service] signal in
 
       logger.log(.info, "shutting down", ["signal": "\(signal)"])
-      service?.end()
+      service?.reportStopping()
       loop.stop()
     }
     node.informService()

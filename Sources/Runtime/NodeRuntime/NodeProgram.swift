@@ -16,10 +16,10 @@ package enum NodeProgram {
   ///
   /// Returns the exit code: 0 after a clean stop, 1 when the node could not start or had to stop.
   package static func run(configuration: NodeConfiguration) -> Int32 {
-    let service = ServiceManager.take()
+    let service = ServiceNotifier.takeFromEnvironment()
     TerminationSignals.block()
     let output = LogOutput()
-    let logger = output.logger(level: configuration.settings.logLevel) { service?.hear($0) }
+    let logger = output.logger(level: configuration.settings.logLevel) { service?.reportProgress($0) }
     let status = run(configuration, output, logger, service)
     logger.flush()
     return status
@@ -27,7 +27,7 @@ package enum NodeProgram {
 
   private static func run(
     _ configuration: NodeConfiguration, _ output: LogOutput, _ logger: Logger,
-    _ service: ServiceManager?
+    _ service: ServiceNotifier?
   ) -> Int32 {
     var isUp = false
     do {

@@ -17,7 +17,7 @@ extension NodeHost {
   /// Lets the loop, which is about to run, speak for the node.
   func informService() {
     guard let service else { return }
-    service.follow(loop)
+    service.attach(loop)
     // Agents get their first answers in the first turn, too.
     loop.schedule(at: loop.now()) { [unowned self] in tellService() }
   }
@@ -27,7 +27,7 @@ extension NodeHost {
     guard let service else { return }
     let troubles = troubles
     let now = ask { $0.time.time(at: Moment(of: loop)) }
-    service.tell(
+    service.report(
       isReady: troubles.hindrances.isEmpty
         || now > startedMilliseconds + NodeHost.startMillisecondsMax,
       status: ServiceStatus.text(
