@@ -3,61 +3,62 @@ import Primitives
 import Testing
 import TextSearch
 
-/// Which sketches are looked at more closely.
+/// Selection of sketch candidates for exact rescoring.
 struct CandidateTests {
   private static let count = 1_000
 
-  /// Worths of sketches: as `CVectors` writes them, and which places it picks.
+  /// Scans random sketches with `CVectors` and returns their estimated scores and the selected
+  /// slots.
   private func pick(
-    _ seed: UInt64, few: Int32, many: Int32, slack: Int32, allowed: [UInt64]?
-  ) -> (worths: [UInt16], places: [UInt32]) {
+    _ seed: UInt64, countMin: Int32, countMax: Int32, slack: Int32, allowed: [UInt64]?
+  ) -> (estimates: [UInt16], slots: [UInt32]) {
     var random = Xoshiro256(seed: seed)
     let stride = (Self.count + 63) / 64 * 64
     let bytes = stride * Int(CVECTORS_SKETCH_BYTES)
-    var worths = [UInt16](repeating: 0, count: stride)
-    var places = [UInt32](repeating: 0, count: Self.count)
+    var estimates = [UInt16](repeating: 0, count: stride)
+    var slots = [UInt32](repeating: 0, count: Self.count)
     var counts = [UInt32](repeating: 0, count: Int(CVECTORS_WORTH_MAX) + 1)
-    let question = Samples.vector(&random)?.numbers ?? []
+    let query = Samples.vector(&random)?.components ?? []
     var table = [UInt8](repeating: 0, count: Int(CVECTORS_TABLE_BYTES))
-    cvectors_table(question, &table)
+    cvectors_table(query, &table)
     let found = counts.withUnsafeMutableBufferPointer { counts in
       withUnsafeTemporaryAllocation(byteCount: bytes, alignment: 64) { memory in
         let columns = memory.bindMemory(to: UInt8.self)
-        for place in 0..<bytes { columns[place] = UInt8(truncatingIfNeeded: random.next()) }
+        for slot in 0..<bytes { columns[slot] = UInt8(truncatingIfNeeded: random.next()) }
         var list = cvectors_shortlist(
           best: cvectors_level(wanted: 10, worth: 0, reaching: 0),
-          few: cvectors_level(wanted: few, worth: 0, reaching: 0), many: many, slack: slack,
+          few: cvectors_level(wanted: countMin, worth: 0, reaching: 0), many: countMax, slack: slack,
           counts: counts.baseAddress)
         let start = columns.baseAddress
-        cvectors_scan(start, start, stride, Self.count, allowed, table, nil, &worths, &list)
-        return cvectors_pick(worths, Self.count, allowed, &list, &places)
+        cvectors_scan(start, start, stride, Self.count, allowed, table, nil, &estimates, &list)
+        return cvectors_pick(estimates, Self.count, allowed, &list, &slots)
       }
     }
-    return (worths, Array(places.prefix(found)))
+    return (estimates, Array(slots.prefix(found)))
   }
 
   @Test(arguments: [
     (100, 1_600, 40), (10, 1_600, 40), (10, 50, 40), (100, 100, 0), (10, 1_600, 0),
     (300, 400, 60), (2_000, 2_000, 40),
   ])
-  func `they are those near the best, neither too few nor too many`(
-    few: Int, many: Int, slack: Int
+  func `candidates score close to the best, and their count stays within bounds`(
+    countMin: Int, countMax: Int, slack: Int
   ) {
     for seed in 0..<6 as Range<UInt64> {
       var random = Xoshiro256(seed: seed + 100)
-      let some = (0..<16).map { _ in random.next() | random.next() }
-      let allowed: [UInt64]? = seed % 2 == 0 ? nil : some
-      let (worths, places) = pick(
-        seed, few: Int32(few), many: Int32(many), slack: Int32(slack), allowed: allowed)
-      let counting = (0..<Self.count).filter { place in
+      let mask = (0..<16).map { _ in random.next() | random.next() }
+      let allowed: [UInt64]? = seed % 2 == 0 ? nil : mask
+      let (estimates, slots) = pick(
+        seed, countMin: Int32(countMin), countMax: Int32(countMax), slack: Int32(slack), allowed: allowed)
+      let eligible = (0..<Self.count).filter { slot in
         guard let allowed else { return true }
-        return allowed[place / 64] >> UInt64(place % 64) & 1 == 1
+        return allowed[slot / 64] >> UInt64(slot % 64) & 1 == 1
       }
-      let sorted = counting.map { Int(worths[$0]) }.sorted(by: >)
-      let fewest = few <= sorted.count ? sorted[few - 1] : 0
-      let most = many <= sorted.count ? sorted[many - 1] : 0
-      let least = max(most, min(fewest, sorted[9] - slack))
-      #expect(places.map(Int.init) == counting.filter { Int(worths[$0]) >= least })
+      let sorted = eligible.map { Int(estimates[$0]) }.sorted(by: >)
+      let scoreAtMin = countMin <= sorted.count ? sorted[countMin - 1] : 0
+      let scoreAtMax = countMax <= sorted.count ? sorted[countMax - 1] : 0
+      let threshold = max(scoreAtMax, min(scoreAtMin, sorted[9] - slack))
+      #expect(slots.map(Int.init) == eligible.filter { Int(estimates[$0]) >= threshold })
     }
   }
 }

@@ -2,13 +2,13 @@ import CVectors
 import Primitives
 import Testing
 
-/// What the kernels of all processors must come to.
+/// The kernels for all CPUs must produce identical results.
 struct KernelTests {
   private static var kernels: [cvectors_kernels] {
     (0..<3).compactMap { cvectors_kernels_at($0)?.pointee }
   }
 
-  /// Fixed vectors, the first ones of only the greatest and smallest numbers.
+  /// Fixed vectors; the first four contain only extreme values.
   private static let vectors: [[Int8]] = (0..<64).map { row in
     var random = Xoshiro256(seed: UInt64(row))
     return (0..<384).map { _ in
@@ -23,26 +23,26 @@ struct KernelTests {
     }
   }
 
-  /// The sketches of all vectors, in memory that begins where kernels want it.
+  /// Calls `body` with the sketches of all vectors, aligned as the kernels require.
   private static func withBlock(_ body: (UnsafeMutablePointer<UInt8>) -> Void) {
     let count = 64 * Int(CVECTORS_SKETCH_BYTES)
     withUnsafeTemporaryAllocation(byteCount: count, alignment: 64) { memory in
       let block = memory.bindMemory(to: UInt8.self)
       block.initialize(repeating: 0)
       guard let start = block.baseAddress else { return }
-      for (place, vector) in vectors.enumerated() { cvectors_sketch(vector, start + place, 64) }
+      for (slot, vector) in vectors.enumerated() { cvectors_sketch(vector, start + slot, 64) }
       body(start)
     }
   }
 
-  @Test func `every processor has the plain kernels, and the last ones are chosen`() {
+  @Test func `the portable kernels are always available, and the last supported are chosen`() {
     #expect(Self.kernels.first.map { String(cString: $0.name) } == "plain")
     #expect(cvectors_chosen().pointee.name == Self.kernels.last?.name)
     #expect(cvectors_kernels_at(3) == nil)
   }
 
   @Test(arguments: kernels.indices)
-  func `products are pinned`(kernel: Int) throws {
+  func `dot products match their golden values`(kernel: Int) throws {
     let product = try #require(Self.kernels[kernel].product)
     #expect(product(Self.vectors[0], Self.vectors[0], 384) == 384 * 127 * 127)
     #expect(product(Self.vectors[0], Self.vectors[0], 256) == 256 * 127 * 127)
@@ -56,7 +56,7 @@ struct KernelTests {
   }
 
   @Test(arguments: kernels.indices)
-  func `rotations are pinned and keep lengths`(kernel: Int) throws {
+  func `rotations match their golden values and preserve norms`(kernel: Int) throws {
     let rotate = try #require(Self.kernels[kernel].rotate)
     var hashes: [UInt64] = []
     for vector in Self.vectors {
@@ -70,45 +70,45 @@ struct KernelTests {
   }
 
   @Test(arguments: kernels.indices)
-  func `worths of sketches are pinned`(kernel: Int) throws {
+  func `sketch scores match their golden values`(kernel: Int) throws {
     let scan = try #require(Self.kernels[kernel].scan)
     let prepare = try #require(Self.kernels[kernel].table)
     var hashes: [UInt64] = []
     Self.withBlock { block in
-      for question in Self.vectors {
+      for query in Self.vectors {
         var table = [UInt8](repeating: 0, count: Int(CVECTORS_TABLE_BYTES))
-        prepare(question, &table)
-        var worths = [UInt16](repeating: 0, count: 64)
-        var (reaching, again): (UInt64, UInt64) = (0, 0)
-        // The heads and all other bytes add up to the whole.
+        prepare(query, &table)
+        var estimates = [UInt16](repeating: 0, count: 64)
+        var (mask, recomputedMask): (UInt64, UInt64) = (0, 0)
+        // The partial scores of all 8-byte groups sum to the full score.
         var sums = [UInt16](repeating: 0, count: 64)
         for first in stride(from: 0, to: UInt8(CVECTORS_SKETCH_BYTES), by: 8) {
-          scan(block, block, 64, 1, table, Array(first..<first + 8), 0, &worths, &reaching)
-          sums = zip(sums, worths).map(+)
+          scan(block, block, 64, 1, table, Array(first..<first + 8), 0, &estimates, &mask)
+          sums = zip(sums, estimates).map(+)
         }
-        scan(block, block, 64, 1, table, nil, 0, &worths, &reaching)
-        #expect(reaching == .max && sums == worths)
-        let least = worths[17]
-        scan(block, block, 64, 1, table, nil, Int32(least), &worths, &reaching)
-        #expect((0..<64).allSatisfy { reaching >> $0 & 1 == (worths[$0] >= least ? 1 : 0) })
-        Self.kernels[kernel].reaching?(worths, 1, Int32(least), &again)
-        #expect(again == reaching)
-        hashes.append(Self.hash(worths))
+        scan(block, block, 64, 1, table, nil, 0, &estimates, &mask)
+        #expect(mask == .max && sums == estimates)
+        let threshold = estimates[17]
+        scan(block, block, 64, 1, table, nil, Int32(threshold), &estimates, &mask)
+        #expect((0..<64).allSatisfy { mask >> $0 & 1 == (estimates[$0] >= threshold ? 1 : 0) })
+        Self.kernels[kernel].reaching?(estimates, 1, Int32(threshold), &recomputedMask)
+        #expect(recomputedMask == mask)
+        hashes.append(Self.hash(estimates))
       }
     }
     #expect(Self.hash(hashes) == 15_452_440_428_589_189_274)
   }
 
-  @Test func `a vector's own sketch is worth most to it`() {
+  @Test func `a vector scores highest against its own sketch`() {
     Self.withBlock { block in
-      for (place, question) in Self.vectors.enumerated() {
+      for (slot, query) in Self.vectors.enumerated() {
         var table = [UInt8](repeating: 0, count: Int(CVECTORS_TABLE_BYTES))
-        cvectors_table(question, &table)
-        var worths = [UInt16](repeating: 0, count: 64)
-        var reaching: UInt64 = 0
-        cvectors_chosen().pointee.scan?(block, block, 64, 1, table, nil, 0, &worths, &reaching)
-        #expect(worths.max() == worths[place])
-        #expect(worths.allSatisfy { $0 <= UInt16(CVECTORS_WORTH_MAX) })
+        cvectors_table(query, &table)
+        var estimates = [UInt16](repeating: 0, count: 64)
+        var mask: UInt64 = 0
+        cvectors_chosen().pointee.scan?(block, block, 64, 1, table, nil, 0, &estimates, &mask)
+        #expect(estimates.max() == estimates[slot])
+        #expect(estimates.allSatisfy { $0 <= UInt16(CVECTORS_WORTH_MAX) })
       }
     }
   }

@@ -1,10 +1,10 @@
 import Primitives
 import TextSearch
 
-/// Names and texts that tests make from seeds.
+/// Seeded IDs, texts and vectors for tests.
 enum Samples {
   static func name(_ number: Int) -> TextName {
-    // Mixed, so that names do not come in the order of numbers.
+    // Hashed, so that IDs do not sort in numeric order.
     TextName(high: UInt64(number) &* 0x9e37_79b9_7f4a_7c15, low: UInt64(number))
   }
 
@@ -17,7 +17,7 @@ enum Samples {
     battery laptop novel poetry theatre actor
     """.split(separator: " ").map(String.init)
 
-  /// A text of 3 to 12 words.
+  /// Returns a text of 3 to 12 words.
   static func text(_ random: inout Xoshiro256) -> String {
     (0..<random.next(in: 3...12)).map { _ in vocabulary[random.next(below: vocabulary.count)] }
       .joined(separator: " ")
@@ -33,10 +33,10 @@ extension TextIndex {
     insert(name, PreparedText(text), vector: vector)
   }
 
-  /// A search among the texts with some names.
+  /// Searches only the texts whose IDs pass `isAllowed`.
   func search(
-    _ question: TextQuestion, count: Int = 100, among isAllowed: @escaping (TextName) -> Bool
+    _ query: TextQuery, count: Int = 100, among isAllowed: @escaping (TextName) -> Bool
   ) -> [TextMatch] {
-    search(question, count: count, where: { isAllowed(names[$0]) })
+    search(query, count: count, where: { isAllowed(names[$0]) })
   }
 }

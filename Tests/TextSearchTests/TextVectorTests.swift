@@ -2,15 +2,15 @@ import Testing
 import TextSearch
 
 struct TextVectorTests {
-  @Test func `numbers of a model are scaled to 127`() {
+  @Test func `model embeddings are quantized to a maximum magnitude of 127`() {
     let numbers = (0..<384).map { Float($0 - 100) / 1_000 }
     let expected = (0..<384).map { Int8((Double($0 - 100) * 127 / 283).rounded()) }
-    #expect(TextVector(scaling: numbers)?.numbers == expected)
+    #expect(TextVector(scaling: numbers)?.components == expected)
     let huge = numbers.map { $0 * 1e38 }
-    #expect(TextVector(scaling: huge)?.numbers == expected)
+    #expect(TextVector(scaling: huge)?.components == expected)
   }
 
-  @Test func `what has no direction is refused`() {
+  @Test func `zero, non-finite, out-of-range and wrongly sized vectors are rejected`() {
     let zeros = [Float](repeating: 0, count: 384)
     #expect(TextVector(scaling: zeros) == nil)
     #expect(TextVector(scaling: [1] + zeros) == nil)

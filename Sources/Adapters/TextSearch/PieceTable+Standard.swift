@@ -2,7 +2,7 @@ internal import CPieces
 internal import Retrieval
 
 extension PieceTable {
-  /// The built-in table, read from the program when it is first needed.
+  /// The built-in static embedding table, loaded lazily from the binary.
   static let standard: PieceTable = {
     let numbers = UnsafeBufferPointer(start: cpieces_numbers(), count: cpieces_numbers_size())
     let names = UnsafeBufferPointer(start: cpieces_names(), count: cpieces_names_size())

@@ -1,24 +1,25 @@
 internal import Retrieval
 
-/// A text as an index takes it. Preparing is most of the cost of indexing, so callers store this.
+/// A tokenized and embedded text, ready to index. Preparation is most of the cost of indexing, so
+/// callers store the result.
 package struct PreparedText: Sendable {
   /// Changes whenever a text would be prepared differently.
   package static let version: UInt8 = 2
 
-  /// Its search terms, with repetitions.
+  /// The search terms, including duplicates.
   package let terms: [UInt64]
-  /// Its vector from the built-in table.
-  package let meaning: TextVector?
+  /// The embedding from the built-in table.
+  package let embedding: TextVector?
 
-  /// Prepares a text. It is also found by the `keywords`, which do not change its meaning.
+  /// Prepares a text. `keywords` add search terms but do not affect the embedding.
   package init(_ text: String, keywords: String = "") {
     let text = FoldedText(text)
     terms = SearchTerms.all(of: text) + SearchTerms.all(of: FoldedText(keywords))
-    meaning = TextVector(of: text)
+    embedding = TextVector(of: text)
   }
 
-  package init(terms: [UInt64], meaning: TextVector?) {
+  package init(terms: [UInt64], embedding: TextVector?) {
     self.terms = terms
-    self.meaning = meaning
+    self.embedding = embedding
   }
 }

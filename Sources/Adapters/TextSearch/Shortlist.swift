@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// The best of many texts: by score, then by name.
+/// A top-k collector of texts, ordered by score, then by name.
 struct Shortlist {
   struct Entry {
     let score: Int32
@@ -12,22 +12,21 @@ struct Shortlist {
     }
   }
 
-  /// When the list is full the worst comes first, and nobody is worse than the two that follow: a
-  /// heap.
+  /// Once full, a binary heap with the worst entry at the root.
   private var entries: [Entry] = []
   private let limit: Int
 
-  /// What a score must reach to have a chance.
-  private(set) var least: Int32
+  /// The lowest score that can still enter the list.
+  private(set) var minScore: Int32
 
-  init(limit: Int, least: Int32) {
+  init(limit: Int, minScore: Int32) {
     self.limit = limit
-    self.least = least
+    self.minScore = minScore
   }
 
-  /// Takes a text if it is among the best so far.
+  /// Inserts a text if it is among the best so far.
   mutating func offer(_ score: Int32, _ slot: UInt32, _ names: [TextName]) {
-    guard score >= least, limit > 0 else { return }
+    guard score >= minScore, limit > 0 else { return }
     let entry = Entry(score: score, name: names[Int(slot)], slot: slot)
     if entries.count < limit {
       entries.append(entry)
@@ -35,33 +34,33 @@ struct Shortlist {
       entries.sort { $1.isBefore($0) }
     } else {
       guard entry.isBefore(entries[0]) else { return }
-      sink(entry)
+      replaceWorst(entry)
     }
-    least = entries[0].score
+    minScore = entries[0].score
   }
 
-  /// Puts an entry in the place of the worst, and then where it belongs.
-  private mutating func sink(_ entry: Entry) {
-    var place = 0
+  /// Replaces the root with `entry` and sifts it down.
+  private mutating func replaceWorst(_ entry: Entry) {
+    var index = 0
     while true {
-      var next = 2 * place + 1
-      if next + 1 < entries.count, entries[next].isBefore(entries[next + 1]) { next += 1 }
-      guard next < entries.count, entry.isBefore(entries[next]) else { break }
-      entries[place] = entries[next]
-      place = next
+      var child = 2 * index + 1
+      if child + 1 < entries.count, entries[child].isBefore(entries[child + 1]) { child += 1 }
+      guard child < entries.count, entry.isBefore(entries[child]) else { break }
+      entries[index] = entries[child]
+      index = child
     }
-    entries[place] = entry
+    entries[index] = entry
   }
 
-  /// The texts without an order.
+  /// The slots of the entries, unordered.
   var slots: [UInt32] { entries.map(\.slot) }
 
-  /// The texts, the best first.
+  /// The entries, best first.
   var sorted: [Entry] { entries.sorted { $0.isBefore($1) } }
 }
 
 extension TextName {
-  /// The order of names, where a call of another module would take longer than the comparison.
+  /// Compares names within this module; a cross-module call would cost more than the comparison.
   func isBefore(_ other: TextName) -> Bool {
     high != other.high ? high < other.high : low < other.low
   }

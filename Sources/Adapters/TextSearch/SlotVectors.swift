@@ -1,59 +1,59 @@
 internal import Retrieval
 
-/// The vectors of one model by the slots of a `TextIndex`, of which some have none.
+/// One model's vectors, keyed by `TextIndex` slot. A slot may have no vector.
 struct SlotVectors: Sendable {
   private(set) var index: VectorIndex
-  /// By slot: the place in `index`, or -1.
-  private var places: [Int32] = []
+  /// Each slot's position in `index`, or -1.
+  private var positions: [Int32] = []
 
-  init(numberCount: Int) { index = VectorIndex(numberCount: numberCount) }
+  init(dimensions: Int) { index = VectorIndex(dimensions: dimensions) }
 
-  func has(_ slot: Int) -> Bool { places[slot] >= 0 }
+  func hasVector(_ slot: Int) -> Bool { positions[slot] >= 0 }
 
   /// Adds the next slot.
   mutating func append(_ vector: TextVector?) {
-    places.append(-1)
-    if let vector { set(vector, at: places.count - 1) }
+    positions.append(-1)
+    if let vector { set(vector, at: positions.count - 1) }
   }
 
   mutating func set(_ vector: TextVector, at slot: Int) {
     clear(slot)
-    places[slot] = Int32(index.count)
+    positions[slot] = Int32(index.count)
     index.append(vector, owner: UInt32(slot))
   }
 
-  /// Removes a slot, which the last one takes.
+  /// Removes a slot by moving the last one into it.
   mutating func remove(_ slot: Int) {
     clear(slot)
-    places.swapAt(slot, places.count - 1)
-    places.removeLast()
-    if slot < places.count, has(slot) { index.setOwner(of: Int(places[slot]), to: UInt32(slot)) }
-    places.shrinkIfSparse()
+    positions.swapAt(slot, positions.count - 1)
+    positions.removeLast()
+    if slot < positions.count, hasVector(slot) { index.setOwner(of: Int(positions[slot]), to: UInt32(slot)) }
+    positions.shrinkIfSparse()
   }
 
   private mutating func clear(_ slot: Int) {
-    guard has(slot) else { return }
-    if let moved = index.remove(at: Int(places[slot])) { places[Int(moved)] = places[slot] }
-    places[slot] = -1
+    guard hasVector(slot) else { return }
+    if let moved = index.remove(at: Int(positions[slot])) { positions[Int(moved)] = positions[slot] }
+    positions[slot] = -1
   }
 
-  /// The cosine of a question and a slot's vector in millionths, if there are both.
-  func cosine(_ question: PreparedVector?, at slot: Int) -> Int32? {
-    guard let question, has(slot) else { return nil }
-    return index.cosine(question, at: Int(places[slot]))
+  /// Returns the cosine of a query and a slot's vector in millionths; `nil` if either is missing.
+  func cosine(_ query: PreparedVector?, at slot: Int) -> Int32? {
+    guard let query, hasVector(slot) else { return nil }
+    return index.cosine(query, at: Int(positions[slot]))
   }
 
-  /// Offers the vectors of allowed slots that are nearest to a question, with cosine and slot.
+  /// Passes the cosine and slot of the query's nearest neighbors among `slots` to `collect`.
   func offer(
-    nearestTo question: PreparedVector, wanted: Int, among slots: SlotSet?, _ workspace: Workspace,
-    to take: (Int32, UInt32) -> Void
+    nearestTo query: PreparedVector, limit: Int, among slots: SlotSet?, _ workspace: Workspace,
+    to collect: (Int32, UInt32) -> Void
   ) {
     guard index.count > 0 else { return }
     let allowed = slots.map { slots in
       var allowed = SlotSet(limit: index.count)
-      slots.forEach { if has($0) { allowed.insert(Int(places[$0])) } }
+      slots.forEach { if hasVector($0) { allowed.insert(Int(positions[$0])) } }
       return allowed
     }
-    index.offer(nearestTo: question, wanted: wanted, among: allowed, workspace, to: take)
+    index.offer(nearestTo: query, limit: limit, among: allowed, workspace, to: collect)
   }
 }

@@ -1,157 +1,157 @@
 internal import CVectors
 
-/// Finds the vectors nearest to another one.
+/// An approximate nearest neighbor index.
 ///
-/// The signs of a vector after a rotation say roughly where it points (Charikar, "Similarity
-/// estimation techniques from rounding algorithms", 2002). All sketches are scanned, with a table
-/// of the question that gives each sign its weight; those near the best are compared exactly: few
-/// where some vectors stand out, many where all are as far away. The sixth of each sketch that
-/// matters most to the question is scanned first, and suffices where the nearest stand out clearly,
-/// as in clustered data. A vector costs some microseconds to insert, and nothing has to be built.
+/// A vector's sketch is its sign bits after a rotation, which approximate its direction (Charikar,
+/// "Similarity estimation techniques from rounding algorithms", 2002). A search scores all sketches
+/// with a per-query table of sign weights, and reranks those close to the best exactly: few if some
+/// vectors stand out, many if all are equidistant. The head, the sixth of each sketch that matters
+/// most to the query, is scanned first, and suffices if the nearest stand out clearly, as in
+/// clustered data. An insertion takes a few microseconds, and there is no build step.
 ///
-/// 1. Places from 0 to `count` are taken: the last vector takes the place of one removed.
-/// 2. What is found is a function of the set of vectors: of the sketches worth equally much at the
-///    limit all are compared.
+/// 1. Positions `0..<count` are dense: the last vector moves into the position of a removed one.
+/// 2. Results depend only on the set of vectors: all sketches tied at the cutoff are reranked.
 struct VectorIndex: Sendable {
-  /// Up to so many vectors all are compared exactly.
+  /// The largest number of vectors that is searched by brute force.
   static let exactLimit = 2_000
 
-  /// How many numbers of each vector are kept; the others are zero.
-  private let numberCount: Int
+  /// The number of components stored per vector; the others are zero.
+  private let dimensions: Int
 
   /// All but the last are full.
   private var chunks: [VectorChunk] = []
 
   private(set) var count = 0
 
-  init(numberCount: Int) { self.numberCount = numberCount }
+  init(dimensions: Int) { self.dimensions = dimensions }
 
   var byteCount: Int { chunks.reduce(0) { $0 + $1.byteCount } }
 
-  // MARK: Changes
+  // MARK: Updates
 
-  /// Adds a vector at the place `count`.
+  /// Adds a vector at position `count`.
   mutating func append(_ vector: TextVector, owner: UInt32) {
     let last = chunks.count - 1
-    if count == chunks.count * VectorChunk.limit {
+    if count == chunks.count * VectorChunk.maxCapacity {
       // Most indexes stay small: only the first chunk grows.
-      let capacity = chunks.isEmpty ? VectorChunk.least : VectorChunk.limit
-      chunks.append(VectorChunk(numberCount: numberCount, capacity: capacity))
+      let capacity = chunks.isEmpty ? VectorChunk.minCapacity : VectorChunk.maxCapacity
+      chunks.append(VectorChunk(dimensions: dimensions, capacity: capacity))
     } else if chunks[last].count == chunks[last].capacity {
       chunks[last] = VectorChunk(chunks[last], capacity: chunks[last].capacity * 2)
     } else {
-      own(last)
+      makeUnique(last)
     }
-    chunks[chunks.count - 1].append(vector.numbers, owner: owner)
+    chunks[chunks.count - 1].append(vector.components, owner: owner)
     count += 1
   }
 
-  /// Removes the vector at a place, which the last one takes; the latter's owner, if it moved.
-  mutating func remove(at place: Int) -> UInt32? {
-    precondition(place < count, "vector \(place) of \(count)")
-    let (chunk, last) = (place / VectorChunk.limit, chunks.count - 1)
-    own(chunk)
-    own(last)
-    chunks[chunk].replace(place % VectorChunk.limit, byLastOf: chunks[last])
+  /// Removes a vector by moving the last one into its position; returns the owner of the moved
+  /// vector, if any.
+  mutating func remove(at position: Int) -> UInt32? {
+    precondition(position < count, "vector \(position) of \(count)")
+    let (chunk, last) = (position / VectorChunk.maxCapacity, chunks.count - 1)
+    makeUnique(chunk)
+    makeUnique(last)
+    chunks[chunk].replace(position % VectorChunk.maxCapacity, withLastOf: chunks[last])
     count -= 1
     if chunks[last].count == 0 {
       chunks.removeLast()
-    } else if last == 0, chunks[0].capacity > VectorChunk.least, count <= chunks[0].capacity / 4 {
+    } else if last == 0, chunks[0].capacity > VectorChunk.minCapacity, count <= chunks[0].capacity / 4 {
       chunks[0] = VectorChunk(chunks[0], capacity: chunks[0].capacity / 2)
     }
-    return place < count ? owner(of: place) : nil
+    return position < count ? owner(of: position) : nil
   }
 
-  /// Says to which text the vector at a place belongs from now on.
-  mutating func setOwner(of place: Int, to owner: UInt32) {
-    own(place / VectorChunk.limit)
-    chunks[place / VectorChunk.limit].owners[place % VectorChunk.limit] = owner
+  /// Assigns a vector to another text slot.
+  mutating func setOwner(of position: Int, to owner: UInt32) {
+    makeUnique(position / VectorChunk.maxCapacity)
+    chunks[position / VectorChunk.maxCapacity].owners[position % VectorChunk.maxCapacity] = owner
   }
 
-  /// Copies a chunk that a copy of this index has, too.
-  private mutating func own(_ chunk: Int) {
+  /// Copies a chunk if it is shared with a copy of this index (copy-on-write).
+  private mutating func makeUnique(_ chunk: Int) {
     guard !isKnownUniquelyReferenced(&chunks[chunk]) else { return }
     chunks[chunk] = VectorChunk(chunks[chunk], capacity: chunks[chunk].capacity)
   }
 
-  // MARK: Questions
+  // MARK: Queries
 
-  /// To which text the vector at a place belongs.
-  func owner(of place: Int) -> UInt32 {
-    chunks[place / VectorChunk.limit].owners[place % VectorChunk.limit]
+  /// Returns the text slot of a vector.
+  func owner(of position: Int) -> UInt32 {
+    chunks[position / VectorChunk.maxCapacity].owners[position % VectorChunk.maxCapacity]
   }
 
-  /// The cosine of a question and the vector at a place, in millionths.
-  func cosine(_ question: PreparedVector, at place: Int) -> Int32 {
-    let (chunk, place) = (chunks[place / VectorChunk.limit], place % VectorChunk.limit)
-    let product = cvectors_product(question.numbers, chunk.vector(place), numberCount)
-    return Cosine.millionths(product, question.inverse, chunk.inverses[place])
+  /// Returns the cosine of a query and a vector, in millionths.
+  func cosine(_ query: PreparedVector, at position: Int) -> Int32 {
+    let (chunk, position) = (chunks[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity)
+    let product = cvectors_product(query.components, chunk.vector(position), dimensions)
+    return Cosine.millionths(product, query.inverseNorm, chunk.inverseNorms[position])
   }
 
-  /// Offers the vectors nearest to a question, with their cosines and owners: at least `wanted` of
-  /// those at the allowed places, as far as there are so many.
+  /// Passes the cosine and owner of the query's nearest allowed vectors to `collect`: at least
+  /// `limit` of them, if that many exist.
   func offer(
-    nearestTo question: PreparedVector, wanted: Int, among allowed: SlotSet?,
-    _ workspace: Workspace, to take: (Int32, UInt32) -> Void
+    nearestTo query: PreparedVector, limit: Int, among allowed: SlotSet?,
+    _ workspace: Workspace, to collect: (Int32, UInt32) -> Void
   ) {
     workspace.reserve(count)
-    // Each reading of a class's variable checks for conflicts.
-    let (places, vectors, products) = (workspace.places, workspace.vectors, workspace.products)
+    // Locals avoid an exclusivity check on every access to a class property.
+    let (positions, vectors, products) = (workspace.positions, workspace.vectors, workspace.products)
     var found = 0
     if allowed?.count ?? count > Self.exactLimit {
-      found = scan(question.table, wanted: min(wanted, count), allowed, workspace)
+      found = scan(query.table, limit: min(limit, count), allowed, workspace)
     } else if let allowed {
       allowed.forEach {
-        places[found] = UInt32($0)
+        positions[found] = UInt32($0)
         found += 1
       }
     } else {
-      for place in 0..<count { places[place] = UInt32(place) }
+      for position in 0..<count { positions[position] = UInt32(position) }
       found = count
     }
-    // Pointers alone: references to chunks would be counted for each vector.
-    let rooms = chunks.map { (numbers: $0.numbers, inverses: $0.inverses, owners: $0.owners) }
+    // Raw pointers avoid retaining and releasing a chunk for each vector.
+    let buffers = chunks.map { (numbers: $0.components, inverses: $0.inverseNorms, owners: $0.owners) }
     defer { withExtendedLifetime(chunks) {} }
     for index in 0..<found {
-      let place = Int(places[index])
-      let numbers = rooms[place / VectorChunk.limit].numbers
-      vectors[index] = UnsafePointer(numbers + place % VectorChunk.limit * numberCount)
+      let position = Int(positions[index])
+      let components = buffers[position / VectorChunk.maxCapacity].numbers
+      vectors[index] = UnsafePointer(components + position % VectorChunk.maxCapacity * dimensions)
     }
-    cvectors_products(question.numbers, vectors, found, numberCount, products)
+    cvectors_products(query.components, vectors, found, dimensions, products)
     for index in 0..<found {
-      let place = Int(places[index])
-      let (room, offset) = (rooms[place / VectorChunk.limit], place % VectorChunk.limit)
-      let cosine = Cosine.millionths(products[index], question.inverse, room.inverses[offset])
-      take(cosine, room.owners[offset])
+      let position = Int(positions[index])
+      let (buffer, offset) = (buffers[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity)
+      let cosine = Cosine.millionths(products[index], query.inverseNorm, buffer.inverses[offset])
+      collect(cosine, buffer.owners[offset])
     }
   }
 
-  /// Writes the places of the sketches that are worth a closer look, and returns how many.
+  /// Writes the positions of the candidates for reranking, and returns their count.
   private func scan(
-    _ table: [UInt8], wanted: Int, _ allowed: SlotSet?, _ workspace: Workspace
+    _ table: [UInt8], limit: Int, _ allowed: SlotSet?, _ workspace: Workspace
   ) -> Int {
-    let (worths, places) = (workspace.worths, workspace.places)
+    let (estimates, positions) = (workspace.estimates, workspace.positions)
     func scan(_ bits: UnsafePointer<UInt64>?) -> Int {
       func pass(_ head: UnsafePointer<UInt8>?, _ shortlist: inout cvectors_shortlist) {
         for (index, chunk) in chunks.enumerated() {
-          let first = index * VectorChunk.limit
-          // Where there are several chunks, all have the same stride.
+          let first = index * VectorChunk.maxCapacity
+          // If there are several chunks, all have the same stride.
           let next = chunks[min(index + 1, chunks.count - 1)]
           cvectors_scan(
             chunk.columns, next.columns, chunk.stride, chunk.count,
-            bits.map { $0 + first / UInt64.bitWidth }, table, head, worths + first, &shortlist)
+            bits.map { $0 + first / UInt64.bitWidth }, table, head, estimates + first, &shortlist)
         }
       }
       var head = [UInt8](repeating: 0, count: Int(CVECTORS_HEAD_BYTES))
       cvectors_head(table, &head)
-      var shortlist = workspace.shortlist(wanted: wanted)
+      var shortlist = workspace.shortlist(count: limit)
       pass(head, &shortlist)
-      let least = min(shortlist.best.worth - Workspace.headSlack, shortlist.few.worth)
-      let found = cvectors_collect(worths, count, bits, least, Workspace.standingOut, places)
-      if found <= Workspace.standingOut { return found }
-      shortlist = workspace.shortlist(wanted: wanted)
+      let threshold = min(shortlist.best.worth - Workspace.headSlack, shortlist.few.worth)
+      let found = cvectors_collect(estimates, count, bits, threshold, Workspace.headCandidatesMax, positions)
+      if found <= Workspace.headCandidatesMax { return found }
+      shortlist = workspace.shortlist(count: limit)
       pass(nil, &shortlist)
-      return cvectors_pick(worths, count, bits, &shortlist, places)
+      return cvectors_pick(estimates, count, bits, &shortlist, positions)
     }
     guard let allowed else { return scan(nil) }
     return allowed.bits.withUnsafeBufferPointer { scan($0.baseAddress) }

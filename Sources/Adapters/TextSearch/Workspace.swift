@@ -2,80 +2,79 @@ internal import CVectors
 internal import Retrieval
 internal import Synchronization
 
-/// Memory that searches write to, kept from one to the next, for all indexes together: most of them
-/// are smaller than it. It holds nothing that lasts.
-// Safe: `Workspace.borrow` gives it to one search at a time.
+/// Scratch memory for searches, pooled across all indexes because most indexes are smaller than it.
+/// It carries no state between searches.
+// Safe: `Workspace.borrow` lends it to one search at a time.
 final class Workspace: @unchecked Sendable {
-  /// How many are kept for searches to come.
-  private static let limit = 4
+  /// The maximum number of pooled workspaces.
+  private static let idleMax = 4
   private static let idle = Mutex<[Workspace]>([])
 
-  /// Does a search with memory that no other one has meanwhile.
+  /// Runs a search with exclusive use of a workspace.
   static func borrow<Result>(_ search: (Workspace) -> Result) -> Result {
     let workspace = idle.withLock { $0.popLast() } ?? Workspace()
-    defer { idle.withLock { if $0.count < limit { $0.append(workspace) } } }
+    defer { idle.withLock { if $0.count < idleMax { $0.append(workspace) } } }
     return search(workspace)
   }
 
-  /// What words say about each text.
+  /// The lexical score of each text.
   var scores = WordScores()
 
   private var capacity = 0
-  private(set) var places = UnsafeMutablePointer<UInt32>.allocate(capacity: 0)
-  private(set) var worths = UnsafeMutablePointer<UInt16>.allocate(capacity: 0)
+  private(set) var positions = UnsafeMutablePointer<UInt32>.allocate(capacity: 0)
+  private(set) var estimates = UnsafeMutablePointer<UInt16>.allocate(capacity: 0)
   private(set) var products = UnsafeMutablePointer<Int32>.allocate(capacity: 0)
   private(set) var vectors = UnsafeMutablePointer<UnsafePointer<Int8>?>.allocate(capacity: 0)
-  private let counts = UnsafeMutablePointer<UInt32>.allocate(capacity: countCount)
+  private let histogram = UnsafeMutablePointer<UInt32>.allocate(capacity: bucketCount)
 
-  private static let countCount = Int(CVECTORS_WORTH_MAX) + 1
+  private static let bucketCount = Int(CVECTORS_WORTH_MAX) + 1
 
   deinit {
     free()
-    counts.deallocate()
+    histogram.deallocate()
   }
 
-  /// Makes room to compare so many vectors. What is never written takes no memory.
+  /// Reserves capacity to compare `count` vectors. Untouched pages use no physical memory.
   func reserve(_ count: Int) {
     guard count > capacity else { return }
     free()
-    // Whole chunks, since worths are written in blocks.
-    capacity = (count + count / 4) / VectorChunk.limit * VectorChunk.limit + VectorChunk.limit
-    places = .allocate(capacity: capacity)
-    worths = .allocate(capacity: capacity)
+    // Rounded up to whole chunks, since estimates are written in blocks.
+    capacity = (count + count / 4) / VectorChunk.maxCapacity * VectorChunk.maxCapacity + VectorChunk.maxCapacity
+    positions = .allocate(capacity: capacity)
+    estimates = .allocate(capacity: capacity)
     products = .allocate(capacity: capacity)
     vectors = .allocate(capacity: capacity)
   }
 
   private func free() {
-    places.deallocate()
-    worths.deallocate()
+    positions.deallocate()
+    estimates.deallocate()
     products.deallocate()
     vectors.deallocate()
   }
 
-  /// An empty list that uses this memory.
-  func shortlist(wanted: Int) -> cvectors_shortlist {
-    counts.update(repeating: 0, count: Self.countCount)
-    func level(_ wanted: Int) -> cvectors_level {
-      cvectors_level(wanted: Int32(clamping: wanted), worth: 0, reaching: 0)
+  /// Returns an empty shortlist backed by this workspace.
+  func shortlist(count: Int) -> cvectors_shortlist {
+    histogram.update(repeating: 0, count: Self.bucketCount)
+    func level(_ count: Int) -> cvectors_level {
+      cvectors_level(wanted: Int32(clamping: count), worth: 0, reaching: 0)
     }
-    // Of a hundred nearest among 100,000 texts 96 % are found among four times as many.
-    let few = max(Self.few, 4 * wanted)
+    // With 4x oversampling, recall@100 is 96 % on 100,000 texts.
+    let candidatesMin = max(Self.candidatesMin, 4 * count)
     return cvectors_shortlist(
-      best: level(min(Self.best, wanted)), few: level(few),
-      many: Int32(clamping: max(Self.many, few)), slack: Self.slack, counts: counts)
+      best: level(min(Self.anchorRank, count)), few: level(candidatesMin),
+      many: Int32(clamping: max(Self.candidatesMax, candidatesMin)), slack: Self.slack, counts: histogram)
   }
 
-  // What a sketch is worth is off by some 20. With this slack the nearest ten were found to 97 % of
-  // vectors without any structure, 99.9 % of others, and few more were looked at than had to be.
-  private static let best = 10
-  private static let few = 100
-  private static let many = 1_600
+  // A sketch's estimate is off by about 20. With this slack, recall@10 was 97 % on unstructured
+  // vectors and 99.9 % on others, with few unnecessary comparisons.
+  private static let anchorRank = 10
+  private static let candidatesMin = 100
+  private static let candidatesMax = 1_600
   private static let slack: Int32 = 40
 
-  /// The score of a head is off by about 10. With this slack 99.9 % of the nearest ten were among
-  /// the candidates in clustered data.
+  /// A head's estimate is off by about 10. With this slack, recall@10 was 99.9 % on clustered data.
   static let headSlack: Int32 = 24
-  /// Up to so many candidates, comparing them exactly is faster than scanning whole sketches.
-  static let standingOut = 1_200
+  /// Up to this many candidates, exact comparison is faster than scanning full sketches.
+  static let headCandidatesMax = 1_200
 }

@@ -96,7 +96,7 @@ extension EntryRecord: WireCodable {
     attributes.encode(into: &writer)
     writer.writeVariable(UInt64(text.terms.count))
     for term in text.terms { writer.write(term) }
-    writer.writeBytes(text.meaning?.bytes ?? [])
+    writer.writeBytes(text.embedding?.bytes ?? [])
   }
 
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -105,7 +105,7 @@ extension EntryRecord: WireCodable {
     var terms: [UInt64] = []
     terms.reserveCapacity(count)
     for _ in 0..<count { terms.append(try cursor.readUInt64(span)) }
-    let meaning = TextVector(bytes: try cursor.readBytes(span, limit: TextVector.count))
-    text = PreparedText(terms: terms, meaning: meaning)
+    let meaning = TextVector(bytes: try cursor.readBytes(span, limit: TextVector.dimensions))
+    text = PreparedText(terms: terms, embedding: meaning)
   }
 }

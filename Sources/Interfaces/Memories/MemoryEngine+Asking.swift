@@ -163,11 +163,11 @@ extension MemoryEngine {
     into answer: inout SpaceAnswer
   ) throws {
     let isComparable = embedding.map { $0.model == 0 || $0.model == model?.tag } ?? false
-    var text = TextQuestion(
+    var text = TextQuery(
       "\(words) \(MemoryOutline.months(in: words))",
       vector: isComparable ? embedding.flatMap { TextVector($0.numbers) } : nil)
     let (index, statistics) = try searchIndex(for: text.terms, question)
-    (text.whole, answer.isApproximate) = (statistics, statistics != nil)
+    (text.corpusStatistics, answer.isApproximate) = (statistics, statistics != nil)
     (answer.findings, answer.omitted) = index.recall(
       text, question.filter, at: question.atMilliseconds)
     answer.searched = UInt32(statistics?.textCount ?? index.count)

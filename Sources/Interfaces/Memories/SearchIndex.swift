@@ -116,14 +116,14 @@ final class SearchIndex {
   /// them are left out. A memory gains half the relevance of the better of its neighbours in its
   /// session: the answer in a conversation often lacks the words of the question before it.
   func recall(
-    _ question: TextQuestion, _ filter: MemoryFilter, at time: UInt64
+    _ question: TextQuery, _ filter: MemoryFilter, at time: UInt64
   ) -> (findings: [SpaceFinding], omitted: UInt32) {
     let (isAllowed, repetitions) = selection(filter, at: time)
     let neighbours = { [self] in filter.ignoresNeighbours ? [] : self.neighbours(of: $0) }
     let matches = index.search(question, count: 100, related: neighbours, where: isAllowed)
     let own = Dictionary(
       uniqueKeysWithValues: matches.map {
-        ($0.name, Ranking.relevance(coverage: $0.words, cosine: $0.cosine))
+        ($0.name, Ranking.relevance(coverage: $0.lexicalScore, cosine: $0.cosine))
       })
     let found = matches.compactMap { match -> (slot: Int, finding: SpaceFinding)? in
       guard let slot = index.slot(of: match.name), let relevance = own[match.name] else {

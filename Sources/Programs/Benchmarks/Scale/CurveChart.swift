@@ -8,7 +8,7 @@ struct CurveChart {
   private static let margin = 56.0
 
   /// A curve: at which counts it has which values.
-  typealias Curve = (name: String, places: [(x: Double, y: Double)])
+  typealias Curve = (name: String, slots: [(x: Double, y: Double)])
 
   /// The curves over one axis.
   typealias Panel = (title: String, curves: [Curve])
@@ -50,7 +50,7 @@ struct CurveChart {
   }
 
   private func draw(_ panel: Panel, top: Double) -> String {
-    let places = panel.curves.flatMap(\.places)
+    let places = panel.curves.flatMap(\.slots)
     let across = Scale(
       places.map(\.x), from: CurveChart.margin, to: CurveChart.panelWidth - 12)
     let up = Scale(
@@ -71,11 +71,11 @@ struct CurveChart {
     text += label((across.start + across.end) / 2, up.start + 34, panel.title, "middle")
     for (number, curve) in panel.curves.enumerated() {
       let color = CurveChart.colors[number % CurveChart.colors.count]
-      let spots = curve.places.map { "\(round(across.place($0.x))),\(round(up.place($0.y)))" }
+      let spots = curve.slots.map { "\(round(across.place($0.x))),\(round(up.place($0.y)))" }
       text +=
         "<polyline fill=\"none\" stroke=\"\(color)\" stroke-width=\"2\" "
         + "points=\"\(spots.joined(separator: " "))\"/>\n"
-      for place in curve.places {
+      for place in curve.slots {
         text +=
           "<circle cx=\"\(round(across.place(place.x)))\" "
           + "cy=\"\(round(up.place(place.y)))\" r=\"3\" fill=\"\(color)\"/>\n"

@@ -22,7 +22,7 @@ package enum EmbeddingReply {
       let list = entry["embedding"]?.array ?? []
       let numbers = list.compactMap { Float(String(decoding: $0.compact, as: UTF8.self)) }
       guard list.count == dimensions, numbers.count == dimensions else { continue }
-      vectors[index] = TextVector(scaling: folded(numbers))?.numbers
+      vectors[index] = TextVector(scaling: folded(numbers))?.components
     }
     let whole = vectors.compactMap(\.self)
     guard whole.count == count else {

@@ -2,8 +2,8 @@ import Primitives
 import Testing
 import TextSearch
 
-/// Two nodes with the same texts answer alike, whatever each of them went through.
-struct ArrivalTests {
+/// Indexes with the same texts return the same results, regardless of their history.
+struct InsertionOrderTests {
   private struct Sample {
     let name: TextName
     let text: String
@@ -12,7 +12,7 @@ struct ArrivalTests {
 
   private func samples(_ count: Int, _ random: inout Xoshiro256) -> [Sample] {
     (0..<count).map { number in
-      // Every seventh text has a copy with another name, so that scores are equal, too.
+      // Every seventh text is identical, to produce tied scores.
       let text = number % 7 == 6 ? "violin of the ocean" : Samples.text(&random)
       let vector = number % 5 == 0 ? Samples.vector(&random) : nil
       return Sample(name: Samples.name(number), text: text, vector: vector)
@@ -27,7 +27,7 @@ struct ArrivalTests {
     var second = TextIndex()
     random.shuffle(&samples)
     for sample in samples {
-      // Some came with another text before, and some go and come again.
+      // Some entries are overwritten, and some are removed and reinserted.
       if random.next(below: 4) == 0 { second.insert(sample.name, Samples.text(&random)) }
       second.insert(sample.name, sample.text, vector: sample.vector)
     }
@@ -38,22 +38,22 @@ struct ArrivalTests {
     #expect(first.count == second.count)
     for _ in 0..<20 {
       let text = Samples.text(&random)
-      let question = TextQuestion(text, vector: Samples.vector(&random))
-      #expect(first.search(question, count: 10) == second.search(question, count: 10))
+      let query = TextQuery(text, vector: Samples.vector(&random))
+      #expect(first.search(query, count: 10) == second.search(query, count: 10))
       let isAllowed = { (name: TextName) in name.low % 11 != 0 }
-      let answer = first.search(question, count: 25, among: isAllowed)
-      #expect(answer == second.search(question, count: 25, among: isAllowed))
-      #expect(answer.allSatisfy { isAllowed($0.name) })
+      let results = first.search(query, count: 25, among: isAllowed)
+      #expect(results == second.search(query, count: 25, among: isAllowed))
+      #expect(results.allSatisfy { isAllowed($0.name) })
     }
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
-  func `the order of arrival never shows`(seed: UInt64) { compare(300, seed: seed) }
+  func `results do not depend on insertion order`(seed: UInt64) { compare(300, seed: seed) }
 
   @Test(arguments: 0..<2 as Range<UInt64>)
-  func `nor among texts that are scanned`(seed: UInt64) { compare(4_000, seed: seed) }
+  func `results of a sketch scan do not depend on insertion order`(seed: UInt64) { compare(4_000, seed: seed) }
 
-  @Test func `a scan finds what an exact comparison finds`() {
+  @Test func `a sketch scan has at least 98% recall against exact search`() {
     var random = Xoshiro256(seed: 9)
     let samples = samples(4_000, &random)
     var index = TextIndex()
@@ -61,11 +61,11 @@ struct ArrivalTests {
     var found = 0
     for _ in 0..<50 {
       let text = Samples.text(&random)
-      let scanned = index.search(TextQuestion(text), count: 10).map(\.name)
+      let scanned = index.search(TextQuery(text), count: 10).map(\.name)
       var exact: [(Int32, TextName)] = []
-      let question = TextQuestion(text)
+      let query = TextQuery(text)
       for part in 0..<4 {
-        let matches = index.search(question, count: 1_000, among: { $0.low % 4 == UInt64(part) })
+        let matches = index.search(query, count: 1_000, among: { $0.low % 4 == UInt64(part) })
         exact += matches.map { ($0.cosine ?? 0, $0.name) }
       }
       exact.sort { $0.0 != $1.0 ? $0.0 > $1.0 : $0.1 < $1.1 }
@@ -74,12 +74,12 @@ struct ArrivalTests {
     #expect(found >= 490, "\(found) of 500")
   }
 
-  @Test func `the nearest of clustered vectors are found`() throws {
+  @Test func `nearest neighbors are found among clustered vectors`() throws {
     var random = Xoshiro256(seed: 4)
     let centres = try (0..<60).map { _ in try #require(Samples.vector(&random)) }
     func near(_ centre: TextVector) throws -> TextVector {
-      let noise = try #require(Samples.vector(&random)).numbers
-      return try #require(TextVector(zip(centre.numbers, noise).map { $0 / 2 + $1 / 3 }))
+      let noise = try #require(Samples.vector(&random)).components
+      return try #require(TextVector(zip(centre.components, noise).map { $0 / 2 + $1 / 3 }))
     }
     var index = TextIndex()
     for number in 0..<6_000 {
@@ -87,9 +87,9 @@ struct ArrivalTests {
     }
     var found = 0
     for group in 0..<50 {
-      let question = TextQuestion("", vector: try near(centres[group]))
-      let exact = index.search(question, count: 10, among: { $0.low % 60 == UInt64(group) })
-      found += Set(exact).intersection(index.search(question, count: 10)).count
+      let query = TextQuery("", vector: try near(centres[group]))
+      let exact = index.search(query, count: 10, among: { $0.low % 60 == UInt64(group) })
+      found += Set(exact).intersection(index.search(query, count: 10)).count
     }
     #expect(found >= 495, "\(found) of 500")
   }
