@@ -7,9 +7,9 @@ import StorageTestKit
 import Testing
 import VoteStorage
 
-/// What a key knows about what it has signed.
+/// Detection of amnesia: a key that has signed votes but lost its journal.
 @Suite struct AmnesiaTests {
-  @Test func `a key that has signed and lost its journal is told so until it says it is over`()
+  @Test func `losing the journal after signing reports amnesia until a checkpoint ends it`()
     throws
   {
     let directory = try TemporaryDirectory()
@@ -24,17 +24,17 @@ import VoteStorage
     try second.write(1, [[2]])
     try second.write(2, [[3]], isCheckpoint: true)
     try second.close()
-    let (third, still) = try VoteJournal.open(directory)
-    #expect(still == VoteRecovery(records: [[3]], isAmnesiac: true))
+    let (third, stillLost) = try VoteJournal.open(directory)
+    #expect(stillLost == VoteRecovery(records: [[3]], isAmnesiac: true))
     try third.write(1, [[4]], isCheckpoint: true, endsAmnesia: true)
     try third.write(2, [[5]])
     try third.close()
-    let (fourth, over) = try VoteJournal.open(directory)
-    #expect(over == VoteRecovery(records: [[4], [5]], isAmnesiac: false))
+    let (fourth, cleared) = try VoteJournal.open(directory)
+    #expect(cleared == VoteRecovery(records: [[4], [5]], isAmnesiac: false))
     try fourth.close()
   }
 
-  @Test func `a key that never signed is not told so`() throws {
+  @Test func `a key that never signed has no amnesia`() throws {
     let directory = try TemporaryDirectory()
     let (first, _) = try VoteJournal.open(directory)
     try first.write(1, [])
@@ -46,7 +46,7 @@ import VoteStorage
     try second.close()
   }
 
-  @Test func `the marker of another key or chain says nothing of this one`() throws {
+  @Test func `a signing marker applies only to its own key and chain`() throws {
     let directory = try TemporaryDirectory()
     let (first, _) = try VoteJournal.open(directory)
     try first.write(1, [[1]])
@@ -59,7 +59,7 @@ import VoteStorage
     try second.close()
     #expect(TestFiles.read(directory.marker).count == 192)
     TestFiles.removeTree(directory.journal)
-    for key in [Owner.key, other] {
+    for key in [TestIdentity.key, other] {
       let (third, both) = try VoteJournal.open(directory, key: key)
       #expect(both.isAmnesiac)
       try third.close()
@@ -71,7 +71,7 @@ import VoteStorage
   }
 
   @Test(arguments: [0, 40, 95])
-  func `a marker that cannot be read counts for every key`(offset: Int) throws {
+  func `a corrupt marker applies to every key`(offset: Int) throws {
     let directory = try TemporaryDirectory()
     let (first, _) = try VoteJournal.open(directory)
     try first.write(1, [[1]])
@@ -79,8 +79,8 @@ import VoteStorage
     var bytes = TestFiles.read(directory.marker)
     bytes[offset] ^= 1
     TestFiles.removeTree(directory.journal)
-    for damaged in [bytes, Array(bytes.prefix(offset + 1))] {
-      try TestFiles.write(damaged, to: directory.marker)
+    for corrupt in [bytes, Array(bytes.prefix(offset + 1))] {
+      try TestFiles.write(corrupt, to: directory.marker)
       let (second, recovery) = try VoteJournal.open(directory)
       #expect(recovery.isAmnesiac)
       try second.close()
@@ -88,7 +88,7 @@ import VoteStorage
     }
   }
 
-  @Test func `a journal without its marker makes it again`() throws {
+  @Test func `opening a journal recreates a missing marker`() throws {
     let directory = try TemporaryDirectory()
     let (first, _) = try VoteJournal.open(directory)
     try first.write(1, [[1]])
@@ -100,7 +100,7 @@ import VoteStorage
 
   @Test func `the marker is durable before the first record is written`() throws {
     let directory = try TemporaryDirectory()
-    let crash = Crash()
+    let crash = CrashInjector()
     let (journal, _) = try VoteJournal.open(directory, interception: crash.interception)
     let before = crash.operations.count
     try journal.write(1, [[1]])

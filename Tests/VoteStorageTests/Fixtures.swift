@@ -10,8 +10,8 @@ import Telemetry
 import Testing
 import VoteStorage
 
-/// A directory that is removed with its holder. In memory where the system offers that: no test can
-/// tell whether a sync reached a disk, and thousands of them take their time on one.
+/// A temporary directory that is removed on deinit. It uses tmpfs if available: no test can observe
+/// whether an fsync reached a disk, and thousands of real fsyncs are slow.
 final class TemporaryDirectory: Sendable {
   let path: String
 
@@ -33,7 +33,7 @@ final class TemporaryDirectory: Sendable {
   var ledger: String { "\(path)/ledger" }
 }
 
-/// Files as the tests look at them and spoil them.
+/// Helpers to inspect and corrupt files.
 enum TestFiles {
   static func read(_ path: String) -> [UInt8] {
     guard let file = fopen(path, "r") else { return [] }
@@ -95,8 +95,8 @@ struct JournalImage: Sendable {
   }
 }
 
-/// What a journal has reported, and its files at the moment of the last report.
-final class Reports: Sendable {
+/// A record of a journal's callbacks, with an image of its files at the last durability callback.
+final class CallbackRecorder: Sendable {
   private struct State {
     var durable: [UInt64] = []
     var failures: [IOError] = []
@@ -126,16 +126,16 @@ final class Reports: Sendable {
 }
 
 /// The key and the chain of the tests.
-enum Owner {
+enum TestIdentity {
   static let key = NodeID(key: SigningKey(seed: .zero).publicKey)
   static let chain = ChainID(digest: Blake2b.hash([1], .chain))
 }
 
 extension VoteJournal {
-  /// Opens with files of the smallest size.
+  /// Opens a journal with the minimum file size.
   static func open(
-    _ directory: TemporaryDirectory, _ reports: Reports = Reports(), key: NodeID = Owner.key,
-    chain: ChainID = Owner.chain, interception: FileInterception? = nil,
+    _ directory: TemporaryDirectory, _ reports: CallbackRecorder = CallbackRecorder(), key: NodeID = TestIdentity.key,
+    chain: ChainID = TestIdentity.chain, interception: FileInterception? = nil,
     change: (inout VoteJournalOptions) -> Void = { _ in }
   ) throws(OpenJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
     var options = VoteJournalOptions()
@@ -148,14 +148,14 @@ extension VoteJournal {
       onFailure: { reports.add($0) })
   }
 
-  /// What a directory holds.
+  /// Returns the records recovered from a directory.
   static func records(in directory: TemporaryDirectory) throws -> [[UInt8]] {
     let (journal, recovery) = try open(directory)
     try journal.close()
     return recovery.records
   }
 
-  /// Hands over a step and waits until it is durable.
+  /// Submits a step and waits until it is durable.
   func write(
     _ sequence: UInt64, _ records: [[UInt8]], isCheckpoint: Bool = false, endsAmnesia: Bool = false
   ) throws {
@@ -166,14 +166,14 @@ extension VoteJournal {
   }
 }
 
-/// Bytes that follow from a seed.
+/// Returns seeded pseudorandom bytes.
 func testBytes(_ count: Int, seed: UInt64) -> [UInt8] {
   var random = Xoshiro256(seed: seed)
   return (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) }
 }
 
-/// Fails one operation, counted from now, and all after it: what is left is what a crash leaves.
-final class Crash: Sendable {
+/// A fault injector that simulates a crash by failing one file operation and all later ones.
+final class CrashInjector: Sendable {
   private struct State {
     var countdown: Int?
     var random: Xoshiro256
@@ -189,7 +189,8 @@ final class Crash: Sendable {
     self.code = code
   }
 
-  /// Lets `count` operations pass; the next one fails, a write torn at random.
+  /// Lets `count` operations succeed and fails the next; a failing write is torn at a random
+  /// offset.
   func arm(after count: Int) { state.withLock { $0.countdown = count } }
 
   var isDown: Bool { state.withLock { $0.isDown } }
@@ -214,30 +215,30 @@ final class Crash: Sendable {
   }
 }
 
-/// Stops the thread that writes at an operation until it is let go.
-final class Gate: Sendable {
-  private let arrived = Pipe()
-  private let opened = Pipe()
+/// An interceptor that blocks the writer thread at a file operation until it is released.
+final class WriterBlocker: Sendable {
+  private let blocked = Pipe()
+  private let released = Pipe()
   private let isArmed = Atomic<Bool>(false)
 
-  /// Stops at the next operation.
+  /// Blocks the next operation.
   func arm() { isArmed.store(true, ordering: .sequentiallyConsistent) }
 
   var interception: FileInterception {
     FileInterception { [self] _ in
       if isArmed.exchange(false, ordering: .sequentiallyConsistent) {
-        arrived.signal()
-        opened.wait()
+        blocked.signal()
+        released.wait()
       }
       return .proceed
     }
   }
 
-  func waitForArrival() { arrived.wait() }
-  func open() { opened.signal() }
+  func waitUntilBlocked() { blocked.wait() }
+  func release() { released.signal() }
 }
 
-/// A pipe that carries signals from one thread to another.
+/// A pipe used as a semaphore between threads.
 private final class Pipe: Sendable {
   private let descriptors: [Int32]
 

@@ -9,7 +9,7 @@ import Testing
 import VoteStorage
 
 @Suite struct VoteJournalTests {
-  @Test func `records come back in order after closing and after a crash`() throws {
+  @Test func `records are recovered in order after a close and after a crash`() throws {
     let directory = try TemporaryDirectory()
     let records: [[UInt8]] = [[1], [], testBytes(5_000, seed: 1), [0, 0]]
     do {
@@ -18,7 +18,7 @@ import VoteStorage
       try journal.write(1, [records[0], records[1]])
       try journal.write(2, [])
       try journal.write(7, [records[2]])
-      // Neither closed nor flushed further: the holder goes away as in a crash.
+      // Simulate a crash: drop the journal without closing it.
     }
     let (journal, recovery) = try VoteJournal.open(directory)
     #expect(recovery.records == Array(records[0...2]))
@@ -27,7 +27,7 @@ import VoteStorage
     #expect(try VoteJournal.records(in: directory) == records)
   }
 
-  @Test func `a checkpoint replaces everything before and the files take turns`() throws {
+  @Test func `a checkpoint replaces all earlier records and switches to the other file`() throws {
     let directory = try TemporaryDirectory()
     var (journal, recovery) = try VoteJournal.open(directory)
     var sequence: UInt64 = 0
@@ -42,8 +42,8 @@ import VoteStorage
       try journal.write(sequence, [[UInt8(round), 1]])
       if round.isMultiple(of: 2) { try journal.close() }
       let image = JournalImage(directory.journal)
-      let whole = image.files.map { $0[16] != 0 }
-      #expect(whole == (round.isMultiple(of: 2) ? [true, false] : [false, true]))
+      let hasHeader = image.files.map { $0[16] != 0 }
+      #expect(hasHeader == (round.isMultiple(of: 2) ? [true, false] : [false, true]))
       guard round.isMultiple(of: 2) else { continue }
       (journal, recovery) = try VoteJournal.open(directory)
       #expect(recovery.records == [[UInt8(round)], [0], [UInt8(round), 1]])
@@ -51,36 +51,36 @@ import VoteStorage
     }
   }
 
-  @Test func `an empty checkpoint forgets everything`() throws {
+  @Test func `an empty checkpoint discards all records`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1], [2]])
     try journal.write(2, [], isCheckpoint: true)
     try journal.close()
-    let (again, recovery) = try VoteJournal.open(directory)
+    let (reopened, recovery) = try VoteJournal.open(directory)
     #expect(recovery.records.isEmpty && !recovery.isAmnesiac)
-    try again.write(1, [[3]])
-    try again.close()
+    try reopened.write(1, [[3]])
+    try reopened.close()
     #expect(try VoteJournal.records(in: directory) == [[3]])
   }
 
   @Test func `a file grows when it is full, up to its limit`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
+    let reports = CallbackRecorder()
     let (journal, _) = try VoteJournal.open(directory, reports) { $0.fileBytesMax = 196_608 }
     let records = (UInt64(0)..<12).map { testBytes(8_000, seed: $0) }
     for (index, record) in records.enumerated() {
       try journal.write(UInt64(index + 1), [record])
     }
     #expect(journal.statistics.usedBytes == 8_192 + 12 * 12_288)
-    let tooMuch = VoteStep(sequence: 20, records: [testBytes(90_000, seed: 9)])
-    #expect(journal.submit(tooMuch) == .accepted)
+    let oversized = VoteStep(sequence: 20, records: [testBytes(90_000, seed: 9)])
+    #expect(journal.submit(oversized) == .accepted)
     #expect(throws: IOError.self) { try journal.close() }
     #expect(reports.failures.map(\.code) == [EFBIG])
     #expect(try VoteJournal.records(in: directory) == records)
   }
 
-  @Test func `records of several megabytes take several frames`() throws {
+  @Test func `records of several megabytes span several frames`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     let records = (UInt64(0)..<10).map { testBytes(VoteStep.recordBytesMax - 7, seed: $0) }
@@ -89,21 +89,21 @@ import VoteStorage
     #expect(try VoteJournal.records(in: directory) == records)
   }
 
-  @Test func `steps that wait share one write and are reported in order`() throws {
+  @Test func `queued steps are group-committed and acknowledged in order`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
-    let gate = Gate()
-    let (journal, _) = try VoteJournal.open(directory, reports, interception: gate.interception)
+    let reports = CallbackRecorder()
+    let blocker = WriterBlocker()
+    let (journal, _) = try VoteJournal.open(directory, reports, interception: blocker.interception)
     try journal.write(1, [[1]])
 
-    gate.arm()
+    blocker.arm()
     #expect(journal.submit(VoteStep(sequence: 2, records: [[2]])) == .accepted)
-    gate.waitForArrival()
+    blocker.waitUntilBlocked()
     for sequence in UInt64(3)...12 {
       let step = VoteStep(sequence: sequence, records: [[UInt8(sequence)]])
       #expect(journal.submit(step) == .accepted)
     }
-    gate.open()
+    blocker.release()
     try journal.flush()
     #expect(reports.durable.last == 12 && reports.durable == reports.durable.sorted())
     #expect(journal.statistics.queue.groups <= 3 && journal.statistics.queue.steps == 12)
@@ -113,43 +113,43 @@ import VoteStorage
 
   @Test func `steps before a checkpoint of the same group are not written`() throws {
     let directory = try TemporaryDirectory()
-    let gate = Gate()
-    let (journal, _) = try VoteJournal.open(directory, interception: gate.interception)
-    gate.arm()
+    let blocker = WriterBlocker()
+    let (journal, _) = try VoteJournal.open(directory, interception: blocker.interception)
+    blocker.arm()
     #expect(journal.submit(VoteStep(sequence: 1, records: [[1]])) == .accepted)
-    gate.waitForArrival()
+    blocker.waitUntilBlocked()
     let steps = [
       VoteStep(sequence: 2, records: [[2]]),
       VoteStep(sequence: 3, records: [[3]], isCheckpoint: true),
       VoteStep(sequence: 4, records: [[4]]),
     ]
     for step in steps { #expect(journal.submit(step) == .accepted) }
-    gate.open()
+    blocker.release()
     try journal.close()
     #expect(try VoteJournal.records(in: directory) == [[3], [4]])
   }
 
-  @Test func `too many steps are refused until some are written`() throws {
+  @Test func `a full queue rejects steps until it drains`() throws {
     let directory = try TemporaryDirectory()
-    let gate = Gate()
-    let (journal, _) = try VoteJournal.open(directory, interception: gate.interception) {
+    let blocker = WriterBlocker()
+    let (journal, _) = try VoteJournal.open(directory, interception: blocker.interception) {
       $0.queuedStepsMax = 2
     }
-    gate.arm()
+    blocker.arm()
     #expect(journal.submit(VoteStep(sequence: 1, records: [[1]])) == .accepted)
-    gate.waitForArrival()
+    blocker.waitUntilBlocked()
     #expect(journal.submit(VoteStep(sequence: 2, records: [[2]])) == .accepted)
     #expect(journal.submit(VoteStep(sequence: 3, records: [[3]])) == .accepted)
     #expect(journal.submit(VoteStep(sequence: 4, records: [[4]])) == .busy)
     #expect(journal.statistics.queue.refusals == 1 && journal.statistics.queue.queuedSteps == 2)
-    gate.open()
+    blocker.release()
     try journal.flush()
     #expect(journal.submit(VoteStep(sequence: 4, records: [[4]])) == .accepted)
     try journal.close()
     #expect(journal.submit(VoteStep(sequence: 5, records: [[5]])) == .stopped)
   }
 
-  @Test func `a second opening is refused until the first has closed`() throws {
+  @Test func `a journal cannot be opened twice at once`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     let error = #expect(throws: OpenJournalError.self) { try VoteJournal.open(directory) }
@@ -159,12 +159,12 @@ import VoteStorage
     #expect(try VoteJournal.records(in: directory) == [[1]])
   }
 
-  @Test func `the journal of another key or chain is refused`() throws {
+  @Test func `the journal of another key or chain is rejected`() throws {
     let directory = try TemporaryDirectory()
     try VoteJournal.open(directory).journal.close()
     let other = NodeID(key: Blake2b.hash([7], .chain))
     let foreign = OpenJournalError.Reason.foreign(
-      owner: "node \(Owner.key.key.short) on chain \(Owner.chain.digest.short)")
+      owner: "node \(TestIdentity.key.key.short) on chain \(TestIdentity.chain.digest.short)")
     let error = #expect(throws: OpenJournalError.self) {
       try VoteJournal.open(directory, key: other)
     }
@@ -177,10 +177,10 @@ import VoteStorage
   }
 
   @Test(arguments: [ENOSPC, EIO])
-  func `after a failed write nothing is written or reported`(code: Int32) throws {
+  func `after a failed write nothing is written or acknowledged`(code: Int32) throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports()
-    let crash = Crash(code: code)
+    let reports = CallbackRecorder()
+    let crash = CrashInjector(code: code)
     let (journal, _) = try VoteJournal.open(directory, reports, interception: crash.interception)
     try journal.write(1, [[1]])
     crash.arm(after: 0)

@@ -4,11 +4,11 @@ internal import Platform
 internal import Primitives
 internal import Records
 
-/// A small file, apart from the journal, that says for which chains a key has signed: it tells a
-/// key whose journal is lost from one that never had any.
+/// A small file, separate from the journal, that records the chains for which a key has signed. It
+/// distinguishes a key whose journal is lost from one that never had a journal.
 ///
-/// Each entry is 96 bytes: key, chain, and a digest over both. A file that holds anything else is
-/// taken for one that says so of every key: doubt costs a while without votes, the opposite a fork.
+/// Each entry is 96 bytes: key, chain, and a digest of both. A corrupt file counts as set for every
+/// key: a false positive only delays voting, while a false negative can cause a fork.
 struct SigningMarker: Sendable {
   private static let entryBytes = 96
 
@@ -24,17 +24,18 @@ struct SigningMarker: Sendable {
     self.path = path
     self.owner = owner
     self.interception = interception
-    do { isSet = SigningMarker.says(try directory.read(name), of: owner) } catch
+    do { isSet = SigningMarker.indicatesSigning(try directory.read(name), of: owner) } catch
       where error.code == ENOENT
     { return }
-    // Its sync may have failed. Once it is set, the directory of the key may be read-only.
+    // An earlier sync may have failed. Once the marker is set, the key's directory may be
+    // read-only.
     do { try DiskFile(updating: path).rewrite() } catch  where [EROFS, EACCES].contains(error.code)
     {}
     try Files.syncName(path)
   }
 
-  /// Whether a file with these bytes says that the owner has signed.
-  private static func says(_ bytes: [UInt8], of owner: VoteOwner) -> Bool {
+  /// Returns whether the file content lists `owner` or is corrupt.
+  private static func indicatesSigning(_ bytes: [UInt8], of owner: VoteOwner) -> Bool {
     var found = false
     var start = 0
     while start < bytes.count {
@@ -50,7 +51,7 @@ struct SigningMarker: Sendable {
     return found
   }
 
-  /// Makes durable that the owner signs.
+  /// Durably records that the owner signs.
   mutating func set() throws(IOError) {
     guard !isSet else { return }
     let content = owner.key.key.bytes + owner.chain.digest.bytes
@@ -63,8 +64,7 @@ struct SigningMarker: Sendable {
   private func append(_ entry: [UInt8]) throws(IOError) {
     let old = Files.exists(path) ? try directory.read(name) : []
     let file = try directory.open(name, .cached)
-    // What is there already is written again as it is: an append in the middle of a file needs no
-    // other operation than this one.
+    // Rewriting the existing entries unchanged avoids the need for a separate append operation.
     try file.write(old + entry, at: 0)
     try file.sync()
   }

@@ -4,13 +4,13 @@ internal import Glibc
 internal import Journal
 internal import Platform
 
-/// The files of a vote journal, as the one thread that writes holds them.
+/// The files of a vote journal, owned by its writer thread.
 ///
 /// Invariants:
-/// - V1: a record is durable before its step is reported, and so is the mark that the key signs.
-/// - V2: one of the two files is whole at any time: a new generation is durable, frames before
-///   header, before the header of the old one is wiped, and both before anything is reported.
-/// - V3: no write touches bytes that are durable and count, except the mark.
+/// - V1: a record and the signing marker are durable before the record's step is acknowledged.
+/// - V2: one of the two files is always valid: a new generation is durable, frames before header,
+///   before the old header is wiped, and both happen before any acknowledgement.
+/// - V3: no write touches durable live data, except the mark.
 struct VoteDisk: GroupLog {
   typealias Shared = VoteJournalStatistics
 
@@ -27,9 +27,9 @@ struct VoteDisk: GroupLog {
   private var chain: FrameChain<VoteRecords>
   private var mark: JournalMark?
 
-  /// Opens what was found, or begins with generation 1.
+  /// Opens the recovered files, or starts generation 1.
   init(
-    _ directory: Directory, _ found: VoteFiles, owner: VoteOwner, marker: SigningMarker,
+    _ directory: Directory, _ recovered: VoteFiles, owner: VoteOwner, marker: SigningMarker,
     _ options: VoteJournalOptions
   ) throws(IOError) {
     self.owner = owner
@@ -38,9 +38,9 @@ struct VoteDisk: GroupLog {
     var files: [JournalFile] = []
     for name in VoteFiles.names { files.append(try JournalFile(name, in: directory, .durable)) }
     self.files = files
-    sizes = found.bytes.map { $0.count / DiskBlock.byteCount * DiskBlock.byteCount }
-    current = found.current?.place ?? 0
-    let scan = found.current?.scan
+    sizes = recovered.bytes.map { $0.count / DiskBlock.byteCount * DiskBlock.byteCount }
+    current = recovered.current?.place ?? 0
+    let scan = recovered.current?.scan
     header =
       scan?.header
       ?? VoteFileHeader(
@@ -49,70 +49,70 @@ struct VoteDisk: GroupLog {
     chain = scan?.chain ?? FrameChain(at: VoteScan.framesStart, salt: header.salt)
 
     if scan == nil { try JournalMark.remove(of: directory.path) }
-    try settle(directory, found)
+    try prepareFiles(directory, recovered)
     mark = try JournalMark(of: directory.path)
     try mark?.write([header.generation, chain.lastFrame])
   }
 
-  /// Makes the files what they should be before the first step: of full size, without a torn write
-  /// and with one header.
-  private mutating func settle(
-    _ directory: Directory, _ found: VoteFiles
+  /// Prepares the files for the first step: preallocated, with no torn write and exactly one
+  /// header.
+  private mutating func prepareFiles(
+    _ directory: Directory, _ recovered: VoteFiles
   ) throws(IOError) {
-    for flaw in chain.restorableBlocks { try flaw.repair(in: directory) }
+    for block in chain.restorableBlocks { try block.repair(in: directory) }
     sizes[current] = max(sizes[current], chain.lastRange.upperBound)
     for range in [chain.lastRange, 0..<DiskBlock.byteCount] { try files[current].rewrite(range) }
-    for place in files.indices {
-      if sizes[place] < options.fileBytes { try grow(place, to: options.fileBytes) }
+    for index in files.indices {
+      if sizes[index] < options.fileBytes { try grow(index, to: options.fileBytes) }
     }
-    if found.current == nil {
+    if recovered.current == nil {
       try blocks.commit(header.encoded, to: files[current], at: 0)
     } else {
       // A torn write is no longer than the largest frame.
       let stop = min(chain.end + FrameLimits.storedBytesMax, sizes[current])
-      if !BlockWriter.isZero(found.bytes[current].prefix(stop).dropFirst(chain.end)) {
+      if !BlockWriter.isZero(recovered.bytes[current].prefix(stop).dropFirst(chain.end)) {
         try blocks.zero(files[current], from: chain.end, to: stop)
       }
-      let other = found.bytes[1 - current].prefix(DiskBlock.byteCount)
+      let other = recovered.bytes[1 - current].prefix(DiskBlock.byteCount)
       if !BlockWriter.isZero(other) { try wipeHeader(of: 1 - current) }
     }
     try directory.sync()
     if chain.lastFrame > 0 { try marker.set() }
   }
 
-  private func wipeHeader(of place: Int) throws(IOError) {
-    try blocks.zero(files[place], from: 0, to: DiskBlock.byteCount)
+  private func wipeHeader(of index: Int) throws(IOError) {
+    try blocks.zero(files[index], from: 0, to: DiskBlock.byteCount)
   }
 
-  /// Fills a file with zeros up to a size: later writes change no map of blocks.
-  private mutating func grow(_ place: Int, to size: Int) throws(IOError) {
+  /// Zero-fills a file up to `size`, so that later writes do not change its block map.
+  private mutating func grow(_ index: Int, to size: Int) throws(IOError) {
     guard size <= options.fileBytesMax else {
-      throw IOError("grow", files[place].name, code: EFBIG)
+      throw IOError("grow", files[index].name, code: EFBIG)
     }
     try options.reserve.retryWhileFull(\.isDiskFull) { () throws(IOError) in
-      try files[place].reserve(size)
+      try files[index].reserve(size)
     }
-    try blocks.zero(files[place], from: sizes[place], to: size)
-    sizes[place] = size
+    try blocks.zero(files[index], from: sizes[index], to: size)
+    sizes[index] = size
   }
 
-  /// Whether the journal began without votes that the key has made.
+  /// Whether votes that the key cast before this journal began are lost.
   var isAmnesiac: Bool { header.isAmnesiac }
 
-  /// Copies the disk's figures.
+  /// Copies the disk's statistics.
   func observe(into statistics: inout VoteJournalStatistics) {
     statistics.syncs = blocks.syncs
     statistics.usedBytes = chain.end
   }
 
-  /// Writes steps that wait, as one; all of it is durable when this returns.
+  /// Writes queued steps as one group commit, which is durable on return.
   mutating func write(_ steps: [VoteStep], for writer: GroupWriter<Self>) throws(IOError) {
     guard let last = steps.last else { return }
     let checkpoint = steps.lastIndex { $0.isCheckpoint }
     let records = steps[(checkpoint ?? 0)...].flatMap(\.records)
     if !records.isEmpty { try marker.set() }
     if checkpoint != nil {
-      try begin(records, endsAmnesia: steps.contains { $0.endsAmnesia })
+      try beginGeneration(records, endsAmnesia: steps.contains { $0.endsAmnesia })
     } else {
       for part in VoteRecords.split(records) { try append(part) }
     }
@@ -128,14 +128,14 @@ struct VoteDisk: GroupLog {
     let payload = EncodedPayload(records)
     let missing = chain.end + payload.frameBytes(in: files[current]) - sizes[current]
     if missing > 0 {
-      let steps = (missing + options.fileBytes - 1) / options.fileBytes
-      try grow(current, to: sizes[current] + steps * options.fileBytes)
+      let increments = (missing + options.fileBytes - 1) / options.fileBytes
+      try grow(current, to: sizes[current] + increments * options.fileBytes)
     }
     try chain.append(payload, to: files[current], using: blocks)
   }
 
   /// Begins a generation in the other file with `records` (V2).
-  private mutating func begin(
+  private mutating func beginGeneration(
     _ records: [[UInt8]], endsAmnesia: Bool
   ) throws(IOError) {
     let parts = VoteRecords.split(records)

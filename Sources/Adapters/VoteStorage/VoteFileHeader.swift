@@ -11,22 +11,21 @@ struct VoteOwner: Hashable, Sendable {
   let chain: ChainID
 }
 
-/// The first block of a file of the journal. A file counts while this is whole: it is written when
-/// everything that the generation begins with is durable.
+/// The first block of a journal file. The file is valid only while its header is intact; the header
+/// is written once the generation's initial frames are durable.
 struct VoteFileHeader: Hashable, Sendable {
   private static let format = BlockFormat(magic: "SOVOTES1", .voteRecord)
 
   let owner: VoteOwner
-  /// Counts checkpoints; of two whole files the one with the higher generation counts.
+  /// Incremented by each checkpoint; of two valid files, the higher generation is current.
   let generation: UInt64
-  /// Makes the frames of this generation unlike those of any other.
+  /// Distinguishes this generation's frames from those of any other.
   let salt: Identifier<HashSalt>
-  /// Whether votes of the key are lost that were made before the first record.
+  /// Whether votes that the key cast before the first record are lost.
   let isAmnesiac: Bool
-  /// Frames that the generation began with.
+  /// The number of frames in the generation's initial checkpoint.
   let checkpointFrames: UInt32
 
-  /// The block.
   var encoded: [UInt8] {
     VoteFileHeader.format.encode { writer in
       writer.write(owner.key.key)
@@ -39,7 +38,7 @@ struct VoteFileHeader: Hashable, Sendable {
   }
 
   /// Reads the header at the beginning of a file; `nil` when there is none.
-  static func found(in file: [UInt8]) -> VoteFileHeader? {
+  static func decode(in file: [UInt8]) -> VoteFileHeader? {
     format.decode(file) { span, cursor in
       let owner = VoteOwner(
         key: NodeID(key: try cursor.readDigest(span)),
@@ -52,8 +51,8 @@ struct VoteFileHeader: Hashable, Sendable {
   }
 }
 
-/// The second block of a file: how far it went, as of the last close. Up to format 9 it took the
-/// place of the `JournalMark`.
+/// The second block of a file, which records its last frame as of the last close. Formats up to 9
+/// have it instead of the `JournalMark`.
 enum VoteMark {
   static let offset = DiskBlock.byteCount
   private static let format = BlockFormat(magic: "SOVOTEM1", .voteRecord)
@@ -62,13 +61,13 @@ enum VoteMark {
     format.encode(salt: salt) { $0.write(lastFrame) }
   }
 
-  /// The last frame that a file is known to have held; 0 when it does not say.
+  /// Returns the last frame that a file is known to have held; 0 without a valid mark.
   static func lastFrame(in file: [UInt8], salt: Identifier<HashSalt>) -> UInt64 {
     format.decode(file, at: offset, salt: salt) { span, cursor in try cursor.readUInt64(span) } ?? 0
   }
 }
 
-/// The payload of a frame of the vote journal: records that were written at once.
+/// The payload of a frame of the vote journal: records that were written together.
 struct VoteRecords: FramePayload {
   static var tag: HashTag { .voteRecord }
 
@@ -86,13 +85,13 @@ struct VoteRecords: FramePayload {
   /// Splits records so that each part fits into a frame.
   static func split(_ records: [[UInt8]]) -> [VoteRecords] {
     var parts: [VoteRecords] = []
-    var room = 0
+    var remaining = 0
     for record in records {
-      if room < 4 + record.count {
+      if remaining < 4 + record.count {
         parts.append(VoteRecords())
-        room = FrameLimits.bytesMax - FrameLimits.headerBytes
+        remaining = FrameLimits.bytesMax - FrameLimits.headerBytes
       }
-      room -= 4 + record.count
+      remaining -= 4 + record.count
       parts[parts.count - 1].records.append(record)
     }
     return parts

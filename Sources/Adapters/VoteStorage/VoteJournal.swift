@@ -6,11 +6,11 @@ package import Telemetry
 
 /// The write-ahead log of a validator's votes for one chain, durable before they leave the process.
 ///
-/// Records are opaque, and a group commit costs one durable write. Two files take turns: a
-/// checkpoint begins the next generation in the other file, and the old one counts until the new
-/// one is whole (docs/protocol/finality-storage.md).
+/// Records are opaque, and a group commit costs one durable write. Two files alternate: a
+/// checkpoint begins the next generation in the other file, and the old one stays current until the
+/// new one is complete (docs/protocol/finality-storage.md).
 ///
-/// After a failure the owner must stop signing. Opening drops a torn write but refuses a corrupt
+/// After a failure the owner must stop signing. Opening drops a torn write but rejects a corrupt
 /// directory. A missing journal is accepted, but reported if the key has signed before
 /// (`VoteRecovery.isAmnesiac`).
 ///
@@ -24,16 +24,15 @@ package final class VoteJournal: Sendable {
     self.writer = writer
   }
 
-  /// Without `close`, whatever waits is dropped, as in a crash.
+  /// Without `close`, queued steps are dropped, as in a crash.
   deinit { writer.abort() }
 
-  /// Hands over a step to be made durable after all earlier ones. An answer other than `accepted`
-  /// leaves the step with the caller.
+  /// Queues a step to be made durable after all earlier ones. Unless the result is `accepted`, the
+  /// caller keeps the step.
   package func submit(_ step: VoteStep) -> Admission {
     writer.submit(step, sequence: step.sequence, byteCount: step.byteCount)
   }
 
-  /// What was done and what waits.
   package var statistics: VoteJournalStatistics {
     writer.read { shared, queue in
       var statistics = shared
@@ -48,8 +47,8 @@ package final class VoteJournal: Sendable {
   /// Blocks until every accepted step is durable.
   package func flush() throws(IOError) { try writer.flush() }
 
-  /// Writes the queued steps, ends the thread and unlocks the directory. After a failure it only
-  /// unlocks and throws that. Not to be called from a callback.
+  /// Writes the queued steps, stops the thread and unlocks the directory. After a failure it only
+  /// unlocks and throws that failure. Must not be called from a callback.
   package func close() throws(IOError) {
     writer.finish()
     lock.release()
@@ -58,19 +57,19 @@ package final class VoteJournal: Sendable {
 }
 
 extension VoteJournal {
-  /// Opens or makes the journal of a key for a chain.
+  /// Opens or creates the journal of a key for a chain.
   ///
   /// - Parameters:
-  ///   - directory: a directory for it alone, whose parent must exist.
-  ///   - marker: the path of the file that says that the key has signed, apart from the journal and
-  ///     for it alone: in the directory of the node, so that it survives the loss of the data.
+  ///   - directory: a dedicated directory, whose parent must exist.
+  ///   - marker: the path of this journal's own signing marker. It belongs in the node's directory,
+  ///     outside the journal, so that it survives data loss.
   ///   - key: the validator.
   ///   - chain: the chain.
   ///   - options: limits and sizes.
-  ///   - logger: where a failure is told.
-  ///   - onDurable: called on the journal's thread with the sequence up to which all is durable.
+  ///   - logger: the log for failures.
+  ///   - onDurable: called on the journal's thread with the highest durable sequence.
   ///   - onFailure: called once, on the journal's thread; the owner must stop signing.
-  /// - Returns: the journal, and what it held.
+  /// - Returns: the journaland its recovered content.
   /// - Throws: `OpenJournalError`, whose description says what to do.
   package static func open(
     directory: String, marker: String, key: NodeID, chain: ChainID,
@@ -104,7 +103,7 @@ extension VoteJournal {
     }
   }
 
-  /// The blocks before the frames of one of its files; `nil` for any other file.
+  /// Returns the number of blocks before the frames of a journal file; `nil` for any other file.
   package static func headerBlocks(of name: String) -> Int? {
     VoteFiles.names.contains(name) ? VoteScan.framesStart / DiskBlock.byteCount : nil
   }
@@ -115,9 +114,9 @@ extension VoteJournal {
     guard Files.exists(path) else { return (missing, []) }
     do {
       let files = try VoteFiles(Directory(path))
-      return (files.current == nil ? missing : nil, files.flaws)
-    } catch let damage as JournalCorruption {
-      return ("\(damage.file) at \(damage.offset): \(damage.finding)", [])
+      return (files.current == nil ? missing : nil, files.restorableBlocks)
+    } catch let corruption as JournalCorruption {
+      return ("\(corruption.file) at \(corruption.offset): \(corruption.finding)", [])
     }
   }
 
@@ -126,13 +125,13 @@ extension VoteJournal {
   ) throws -> (VoteDisk, VoteRecovery) {
     let marker = try SigningMarker(
       path: markerPath, owner: owner, interception: options.interception)
-    let found = try VoteFiles(directory)
-    let scan = found.current?.scan
+    let recovered = try VoteFiles(directory)
+    let scan = recovered.current?.scan
     if let other = scan?.header.owner, other != owner {
       throw OpenJournalError.Reason.foreign(
         owner: "node \(other.key.key.short) on chain \(other.chain.digest.short)")
     }
-    let disk = try VoteDisk(directory, found, owner: owner, marker: marker, options)
+    let disk = try VoteDisk(directory, recovered, owner: owner, marker: marker, options)
     return (disk, VoteRecovery(records: scan?.records ?? [], isAmnesiac: disk.isAmnesiac))
   }
 }

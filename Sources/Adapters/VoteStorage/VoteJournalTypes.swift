@@ -4,24 +4,22 @@ package import Primitives
 
 /// The limits and sizes of a vote journal.
 package struct VoteJournalOptions: Sendable {
-  /// Steps that may wait for the thread that writes.
+  /// The maximum number of steps queued for the writer thread.
   package var queuedStepsMax = 4_096
-  /// Bytes that may wait. A step is taken whenever fewer wait.
+  /// The limit on queued bytes. A step of any size is accepted while the queue is below it.
   package var queuedBytesMax = 32 * 1_048_576
-  /// The size of each of the two files when it is made, in bytes: a multiple of 4,096. A file that
-  /// is full grows by as much.
+  /// The initial size and growth increment of each of the two files; a multiple of 4,096.
   package var fileBytes = 4 * 1_048_576
-  /// The size beyond which a file does not grow: the journal fails, as on a full disk.
+  /// The maximum file size; beyond it the journal fails, as on a full disk.
   package var fileBytesMax = 256 * 1_048_576
-  /// Where writes wait when the disk is full; without it they fail, and the journal with them.
+  /// Lets writes wait for free space when the disk is full; without it the journal fails.
   package var reserve: DiskReserve?
-  /// Decides on each operation that changes files before it is carried out; for tests of crashes
-  /// and full disks.
+  /// A hook called before each mutating file operation, to inject crashes and full disks in tests.
   package var interception: FileInterception?
 
   package init() {}
 
-  /// Refuses sizes that cannot work.
+  /// Traps on invalid sizes.
   func check() {
     precondition(
       fileBytes >= 4 * DiskBlock.byteCount && fileBytes.isMultiple(of: DiskBlock.byteCount)
@@ -31,25 +29,24 @@ package struct VoteJournalOptions: Sendable {
 
 /// The content of a vote journal when it was opened.
 package struct VoteRecovery: Hashable, Sendable {
-  /// The records since the last checkpoint, its own first.
+  /// The last checkpoint's records, followed by all later ones.
   package let records: [[UInt8]]
-  /// Whether the key has signed for this chain and what it signed is lost: it must not vote before
-  /// others have told it what it may have signed.
+  /// Whether the key has signed for this chain but those votes are lost. The validator must not
+  /// vote until its peers have reported what it may have signed.
   package let isAmnesiac: Bool
 
-  /// Joins the parts; a new journal holds nothing.
   package init(records: [[UInt8]] = [], isAmnesiac: Bool = false) {
     self.records = records
     self.isAmnesiac = isAmnesiac
   }
 }
 
-/// The work of a vote journal since it was opened.
+/// The statistics of a vote journal since it was opened.
 package struct VoteJournalStatistics: Hashable, Sendable {
   package internal(set) var queue = GroupStatistics()
   package internal(set) var syncs = SyncStatistics()
   package internal(set) var checkpoints: UInt64 = 0
-  /// Bytes of the current file that are in use: the owner makes a checkpoint when it is many.
+  /// Bytes in use in the current file; the owner checkpoints when this grows large.
   package internal(set) var usedBytes = 0
 }
 

@@ -1,18 +1,18 @@
 internal import Journal
 internal import Platform
 
-/// One file of the journal, as it was found: the frames of its generation.
+/// The result of scanning one journal file: the frames of its generation.
 struct VoteScan: Sendable {
-  /// Where frames begin.
+  /// The byte offset of the first frame.
   static let framesStart = 2 * DiskBlock.byteCount
 
   let header: VoteFileHeader
   private(set) var records: [[UInt8]] = []
   private(set) var chain: FrameChain<VoteRecords>
-  /// What the mark says.
+  /// The last frame according to the `VoteMark`.
   let markedFrame: UInt64
 
-  /// Reads every frame, and tells a torn write at the end from damage.
+  /// Reads every frame, and distinguishes a torn final write from corruption.
   init(_ name: String, _ file: [UInt8], _ header: VoteFileHeader) throws(JournalCorruption) {
     self.header = header
     markedFrame = VoteMark.lastFrame(in: file, salt: header.salt)
@@ -29,7 +29,7 @@ struct VoteScan: Sendable {
       throw JournalCorruption(
         name, at: chain.end, "frame \(chain.lastFrame + 1) of \(known) is missing or modified")
     }
-    // Frames of earlier generations may remain, so bytes behind the end do not prove a torn write.
+    // Frames of earlier generations may remain, so bytes past the end do not prove a torn write.
     _ = try chain.checkTail(of: file, named: name)
   }
 }
@@ -38,26 +38,26 @@ struct VoteScan: Sendable {
 struct VoteFiles: Sendable {
   static let names = ["votes-0", "votes-1"]
 
-  /// Their bytes; none for a file that is missing.
+  /// The content of each file; empty if it is missing.
   let bytes: [[UInt8]]
-  /// The one that counts, or `nil` when no vote was ever recorded.
+  /// The current file, or `nil` if no vote was ever recorded.
   let current: (place: Int, scan: VoteScan)?
 
   /// The restored blocks of frames that were acknowledged.
-  private(set) var flaws: [RestorableBlock] = []
+  private(set) var restorableBlocks: [RestorableBlock] = []
 
   /// Reads a directory, and compares it with its mark.
   init(_ directory: Directory) throws {
     let mark = JournalMark.read(of: directory.path)
     try self.init(VoteFiles.read(directory))
-    guard let mark, let (place, scan) = current else { return }
+    guard let mark, let (index, scan) = current else { return }
     let reached = (scan.header.generation, scan.chain.lastFrame)
     guard reached >= (mark[0], mark[1]) else {
       throw JournalCorruption(
-        VoteFiles.names[place], at: scan.chain.end,
+        VoteFiles.names[index], at: scan.chain.end,
         "frame \(mark[1]) of generation \(mark[0]) was durable, but is missing")
     }
-    flaws = scan.chain.restorableBlocks.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
+    restorableBlocks = scan.chain.restorableBlocks.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
   }
 
   private static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
@@ -67,27 +67,27 @@ struct VoteFiles: Sendable {
     }
   }
 
-  /// Finds out which file counts and reads it.
+  /// Determines the current file and scans it.
   init(_ bytes: [[UInt8]]) throws(JournalCorruption) {
     self.bytes = bytes
-    let headers = bytes.map { VoteFileHeader.found(in: $0) }
+    let headers = bytes.map { VoteFileHeader.decode(in: $0) }
     let generations = headers.map { $0?.generation ?? 0 }
-    let place = generations[0] >= generations[1] ? 0 : 1
-    guard let header = headers[place] else {
-      // A torn first header stands before nothing but zeros: whatever is beyond was written after
-      // a header was durable.
+    let index = generations[0] >= generations[1] ? 0 : 1
+    guard let header = headers[index] else {
+      // A torn first header is followed only by zeros: any data beyond it was written after a
+      // header was durable.
       for (name, file) in zip(VoteFiles.names, bytes) {
-        let rest = file.dropFirst(DiskBlock.byteCount)
-        if let offset = rest.firstIndex(where: { $0 != 0 }) {
+        let body = file.dropFirst(DiskBlock.byteCount)
+        if let offset = body.firstIndex(where: { $0 != 0 }) {
           throw JournalCorruption(name, at: offset, "records without a header")
         }
       }
       current = nil
       return
     }
-    if headers[1 - place] != nil && generations[0] == generations[1] {
-      throw JournalCorruption(VoteFiles.names[place], "both files have the same generation")
+    if headers[1 - index] != nil && generations[0] == generations[1] {
+      throw JournalCorruption(VoteFiles.names[index], "both files have the same generation")
     }
-    current = (place, try VoteScan(VoteFiles.names[place], bytes[place], header))
+    current = (index, try VoteScan(VoteFiles.names[index], bytes[index], header))
   }
 }

@@ -8,16 +8,16 @@ import StorageTestKit
 import Testing
 import VoteStorage
 
-/// Journals that are not what was written.
-@Suite struct VoteDamageTests {
-  /// Where the first frame begins.
+/// Recovery from corrupt and torn journals.
+@Suite struct VoteCorruptionTests {
+  /// The offset of the first frame.
   private static let start = 8_192
 
-  /// The records of three frames and the files as they were when the last was reported, before the
-  /// mark was written.
-  private static func made() throws -> (records: [[UInt8]], image: JournalImage) {
+  /// Writes three frames and returns their records, with the files as of the last acknowledgement,
+  /// before the mark is written.
+  private static func makeImage() throws -> (records: [[UInt8]], image: JournalImage) {
     let directory = try TemporaryDirectory()
-    let reports = Reports(watching: directory.journal)
+    let reports = CallbackRecorder(watching: directory.journal)
     let (journal, _) = try VoteJournal.open(directory, reports)
     let records = (UInt64(1)...3).map { testBytes(60, seed: $0) }
     for (index, record) in records.enumerated() {
@@ -36,7 +36,7 @@ import VoteStorage
     return recovery
   }
 
-  private static func refusal(_ image: JournalImage) throws -> OpenJournalError.Reason? {
+  private static func openFailure(_ image: JournalImage) throws -> OpenJournalError.Reason? {
     let directory = try TemporaryDirectory()
     try image.restore(directory.journal)
     let error = #expect(throws: OpenJournalError.self) { try VoteJournal.open(directory) }
@@ -45,93 +45,93 @@ import VoteStorage
     return error?.reason
   }
 
-  @Test func `a last frame torn at any byte is dropped and nothing else`() throws {
-    let (records, image) = try VoteDamageTests.made()
-    let last = VoteDamageTests.start + 2 * 8_192
+  @Test func `recovery drops only the last frame if it is torn at any byte`() throws {
+    let (records, image) = try VoteCorruptionTests.makeImage()
+    let last = VoteCorruptionTests.start + 2 * 8_192
     let used = 48 + 4 + 60
     for count in 0..<used {
       var zeroed = image
       for index in last + 4_096..<last + 4_096 + used { zeroed.files[0][index] = 0 }
       for index in last + count..<last + used { zeroed.files[0][index] = 0 }
-      // A byte that was zero anyway is not torn off.
-      let isWhole = zeroed.files[0][last..<last + used] == image.files[0][last..<last + used]
+      // Zeroing bytes that were already zero leaves the frame intact.
+      let isIntact = zeroed.files[0][last..<last + used] == image.files[0][last..<last + used]
       #expect(
-        try VoteDamageTests.open(zeroed).records == Array(records.prefix(isWhole ? 3 : 2)),
+        try VoteCorruptionTests.open(zeroed).records == Array(records.prefix(isIntact ? 3 : 2)),
         "\(count) bytes")
       var shortened = image
       shortened.files[0] = Array(image.files[0].prefix(last + count))
       #expect(
-        try VoteDamageTests.open(shortened).records == Array(records.prefix(2)), "\(count) bytes")
+        try VoteCorruptionTests.open(shortened).records == Array(records.prefix(2)), "\(count) bytes")
     }
-    #expect(try VoteDamageTests.open(image).records == records)
+    #expect(try VoteCorruptionTests.open(image).records == records)
   }
 
-  @Test func `two bad blocks are refused before the last frame, and a torn write in it`() throws {
-    let (records, image) = try VoteDamageTests.made()
+  @Test func `two corrupt blocks fail recovery, but count as a torn write in the last frame`() throws {
+    let (records, image) = try VoteCorruptionTests.makeImage()
     for frame in 0..<3 {
       for offset in Array(0..<115) + [500, 4_095] {
         var flipped = image
         for block in 2 * frame...2 * frame + 1 {
-          flipped.files[0][VoteDamageTests.start + block * 4_096 + offset] ^= 4
+          flipped.files[0][VoteCorruptionTests.start + block * 4_096 + offset] ^= 4
         }
         if frame < 2 {
-          guard case .corrupt(let damages)? = try VoteDamageTests.refusal(flipped),
-            let file = damages.first?.file, let place = damages.first?.offset
+          guard case .corrupt(let corruptions)? = try VoteCorruptionTests.openFailure(flipped),
+            let file = corruptions.first?.file, let corruptOffset = corruptions.first?.offset
           else {
             Issue.record("byte \(offset) of frame \(frame) is not missed")
             continue
           }
-          #expect(file == "votes-0" && place == UInt64(VoteDamageTests.start + frame * 8_192))
+          #expect(file == "votes-0" && corruptOffset == UInt64(VoteCorruptionTests.start + frame * 8_192))
         } else {
-          #expect(try VoteDamageTests.open(flipped).records == Array(records.prefix(2)))
+          #expect(try VoteCorruptionTests.open(flipped).records == Array(records.prefix(2)))
         }
       }
     }
   }
 
-  @Test func `a frame in the place of another is refused`() throws {
-    let (_, image) = try VoteDamageTests.made()
+  @Test func `a misplaced frame is rejected`() throws {
+    let (_, image) = try VoteCorruptionTests.makeImage()
     for (source, target) in [(1, 0), (0, 1), (2, 1), (2, 0)] {
       var moved = image
-      let from = VoteDamageTests.start + source * 8_192
-      let to = VoteDamageTests.start + target * 8_192
+      let from = VoteCorruptionTests.start + source * 8_192
+      let to = VoteCorruptionTests.start + target * 8_192
       moved.files[0].replaceSubrange(to..<to + 4_096, with: image.files[0][from..<from + 4_096])
-      guard case .corrupt? = try VoteDamageTests.refusal(moved) else {
+      guard case .corrupt? = try VoteCorruptionTests.openFailure(moved) else {
         Issue.record("frame \(source + 1) passes for frame \(target + 1)")
         continue
       }
     }
   }
 
-  @Test func `nothing of a torn write is left behind`() throws {
+  @Test func `recovery zeroes the remains of a torn write`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports(watching: directory.journal)
+    let reports = CallbackRecorder(watching: directory.journal)
     let (journal, _) = try VoteJournal.open(directory, reports)
     try journal.write(1, [testBytes(9_000, seed: 1)])
     var image = try #require(reports.image)
-    for block in 0...1 { image.files[0][VoteDamageTests.start + block * 4_096] ^= 1 }
+    for block in 0...1 { image.files[0][VoteCorruptionTests.start + block * 4_096] ^= 1 }
     let torn = try TemporaryDirectory()
     try image.restore(torn.journal)
     #expect(try VoteJournal.records(in: torn).isEmpty)
-    let rest = JournalImage(torn.journal).files[0].dropFirst(VoteDamageTests.start)
-    #expect(rest.allSatisfy { $0 == 0 })
+    let tail = JournalImage(torn.journal).files[0].dropFirst(VoteCorruptionTests.start)
+    #expect(tail.allSatisfy { $0 == 0 })
   }
 
-  @Test func `after closing, the loss of the last frame is refused too`() throws {
+  @Test func `after a clean close, a corrupt last frame is rejected too`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1]])
     try journal.write(2, [[2]])
     try journal.close()
     var image = JournalImage(directory.journal)
-    for block in 2...3 { image.files[0][VoteDamageTests.start + block * 4_096 + 50] ^= 1 }
-    guard case .corrupt? = try VoteDamageTests.refusal(image) else {
+    for block in 2...3 { image.files[0][VoteCorruptionTests.start + block * 4_096 + 50] ^= 1 }
+    guard case .corrupt? = try VoteCorruptionTests.openFailure(image) else {
       Issue.record("the last frame is not missed")
       return
     }
   }
 
-  @Test func `a header that goes bad is refused, a mark that does is not missed`() throws {
+  @Test func `a corrupt header is rejected, and a corrupt mark is tolerated`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1]])
@@ -141,7 +141,7 @@ import VoteStorage
     for offset in Array(0..<145) + [4_095] {
       var flipped = image
       flipped.files[1][offset] ^= 16
-      guard case .corrupt? = try VoteDamageTests.refusal(flipped) else {
+      guard case .corrupt? = try VoteCorruptionTests.openFailure(flipped) else {
         Issue.record("byte \(offset) of the header is not missed")
         continue
       }
@@ -149,24 +149,24 @@ import VoteStorage
     for offset in [4_096, 4_120, 4_130, 8_191] {
       var flipped = image
       flipped.files[1][offset] ^= 16
-      #expect(try VoteDamageTests.open(flipped).records == [[2]])
+      #expect(try VoteCorruptionTests.open(flipped).records == [[2]])
     }
   }
 
-  @Test func `frames of an older generation never pass for new ones`() throws {
+  @Test func `stale frames of an older generation are ignored`() throws {
     let directory = try TemporaryDirectory()
-    let reports = Reports(watching: directory.journal)
+    let reports = CallbackRecorder(watching: directory.journal)
     let (journal, _) = try VoteJournal.open(directory, reports)
     for sequence in UInt64(1)...3 { try journal.write(sequence, [[UInt8(sequence)]]) }
     try journal.write(4, [[4]], isCheckpoint: true)
     try journal.write(5, [[5]], isCheckpoint: true)
     let image = try #require(reports.image)
-    // Behind the frame of the third generation still stand two of the first.
-    #expect(image.files[0].dropFirst(VoteDamageTests.start + 8_192).prefix(16).contains { $0 != 0 })
-    #expect(try VoteDamageTests.open(image).records == [[5]])
+    // Two first-generation frames still follow the third generation's frame.
+    #expect(image.files[0].dropFirst(VoteCorruptionTests.start + 8_192).prefix(16).contains { $0 != 0 })
+    #expect(try VoteCorruptionTests.open(image).records == [[5]])
   }
 
-  @Test func `a file that is gone is made again when it was not the one that counts`() throws {
+  @Test func `a missing inactive file is recreated, and a missing active one causes amnesia`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1]])
@@ -175,26 +175,26 @@ import VoteStorage
     unlink("\(directory.journal)/votes-0")
     #expect(try VoteJournal.records(in: directory) == [[2]])
     unlink("\(directory.journal)/votes-1")
-    let (again, recovery) = try VoteJournal.open(directory)
+    let (reopened, recovery) = try VoteJournal.open(directory)
     #expect(recovery == VoteRecovery(records: [], isAmnesiac: true))
-    try again.close()
+    try reopened.close()
   }
 
-  /// Records are the numbers of steps; a checkpoint is one record, of its own number.
+  /// Each step, including a checkpoint, has one record that holds its number.
   @Test(arguments: UInt64(0)..<40)
-  func `whatever a crash interrupts, what was reported is there`(seed: UInt64) throws {
+  func `acknowledged records survive a crash at any point`(seed: UInt64) throws {
     let directory = try TemporaryDirectory()
     var random = Xoshiro256(seed: seed)
-    var held: [UInt8] = []
+    var expected: [UInt8] = []
     var number: UInt8 = 0
     for _ in 0..<6 {
-      let reports = Reports()
-      let crash = Crash(seed: random.next())
+      let reports = CallbackRecorder()
+      let crash = CrashInjector(seed: random.next())
       let opened = try? VoteJournal.open(directory, reports, interception: crash.interception)
       let (journal, recovery) = try #require(opened)
-      #expect(recovery.records == held.map { [$0] } && !recovery.isAmnesiac)
+      #expect(recovery.records == expected.map { [$0] } && !recovery.isAmnesiac)
       crash.arm(after: Int(random.next() % 14))
-      var states = [held]
+      var states = [expected]
       var sequences: [UInt64] = [0]
       while !crash.isDown, sequences.count < 40 {
         number &+= 1
@@ -210,14 +210,14 @@ import VoteStorage
       let recovered = try VoteJournal.records(in: directory).map { $0[0] }
       let durable = Int(reports.durable.last ?? 0)
       #expect(states[durable...].contains(recovered), "\(recovered) after \(durable) of \(states)")
-      held = recovered
+      expected = recovered
     }
   }
 
   @Test(arguments: 0..<24)
-  func `opening that is interrupted can be repeated`(count: Int) throws {
+  func `an interrupted open can be retried`(count: Int) throws {
     let directory = try TemporaryDirectory()
-    let crash = Crash(seed: UInt64(count))
+    let crash = CrashInjector(seed: UInt64(count))
     crash.arm(after: count)
     if let (journal, _) = try? VoteJournal.open(directory, interception: crash.interception) {
       try? journal.close()
