@@ -2,15 +2,14 @@ import Glibc
 import Reactor
 import Testing
 
-/// The other end of a socket, which reads what comes as the loop turns, and sends any bytes it is
-/// told to.
+/// A raw WebSocket client that reads on the event loop and can send arbitrary bytes.
 final class TestClient {
   struct Message: Equatable {
     let opcode: UInt8
     let payload: [UInt8]
 
     var text: String { String(decoding: payload, as: UTF8.self) }
-    /// The code of a closing message.
+    /// The status code of a close frame.
     var code: Int { payload.count < 2 ? 0 : Int(payload[0]) << 8 | Int(payload[1]) }
   }
 
@@ -19,13 +18,13 @@ final class TestClient {
   private var registration: Registration?
   private var bytes: [UInt8] = []
   private(set) var messages: [Message] = []
-  /// Whether the server has closed the connection.
-  private(set) var isCut = false
+  /// Whether either side has closed the connection.
+  private(set) var isClosed = false
 
   init(_ descriptor: Int32, on loop: EventLoop) throws {
     self.loop = loop
     self.descriptor = descriptor
-    try read(true)
+    try setReading(true)
   }
 
   deinit { close() }
@@ -35,12 +34,12 @@ final class TestClient {
       loop.deregister(registration)
       self.registration = nil
     }
-    if !isCut { Glibc.close(descriptor) }
-    isCut = true
+    if !isClosed { Glibc.close(descriptor) }
+    isClosed = true
   }
 
-  /// Begins or stops to read.
-  func read(_ isReading: Bool) throws {
+  /// Resumes or pauses reading.
+  func setReading(_ isReading: Bool) throws {
     if let registration {
       try loop.modify(registration, interest: isReading ? .readable : [])
     } else {
@@ -59,7 +58,8 @@ final class TestClient {
     while let message = next() { messages.append(message) }
   }
 
-  /// Takes a frame off; servers send whole messages without masks.
+  /// Consumes the next frame from the buffer. The server sends only unfragmented, unmasked
+  /// messages.
   private func next() -> Message? {
     guard bytes.count >= 2 else { return nil }
     #expect(bytes[0] & 0x80 != 0 && bytes[1] & 0x80 == 0)
@@ -75,7 +75,7 @@ final class TestClient {
     return Message(opcode: bytes[0] & 0x0F, payload: Array(bytes[start..<start + count]))
   }
 
-  /// Sends bytes as they are; returns how many the kernel took.
+  /// Sends raw bytes and returns how many the kernel accepted.
   @discardableResult
   func send(_ bytes: some Collection<UInt8>) -> Int {
     let bytes = Array(bytes)
@@ -84,7 +84,7 @@ final class TestClient {
 
   func send(_ text: String) { send(TestClient.frame(1, Array(text.utf8))) }
 
-  /// A frame as a client makes it.
+  /// Encodes a client frame.
   static func frame(
     _ opcode: UInt8, _ payload: [UInt8], isLast: Bool = true, isMasked: Bool = true,
     reserved: UInt8 = 0

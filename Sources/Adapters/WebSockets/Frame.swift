@@ -1,10 +1,8 @@
-/// Frames that are made here, whole and without a mask, as a server sends them (RFC 6455 section
-/// 5.2).
+/// Encodes unfragmented, unmasked server frames (RFC 6455 section 5.2).
 enum Frame {
-  /// Asks the client for a sign of life.
   static let ping: [UInt8] = [0x89, 0]
 
-  /// A text message in one frame.
+  /// Encodes a text message as one frame.
   static func text(_ payload: [UInt8]) -> [UInt8] {
     var frame: [UInt8] = [0x81]
     frame.reserveCapacity(payload.count + 10)
@@ -13,8 +11,8 @@ enum Frame {
     case ..<65_536: frame += [126, UInt8(payload.count >> 8), UInt8(payload.count & 0xFF)]
     default:
       frame.append(127)
-      for place in 0..<8 {
-        frame.append(UInt8(truncatingIfNeeded: payload.count >> (56 - 8 * place)))
+      for index in 0..<8 {
+        frame.append(UInt8(truncatingIfNeeded: payload.count >> (56 - 8 * index)))
       }
     }
     frame += payload

@@ -1,34 +1,34 @@
 import CWslay
 import Glibc
 
-/// Reads the messages of one client, and makes the frames that the protocol asks for in return:
-/// pongs, and the one that ends the connection (RFC 6455 sections 5 and 7).
+/// Reads one client's messages and produces the pong and close frames that the protocol requires
+/// (RFC 6455 sections 5 and 7).
 ///
-/// libwslay checks masks, fragments, sizes and UTF-8. When a client breaks a rule it says so with
-/// the code that belongs to it, and reads no more.
+/// libwslay validates masks, fragments, sizes and UTF-8. On a protocol violation it queues a close
+/// frame with the matching code and stops reading.
 final class FrameReader {
-  /// Bytes that are read from one socket before others have their turn.
+  /// The read budget per socket and loop iteration, for fairness.
   private static let bytesPerTurnMax = 64 << 10
-  /// Bytes of the reason that a closing frame has room for.
+  /// The longest reason that fits in a close frame.
   private static let reasonBytesMax = 123
-  /// Pieces of one message, each of which costs memory however short it is.
-  private static let piecesMax = 1_024
+  /// The limit on fragments per message; each costs memory, however short it is.
+  private static let fragmentsMax = 1_024
 
   private let descriptor: Int32
   private var context: OpaquePointer?
-  /// What came before the socket was ours.
-  private var early: [UInt8]
+  /// Bytes received before the socket was handed over.
+  private var buffered: [UInt8]
   private var budget = 0
-  /// Pieces of the message that is being read, but for the last.
-  private var pieceCount = 0
-  private var texts: [[UInt8]] = []
-  private var answers: [UInt8] = []
-  /// Whether the client has closed the connection, or it broke.
-  private(set) var isCut = false
+  /// The number of non-final fragments of the current message.
+  private var fragmentCount = 0
+  private var messages: [[UInt8]] = []
+  private var controlFrames: [UInt8] = []
+  /// Whether the connection has reached EOF or failed.
+  private(set) var isDisconnected = false
 
-  init(_ descriptor: Int32, early: [UInt8], messageBytesMax: Int) {
+  init(_ descriptor: Int32, buffered: [UInt8], messageBytesMax: Int) {
     self.descriptor = descriptor
-    self.early = early
+    self.buffered = buffered
     var callbacks = wslay_event_callbacks()
     callbacks.recv_callback = FrameReader.onReceive
     callbacks.send_callback = FrameReader.onSend
@@ -42,70 +42,70 @@ final class FrameReader {
 
   deinit { wslay_event_context_free(context) }
 
-  /// Whether there is something to read that the socket does not report.
-  var hasEarly: Bool { !early.isEmpty }
-  /// Whether anything more that the client says will be listened to.
-  var isListening: Bool { wslay_event_get_read_enabled(context) != 0 }
-  /// Whether the client has ended the conversation.
+  /// Whether there is buffered input, which epoll does not report.
+  var hasBufferedInput: Bool { !buffered.isEmpty }
+  /// Whether further input from the client will be processed.
+  var isReadEnabled: Bool { wslay_event_get_read_enabled(context) != 0 }
+  /// Whether the client has sent a close frame.
   var isClosedByClient: Bool { wslay_event_get_close_received(context) != 0 }
-  /// Whether the frame that ends the conversation is among the answers, or was.
+  /// Whether our close frame has been produced.
   var isClosed: Bool { wslay_event_get_close_sent(context) != 0 }
 
-  /// Reads what has come, up to a bound; returns the text messages that are whole.
+  /// Reads available input, up to the budget, and returns the complete text messages.
   func read() -> [[UInt8]] {
     budget = FrameReader.bytesPerTurnMax
-    if isListening {
+    if isReadEnabled {
       let result = wslay_event_recv(context)
-      makeAnswers()
-      // Of frames that cannot be read at all libwslay says nothing but that it closes.
-      if result != 0, answers.suffix(2) == [0x88, 0] {
-        answers.removeLast()
-        answers += [2, 0x03, 0xEA]
+      encodeControlFrames()
+      // For unparsable frames libwslay sends a close frame without a code; add 1002.
+      if result != 0, controlFrames.suffix(2) == [0x88, 0] {
+        controlFrames.removeLast()
+        controlFrames += [2, 0x03, 0xEA]
       }
     } else {
       discard()
     }
-    defer { texts = [] }
-    return texts
+    defer { messages = [] }
+    return messages
   }
 
-  /// Frames that the client is owed.
-  func takeAnswers() -> [UInt8] {
-    defer { answers = [] }
-    return answers
+  /// Removes and returns the control frames to send to the client.
+  func takeControlFrames() -> [UInt8] {
+    defer { controlFrames = [] }
+    return controlFrames
   }
 
-  /// Ends the conversation.
+  /// Queues a close frame.
   func close(_ code: UInt16, _ reason: String) {
     var reason = reason
     while reason.utf8.count > FrameReader.reasonBytesMax { reason.removeLast() }
     let bytes = Array(reason.utf8)
-    // It is refused when the conversation has ended, which is as well.
+    // Fails harmlessly if a close frame is already queued.
     _ = wslay_event_queue_close(context, code, bytes, bytes.count)
-    makeAnswers()
+    encodeControlFrames()
   }
 
-  private func makeAnswers() {
+  private func encodeControlFrames() {
     if wslay_event_want_write(context) != 0 { _ = wslay_event_send(context) }
   }
 
-  /// Reads to the end what nobody listens to: closing a socket with unread bytes would take back
-  /// what was sent last.
+  /// Drains unwanted input: closing a socket with unread bytes resets the connection, which can
+  /// discard the last output.
   private func discard() {
     withUnsafeTemporaryAllocation(byteCount: 4_096, alignment: 1) { bytes in
       while budget > 0, receive(into: bytes) != nil {}
     }
   }
 
-  /// Reads some bytes; `nil` when there are none now, or none will come.
+  /// Reads some bytes; `nil` if none are available or the connection has ended.
   private func receive(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
-    if !early.isEmpty {
-      let count = min(early.count, buffer.count)
-      buffer.copyBytes(from: early.prefix(count))
-      early.removeFirst(count)
+    if !buffered.isEmpty {
+      let count = min(buffered.count, buffer.count)
+      buffer.copyBytes(from: buffered.prefix(count))
+      buffered.removeFirst(count)
       return count
     }
-    guard budget > 0, !isCut else { return nil }
+    guard budget > 0, !isDisconnected else { return nil }
     while true {
       let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
       if count > 0 {
@@ -113,12 +113,12 @@ final class FrameReader {
         return count
       }
       if count < 0 && errno == EINTR { continue }
-      isCut = count == 0 || errno != EAGAIN
+      isDisconnected = count == 0 || errno != EAGAIN
       return nil
     }
   }
 
-  // MARK: What libwslay calls
+  // MARK: libwslay callbacks
 
   private static func reader(_ context: UnsafeMutableRawPointer?) -> FrameReader? {
     context.map { Unmanaged<FrameReader>.fromOpaque($0).takeUnretainedValue() }
@@ -132,19 +132,19 @@ final class FrameReader {
   }
 
   private static let onSend: wslay_event_send_callback = { _, bytes, count, _, user in
-    reader(user)?.answers.append(contentsOf: UnsafeBufferPointer(start: bytes, count: count))
+    reader(user)?.controlFrames.append(contentsOf: UnsafeBufferPointer(start: bytes, count: count))
     return count
   }
 
   private static let onFrame: wslay_event_on_frame_recv_start_callback = { context, frame, user in
-    // Pings and their like may come between the pieces of a message.
+    // Control frames may be interleaved with a message's fragments.
     guard let frame = frame?.pointee, frame.opcode < 8, let reader = reader(user) else { return }
-    reader.pieceCount = frame.fin == 0 ? reader.pieceCount + 1 : 0
-    if reader.pieceCount >= piecesMax { refuse(WSLAY_CODE_MESSAGE_TOO_BIG, context) }
+    reader.fragmentCount = frame.fin == 0 ? reader.fragmentCount + 1 : 0
+    if reader.fragmentCount >= fragmentsMax { failConnection(WSLAY_CODE_MESSAGE_TOO_BIG, context) }
   }
 
-  /// Ends the conversation because of what was just read.
-  private static func refuse(_ code: wslay_status_code, _ context: OpaquePointer?) {
+  /// Queues a close frame in response to invalid input, and stops reading.
+  private static func failConnection(_ code: wslay_status_code, _ context: OpaquePointer?) {
     _ = wslay_event_queue_close(context, UInt16(code.rawValue), nil, 0)
     wslay_event_shutdown_read(context)
   }
@@ -153,9 +153,9 @@ final class FrameReader {
     guard let message = message?.pointee, let reader = reader(user) else { return }
     switch UInt32(message.opcode) {
     case WSLAY_TEXT_FRAME.rawValue:
-      reader.texts.append(
+      reader.messages.append(
         Array(UnsafeBufferPointer(start: message.msg, count: message.msg_length)))
-    case WSLAY_BINARY_FRAME.rawValue: refuse(WSLAY_CODE_UNSUPPORTED_DATA, context)
+    case WSLAY_BINARY_FRAME.rawValue: failConnection(WSLAY_CODE_UNSUPPORTED_DATA, context)
     default: break
     }
   }

@@ -1,38 +1,38 @@
 import Reactor
 
-/// Messages for another loop, handed over together at the end of a turn, in their order.
+/// Buffers messages for another loop and posts them in order at the end of each iteration.
 ///
-/// What the other loop has no room for waits here and is tried again soon, so that nothing is lost
-/// and nothing overtakes. Whoever adds messages bounds what may be under way.
+/// Messages that do not fit in the mailbox are retried shortly, so none is lost or reordered. The
+/// caller must bound the number in flight.
 final class Outbox<Message: Sendable> {
   private static var retryNanoseconds: UInt64 { 1_000_000 }
 
   private unowned let loop: EventLoop
   private let mailbox: Mailbox<Message>
-  private var waiting: [Message] = []
+  private var pending: [Message] = []
   private let retry: TimerToken
   private var hook: TurnEndHook?
 
   init(from loop: EventLoop, to mailbox: Mailbox<Message>) {
     self.loop = loop
     self.mailbox = mailbox
-    // That the timer fires brings a turn, and its end.
+    // The timer only triggers an iteration, whose turn-end hook flushes.
     retry = loop.makeTimer {}
     hook = loop.onTurnEnd { [weak self] in self?.flush() }
   }
 
   func add(_ message: Message) {
-    waiting.append(message)
+    pending.append(message)
     loop.requestTurnEnd(of: hook)
   }
 
   private func flush() {
-    while !waiting.isEmpty {
-      let count = min(waiting.count, mailbox.limit)
-      switch mailbox.post(contentsOf: waiting[..<count]) {
-      case .accepted: waiting.removeFirst(count)
+    while !pending.isEmpty {
+      let count = min(pending.count, mailbox.limit)
+      switch mailbox.post(contentsOf: pending[..<count]) {
+      case .accepted: pending.removeFirst(count)
       case .full: return loop.arm(retry, at: loop.now() + Self.retryNanoseconds)
-      case .closed: waiting = []
+      case .closed: pending = []
       }
     }
   }

@@ -1,13 +1,13 @@
 import Glibc
 
-/// What one socket still has to send: frames in their order, each perhaps shared with many others.
+/// A socket's FIFO queue of unsent frames, whose storage may be shared with other sockets.
 struct OutputQueue {
   private var frames: [[UInt8]] = []
-  /// The frame that is next.
+  /// The index of the next frame to send.
   private var first = 0
-  /// How much of it has gone out.
+  /// The bytes of that frame already sent.
   private var sentCount = 0
-  /// Bytes that have not gone out.
+  /// The total of unsent bytes.
   private(set) var byteCount = 0
 
   var isEmpty: Bool { byteCount == 0 }
@@ -18,14 +18,14 @@ struct OutputQueue {
     byteCount += frame.count
   }
 
-  /// Gives the kernel as much as it takes; returns how many bytes, or `nil` when the connection is
-  /// broken.
+  /// Writes as much as the kernel accepts; returns the byte count, or `nil` if the connection
+  /// failed.
   mutating func write(to descriptor: Int32) -> Int? {
     let start = byteCount
     while first < frames.count {
       let count = frames[first].withUnsafeBytes { bytes in
-        let rest = UnsafeRawBufferPointer(rebasing: bytes[sentCount...])
-        return send(descriptor, rest.baseAddress, rest.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
+        let remaining = UnsafeRawBufferPointer(rebasing: bytes[sentCount...])
+        return send(descriptor, remaining.baseAddress, remaining.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
       }
       guard count >= 0 else {
         if errno == EINTR { continue }
@@ -39,7 +39,7 @@ struct OutputQueue {
   }
 
   private mutating func advance() {
-    // Others may share the frame: here it is let go at once.
+    // The frame may be shared, so release this reference immediately.
     frames[first] = []
     first += 1
     sentCount = 0
@@ -53,11 +53,12 @@ struct OutputQueue {
     }
   }
 
-  /// Forgets the frames of which nothing has gone out, so that what comes next is read soonest.
+  /// Drops all frames but a partially sent one, so that the next frame arrives as early as
+  /// possible.
   mutating func removeUnsent() {
-    let begun = sentCount > 0 ? frames[first] : []
-    frames = begun.isEmpty ? [] : [begun]
+    let partial = sentCount > 0 ? frames[first] : []
+    frames = partial.isEmpty ? [] : [partial]
     first = 0
-    byteCount = begun.count - sentCount
+    byteCount = partial.count - sentCount
   }
 }

@@ -1,125 +1,123 @@
 import Glibc
 import Reactor
 
-/// One WebSocket on the sockets' thread: reads for its owner, and sends at its client's pace.
+/// One WebSocket connection on the I/O thread, with backpressure in both directions.
 ///
 /// ```
-/// open ──► closing: our last frame is queued ──► over: both sides have said it, or time is up
+/// open ──► closing: close frame queued ──► closed: close handshake complete or timed out
 /// ```
 final class SocketConnection {
   let id: UInt64
-  /// Its places in crowds.
-  var seats: [(crowd: UInt64, index: Int)] = []
+  /// The broadcast groups that the socket is in, with its index in each.
+  var memberships: [(group: UInt64, index: Int)] = []
 
   private let descriptor: Int32
   private unowned let pool: SocketPool
-  private let silenceCode: UInt16
+  private let timeoutCode: UInt16
   private let reader: FrameReader
   private var output = OutputQueue()
-  /// What of `output` the pool has counted.
+  /// The bytes of `output` included in the pool's total.
   private var countedBytes = 0
   private var registration: Registration?
   private var interest = Interest.readable
   private var timer: TimerToken?
 
-  /// Bytes of messages that the owner has not dealt with.
-  private var unheardBytes = 0
-  /// Bytes that were sent to this client alone since the owner was last told that all went out;
-  /// `nil` when it need not be told.
+  /// Bytes of received messages that the owner has not processed.
+  private var unprocessedBytes = 0
+  /// Unicast bytes queued since the last drain report; `nil` if no report is owed.
   private var unreportedBytes: Int?
 
   private let openedAt: UInt64
-  private var heardAt: UInt64
-  private var hasSpoken = false
-  /// Whether the client was asked for a sign of life since it gave one.
-  private var isAsked = false
-  /// Since when the client has taken nothing of what waits for it.
+  private var lastReadAt: UInt64
+  private var hasReceivedMessage = false
+  /// Whether a ping was sent since the last read.
+  private var isPingPending = false
+  /// The time since which pending output has made no progress.
   private var stalledSince: UInt64?
-  /// Why the conversation ends, and when the connection does at the latest.
-  private var closing: (end: SocketEnd, by: UInt64)?
-  /// Whether the client was told that nothing more comes.
-  private var isShut = false
-  private(set) var isOver = false
+  /// The close reason and the deadline of the close handshake.
+  private var closing: (end: SocketCloseReason, deadline: UInt64)?
+  private var isWriteShutDown = false
+  private(set) var isClosed = false
 
   private var limits: SocketLimits { pool.limits }
 
-  init(_ id: UInt64, _ opening: SocketOpening, in pool: SocketPool) {
+  init(_ id: UInt64, _ handover: SocketHandover, in pool: SocketPool) {
     self.id = id
     self.pool = pool
-    descriptor = opening.descriptor
-    silenceCode = opening.silenceCode
+    descriptor = handover.descriptor
+    timeoutCode = handover.timeoutCode
     reader = FrameReader(
-      descriptor, early: opening.early, messageBytesMax: pool.limits.messageBytesMax)
+      descriptor, buffered: handover.buffered, messageBytesMax: pool.limits.messageBytesMax)
     openedAt = pool.loop.now()
-    heardAt = openedAt
+    lastReadAt = openedAt
   }
 
-  deinit { if !isOver { Glibc.close(descriptor) } }
+  deinit { if !isClosed { Glibc.close(descriptor) } }
 
-  /// Begins to read, first what came before: nothing reports that.
+  /// Starts reading, beginning with buffered input, which epoll does not report.
   func start() {
-    var bytes = SocketLimits.kernelBytes
-    var yes: Int32 = 1
+    var bytes = SocketLimits.sendBufferBytes
+    var enabled: Int32 = 1
     let size = socklen_t(MemoryLayout<Int32>.size)
-    // With TLS this is no TCP socket, and has neither.
+    // With TLS this is not a TCP socket, and neither option applies.
     setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &bytes, size)
-    setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, size)
+    setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &enabled, size)
     do {
       registration = try pool.loop.register(descriptor: descriptor, interest: interest) {
-        [unowned self] in isReady($0)
+        [unowned self] in handleReadiness($0)
       }
     } catch {
       return end(.left)
     }
-    timer = pool.loop.makeTimer { [unowned self] in look() }
+    timer = pool.loop.makeTimer { [unowned self] in checkTimeouts() }
     arm()
     read()
   }
 
-  // MARK: What the owner wants
+  // MARK: Owner commands
 
-  /// Sends a frame to this client alone.
+  /// Sends a unicast frame.
   func send(_ frame: [UInt8]) {
-    guard closing == nil, !isOver else { return }
+    guard closing == nil, !isClosed else { return }
     unreportedBytes = (unreportedBytes ?? 0) + frame.count
     output.append(frame)
     write()
   }
 
-  /// Sends a frame that many get; false when so much waits that the next should not come this way.
-  func give(_ frame: [UInt8]) -> Bool {
-    guard closing == nil, !isOver else { return true }
+  /// Sends a broadcast frame; returns false if the client lags too much for further broadcasts.
+  func sendBroadcast(_ frame: [UInt8]) -> Bool {
+    guard closing == nil, !isClosed else { return true }
     output.append(frame)
     write()
     return output.byteCount <= limits.queuedBytesMax
   }
 
-  /// Has the owner told when everything has gone out, although nothing was sent by it.
-  func reportDrain() {
+  /// Notifies the owner once the output is drained, even if it has sent no unicast frame.
+  func requestDrainReport() {
     unreportedBytes = unreportedBytes ?? 0
-    if output.isEmpty { noteDrained() }
+    if output.isEmpty { reportDrained() }
   }
 
-  /// Learns that the owner has dealt with some of what the client said.
-  func noteHeard(_ count: Int) {
-    unheardBytes -= count + SocketLimits.textBytes
-    watch()
+  /// Records that the owner has processed a message of `count` bytes.
+  func markProcessed(_ updateQueuedBytes: Int) {
+    unprocessedBytes -= updateQueuedBytes + SocketLimits.messageOverheadBytes
+    updateInterest()
   }
 
-  /// Ends the conversation behind what was sent.
-  func close(_ code: UInt16, _ reason: String, as end: SocketEnd = .closed) {
-    guard closing == nil, !isOver else { return }
+  /// Queues a close frame after the pending output.
+  func close(_ code: UInt16, _ reason: String, as end: SocketCloseReason = .closed) {
+    guard closing == nil, !isClosed else { return }
     begin(closing: end)
     reader.close(code, reason)
-    output.append(reader.takeAnswers())
+    output.append(reader.takeControlFrames())
     write()
   }
 
-  // MARK: What the kernel reports
+  // MARK: I/O events
 
-  private func isReady(_ readiness: Readiness) {
+  private func handleReadiness(_ readiness: Readiness) {
     if readiness.contains(.writable) { write() }
-    guard !isOver else { return }
+    guard !isClosed else { return }
     if interest.contains(.readable) {
       if !readiness.isDisjoint(with: [.readable, .hangup, .failed]) { read() }
     } else if !readiness.isDisjoint(with: [.hangup, .failed]) {
@@ -128,149 +126,148 @@ final class SocketConnection {
   }
 
   private func read() {
-    // What came before the socket was ours is in memory, and nothing reports it again.
-    guard mayRead || reader.hasEarly else { return watch() }
-    let texts = reader.read()
-    heardAt = pool.loop.now()
-    isAsked = false
+    // Input buffered before the handover must be read now; no event will report it.
+    guard mayRead || reader.hasBufferedInput else { return updateInterest() }
+    let messages = reader.read()
+    lastReadAt = pool.loop.now()
+    isPingPending = false
     if closing == nil {
-      for text in texts {
-        hasSpoken = true
-        unheardBytes += text.count + SocketLimits.textBytes
+      for text in messages {
+        hasReceivedMessage = true
+        unprocessedBytes += text.count + SocketLimits.messageOverheadBytes
         pool.report(text, of: self)
       }
     }
-    if reader.isCut { return end(closing?.end ?? .left) }
-    if closing == nil, !reader.isListening {
+    if reader.isDisconnected { return end(closing?.end ?? .left) }
+    if closing == nil, !reader.isReadEnabled {
       begin(closing: reader.isClosedByClient ? .left : .broken)
     }
-    output.append(reader.takeAnswers())
+    output.append(reader.takeControlFrames())
     write()
   }
 
-  /// Sends what the client takes.
+  /// Writes as much output as the socket accepts.
   private func write() {
     if !output.isEmpty {
-      guard let taken = output.write(to: descriptor) else { return end(closing?.end ?? .left) }
+      guard let written = output.write(to: descriptor) else { return end(closing?.end ?? .left) }
       let hasStalled = stalledSince != nil
-      if taken > 0 || !hasStalled { stalledSince = pool.loop.now() }
+      if written > 0 || !hasStalled { stalledSince = pool.loop.now() }
       if !hasStalled, !output.isEmpty { arm() }
     }
     if output.isEmpty {
       stalledSince = nil
-      noteDrained()
-      if reader.isClosed, finish() { return }
+      reportDrained()
+      if reader.isClosed, finishClosing() { return }
     } else if closing == nil, output.byteCount > limits.backlogBytesMax {
       evict()
     }
-    count()
-    watch()
+    updateQueuedBytes()
+    updateInterest()
   }
 
-  private func noteDrained() {
-    guard let count = unreportedBytes else { return }
+  private func reportDrained() {
+    guard let updateQueuedBytes = unreportedBytes else { return }
     unreportedBytes = nil
-    pool.reports.add(.drained(id, count))
+    pool.reports.add(.drained(id, updateQueuedBytes))
   }
 
-  /// Goes on behind our last frame; true when the connection is over.
-  private func finish() -> Bool {
+  /// Continues the close handshake after our close frame is sent; returns true if it is complete.
+  private func finishClosing() -> Bool {
     if reader.isClosedByClient {
       end(closing?.end ?? .left)
       return true
     }
-    if !reader.isListening, !isShut {
-      // The client learns what was wrong, and closes.
-      isShut = true
+    if !reader.isReadEnabled, !isWriteShutDown {
+      // Half-close, so that the client can read the error and close.
+      isWriteShutDown = true
       shutdown(descriptor, Int32(SHUT_WR))
     }
     return false
   }
 
-  /// Whether the client may say more at present.
+  /// Whether backpressure allows reading from the client.
   private var mayRead: Bool {
     if closing != nil { return true }
-    return unheardBytes < limits.unheardBytesMax && output.byteCount <= limits.queuedBytesMax
-      && !pool.isHolding(self)
+    return unprocessedBytes < limits.unprocessedBytesMax && output.byteCount <= limits.queuedBytesMax
+      && !pool.pauseIfOverloaded(self)
   }
 
-  /// Waits for what there is to do.
-  func watch() {
-    guard !isOver, let registration else { return }
-    var wanted: Interest = mayRead ? .readable : []
-    if !output.isEmpty { wanted.insert(.writable) }
-    guard wanted != interest else { return }
-    interest = wanted
+  /// Updates the epoll interest set to match the current state.
+  func updateInterest() {
+    guard !isClosed, let registration else { return }
+    var newInterest: Interest = mayRead ? .readable : []
+    if !output.isEmpty { newInterest.insert(.writable) }
+    guard newInterest != interest else { return }
+    interest = newInterest
     do {
-      try pool.loop.modify(registration, interest: wanted)
+      try pool.loop.modify(registration, interest: newInterest)
     } catch {
       end(.left)
     }
   }
 
-  // MARK: Time
+  // MARK: Timeouts
 
-  private func look() {
+  private func checkTimeouts() {
     let now = pool.loop.now()
-    if let closing, closing.by <= now { return end(closing.end) }
+    if let closing, closing.deadline <= now { return end(closing.end) }
     if closing == nil {
-      let patience = limits.silenceMilliseconds * 1_000_000
-      // Whoever is not read from cannot show that it lives.
-      if !interest.contains(.readable) { heardAt = now }
+      let pingInterval = limits.idleMilliseconds * 1_000_000
+      // A client cannot prove liveness while reads are paused.
+      if !interest.contains(.readable) { lastReadAt = now }
       if let stalledSince, stalledSince + limits.stallMilliseconds * 1_000_000 <= now {
         return evict()
       }
-      if !hasSpoken, openedAt + limits.firstTextMilliseconds * 1_000_000 <= now {
-        return close(silenceCode, "timed out waiting for a message", as: .silent)
+      if !hasReceivedMessage, openedAt + limits.firstMessageMilliseconds * 1_000_000 <= now {
+        return close(timeoutCode, "timed out waiting for a message", as: .silent)
       }
-      // Only who was asked: it may have been this thread that was away for so long.
-      if isAsked, heardAt + 2 * patience <= now { return end(.silent) }
-      if heardAt + patience <= now, !isAsked {
-        isAsked = true
-        heardAt = now - patience
+      // Time out only after a ping: this thread itself may have stalled.
+      if isPingPending, lastReadAt + 2 * pingInterval <= now { return end(.silent) }
+      if lastReadAt + pingInterval <= now, !isPingPending {
+        isPingPending = true
+        lastReadAt = now - pingInterval
         output.append(Frame.ping)
         write()
       }
     }
-    if !isOver { arm() }
+    if !isClosed { arm() }
   }
 
-  /// Sets the timer for whatever can be due first; what the client does meanwhile does not move it.
+  /// Arms the timer for the earliest deadline; client activity does not reschedule it.
   private func arm() {
     guard let timer else { return }
-    var due = heardAt + (isAsked ? 2 : 1) * limits.silenceMilliseconds * 1_000_000
+    var due = lastReadAt + (isPingPending ? 2 : 1) * limits.idleMilliseconds * 1_000_000
     if let stalledSince { due = min(due, stalledSince + limits.stallMilliseconds * 1_000_000) }
-    if !hasSpoken { due = min(due, openedAt + limits.firstTextMilliseconds * 1_000_000) }
-    if let closing { due = closing.by }
+    if !hasReceivedMessage { due = min(due, openedAt + limits.firstMessageMilliseconds * 1_000_000) }
+    if let closing { due = closing.deadline }
     pool.loop.arm(timer, at: due)
   }
 
-  // MARK: The end
+  // MARK: Closing
 
-  private func begin(closing end: SocketEnd) {
+  private func begin(closing end: SocketCloseReason) {
     closing = (end, pool.loop.now() + limits.closingMilliseconds * 1_000_000)
     arm()
   }
 
-  /// Ends the conversation with a client that does not read. It may still do so, and then learns
-  /// why.
+  /// Closes the connection of a slow consumer, which sees the reason if it resumes reading.
   private func evict() {
     output.removeUnsent()
     close(CloseCode.slow, "slow", as: .slow)
   }
 
-  private func end(_ end: SocketEnd) {
-    guard !isOver else { return }
-    isOver = true
+  private func end(_ end: SocketCloseReason) {
+    guard !isClosed else { return }
+    isClosed = true
     output = OutputQueue()
-    count()
+    updateQueuedBytes()
     if let timer { pool.loop.cancel(timer) }
     if let registration { pool.loop.deregister(registration) }
     Glibc.close(descriptor)
     pool.remove(self, end)
   }
 
-  private func count() {
+  private func updateQueuedBytes() {
     pool.queuedBytes += output.byteCount - countedBytes
     countedBytes = output.byteCount
   }

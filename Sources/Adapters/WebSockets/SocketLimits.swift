@@ -1,56 +1,55 @@
-/// What one client may cost, and how long it may take.
+/// Resource limits and timeouts for WebSocket clients.
 package struct SocketLimits: Sendable {
-  /// Sockets that may be open.
+  /// The maximum number of open sockets.
   package var socketsMax = 16_384
-  /// Bytes of a message from a client; a longer one ends the conversation with 1009.
+  /// The maximum size of a client message; a larger one closes the connection with 1009.
   package var messageBytesMax = 64 << 10
-  /// Bytes that wait for a client before it is behind: it leaves its crowds, and is not listened to
-  /// until it has read on.
+  /// The high watermark of a client's output. Above it the client is lagging: it leaves its
+  /// broadcast groups, and reads pause until it catches up.
   package var queuedBytesMax = 64 << 10
-  /// Bytes that wait for a client at the very most: more than the replies to all the calls that
-  /// it may have under way.
+  /// The hard limit on a client's output; larger than the responses to all the calls that it may
+  /// have in flight.
   package var backlogBytesMax = 64 << 20
-  /// Bytes of messages of one client that the owner has not dealt with; then it is not read from.
-  package var unheardBytesMax = 64 << 10
-  /// The same of all clients together.
-  package var unheardBytesMaxOfAll = 16 << 20
-  /// How long a client may be silent before it is asked for a sign of life; after twice that time
-  /// it is given up.
-  package var silenceMilliseconds: UInt64 = 20_000
-  /// How long a client may leave lying what was sent to it.
+  /// The limit on one client's input that the owner has not processed; at the limit, reads pause.
+  package var unprocessedBytesMax = 64 << 10
+  /// The same limit across all clients.
+  package var totalUnprocessedBytesMax = 16 << 20
+  /// The idle time before a client is pinged; after twice as long it is disconnected.
+  package var idleMilliseconds: UInt64 = 20_000
+  /// The timeout for a client that does not read its pending output.
   package var stallMilliseconds: UInt64 = 30_000
-  /// How long a client may take to its first message.
-  package var firstTextMilliseconds: UInt64 = 10_000
-  /// How long a client may take to end a conversation that was ended here.
+  /// The timeout for a client's first message.
+  package var firstMessageMilliseconds: UInt64 = 10_000
+  /// The timeout of a close handshake started by the server.
   package var closingMilliseconds: UInt64 = 5_000
 
-  /// Sockets that get a broadcast before others have their turn.
-  static let sliceCount = 256
-  /// Bytes that the kernel buffers for a client: much less than it would by itself.
-  static let kernelBytes: Int32 = 32 << 10
-  /// What a message costs beside its bytes.
-  static let textBytes = 64
+  /// The number of broadcast deliveries per loop iteration.
+  static let socketsPerSlice = 256
+  /// `SO_SNDBUF` per client, far below the kernel's default.
+  static let sendBufferBytes: Int32 = 32 << 10
+  /// The accounting overhead per message.
+  static let messageOverheadBytes = 64
 
   package init() {}
 }
 
-/// Codes with which conversations end beside those of RFC 6455 section 7.4.
+/// WebSocket close codes (RFC 6455 section 7.4).
 package enum CloseCode {
-  /// The node stops.
+  /// The node is shutting down.
   package static let goingAway: UInt16 = 1001
   /// The client reads too slowly.
   package static let slow: UInt16 = 4008
 }
 
-/// Why a socket is no more.
-package enum SocketEnd: String, CaseIterable, Sendable {
-  /// The client left.
+/// The reason that a socket closed.
+package enum SocketCloseReason: String, CaseIterable, Sendable {
+  /// The client disconnected.
   case left
   /// The client read too slowly.
   case slow
-  /// The client said nothing, for too long.
+  /// The client was idle for too long.
   case silent
-  /// The client broke the protocol.
+  /// The client violated the protocol.
   case broken
   /// Its owner closed it.
   case closed

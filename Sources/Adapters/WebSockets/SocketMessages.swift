@@ -1,45 +1,45 @@
-/// What the owner's loop tells the sockets' thread, in its order.
-enum SocketOrder: Sendable {
-  case open(UInt64, SocketOpening)
+/// A command from the owner's loop to the I/O thread, delivered in order.
+enum SocketCommand: Sendable {
+  case open(UInt64, SocketHandover)
   /// Sends a frame to one socket.
   case send(UInt64, [UInt8])
   case close(UInt64, code: UInt16, reason: String)
-  /// So many bytes of a socket's messages were dealt with.
-  case heard(UInt64, Int)
-  /// A socket gets what is sent to a crowd from now on.
-  case admit(UInt64, crowd: UInt64, seat: UInt64)
-  case dismiss(UInt64, crowd: UInt64)
+  /// The owner has processed a message of this many bytes.
+  case processed(UInt64, Int)
+  /// Adds a socket to a broadcast group.
+  case join(UInt64, group: UInt64, member: UInt64)
+  case leave(UInt64, group: UInt64)
   case broadcast(SocketBroadcast)
-  case endCrowd(UInt64)
-  /// Ends all conversations, behind what is to be sent before.
+  case removeGroup(UInt64)
+  /// Closes all connections after their pending output.
   case closeAll(code: UInt16, reason: String)
 }
 
-/// A socket that comes to the thread.
-struct SocketOpening: Sendable {
+/// An upgraded connection handed to the I/O thread.
+struct SocketHandover: Sendable {
   let descriptor: Int32
-  /// What its client has sent already.
-  let early: [UInt8]
-  /// The code for a client that says nothing.
-  let silenceCode: UInt16
+  /// Bytes already received from the client.
+  let buffered: [UInt8]
+  /// The close code for a client that sends no first message in time.
+  let timeoutCode: UInt16
 }
 
-/// A frame for everybody in a crowd.
+/// A frame for every member of a group.
 struct SocketBroadcast: Sendable {
-  let crowd: UInt64
+  let group: UInt64
   let frame: [UInt8]
-  /// Where whoever has got it goes on, if anybody can go on there.
-  let mark: String?
+  /// The cursor from which a recipient can resume, if this frame is a resumption point.
+  let cursor: String?
 }
 
-/// What the sockets' thread tells the owner's loop, in its order.
+/// An event from the I/O thread to the owner's loop, delivered in order.
 enum SocketReport: Sendable {
   case text(UInt64, [UInt8])
-  /// A socket has nothing more to send: so many bytes that were sent to it alone have gone out.
+  /// A socket's output queue is empty; carries the unicast bytes sent since the last report.
   case drained(UInt64, Int)
-  /// A client reads too slowly for its crowd and has left it; the last it got has this mark.
-  case behind(crowd: UInt64, seat: UInt64, mark: String)
-  /// A broadcast has gone to everybody.
-  case sent(crowd: UInt64)
-  case ended(UInt64, SocketEnd)
+  /// A slow client was removed from its group; the cursor is that of its last broadcast.
+  case lagging(group: UInt64, member: UInt64, cursor: String)
+  /// A broadcast has been queued for every member.
+  case sent(group: UInt64)
+  case ended(UInt64, SocketCloseReason)
 }

@@ -1,35 +1,35 @@
 import Reactor
 import Synchronization
 
-/// All sockets of a `SocketServer`, on a thread of their own.
+/// All sockets of a `SocketServer`, on a dedicated I/O thread.
 ///
-/// A broadcast to thousands takes longer than a client may wait for anything else: it goes out in
-/// slices, between which the thread looks at what has come. Broadcasts follow each other in their
-/// order; what is for one socket alone may overtake them.
+/// A broadcast to thousands of sockets would delay other work too long, so it is sent in slices,
+/// between which the thread handles other events. Broadcasts are sent in order; unicast frames may
+/// overtake them.
 final class SocketPool {
   let loop: EventLoop
   let limits: SocketLimits
   let reports: Outbox<SocketReport>
-  /// Bytes that wait for clients.
+  /// Output bytes queued for all clients.
   var queuedBytes = 0
 
   private let gauge: SocketGauge
   private var sockets: [UInt64: SocketConnection] = [:]
-  private var crowds: [UInt64: CrowdSeats] = [:]
+  private var groups: [UInt64: GroupMembers] = [:]
   private var broadcasts: [Broadcast] = []
-  /// Sockets that are to be closed behind the broadcasts, and with which words.
-  private var leaving: [SocketConnection] = []
-  private var farewell: (code: UInt16, reason: String)?
-  /// Bytes of messages that the owner has not dealt with.
-  private var unheardBytes = 0
-  /// Sockets that are not read from until those are fewer.
-  private var held: [UInt64: SocketConnection] = [:]
+  /// Sockets to close with `closeStatus` once the pending broadcasts are sent.
+  private var socketsToClose: [SocketConnection] = []
+  private var closeStatus: (code: UInt16, reason: String)?
+  /// Bytes of received messages that the owner has not processed.
+  private var unprocessedBytes = 0
+  /// Sockets whose reads are paused until that backlog shrinks.
+  private var paused: [UInt64: SocketConnection] = [:]
 
-  /// A broadcast on its way.
+  /// A broadcast in progress.
   private struct Broadcast {
-    let order: SocketBroadcast
+    let request: SocketBroadcast
     let number: UInt64
-    /// Seats from here on had their turn; `nil` before it began.
+    /// Members from this index on have been served; `nil` before the first slice.
     var end: Int?
   }
 
@@ -43,128 +43,128 @@ final class SocketPool {
     loop.onTurnEnd { [weak self] in self?.endTurn() }
   }
 
-  // MARK: What the owner wants
+  // MARK: Owner commands
 
-  func obey(_ orders: [SocketOrder]) {
-    for order in orders { obey(order) }
+  func execute(_ commands: [SocketCommand]) {
+    for command in commands { execute(command) }
   }
 
-  private func obey(_ order: SocketOrder) {
-    switch order {
-    case .open(let id, let opening):
-      let socket = SocketConnection(id, opening, in: self)
+  private func execute(_ command: SocketCommand) {
+    switch command {
+    case .open(let id, let handover):
+      let socket = SocketConnection(id, handover, in: self)
       sockets[id] = socket
       socket.start()
     case .send(let id, let frame): sockets[id]?.send(frame)
     case .close(let id, let code, let reason): sockets[id]?.close(code, reason)
-    case .heard(let id, let count): noteHeard(count, of: id)
-    case .admit(let id, let crowd, let seat): admit(id, crowd, seat)
-    case .dismiss(let id, let crowd):
-      if let socket = sockets[id] { dismiss(socket, from: crowd) }
-    case .broadcast(let order):
-      let number = crowds[order.crowd, default: CrowdSeats()].announce()
-      broadcasts.append(Broadcast(order: order, number: number))
+    case .processed(let id, let count): markProcessed(count, of: id)
+    case .join(let id, let group, let member): join(id, group, member)
+    case .leave(let id, let group):
+      if let socket = sockets[id] { leave(socket, from: group) }
+    case .broadcast(let command):
+      let number = groups[command.group, default: GroupMembers()].nextBroadcast()
+      broadcasts.append(Broadcast(request: command, number: number))
       loop.requestTurnEnd()
-    case .endCrowd(let crowd):
-      for socket in crowds.removeValue(forKey: crowd)?.sockets ?? [] {
-        socket.seats.removeAll { $0.crowd == crowd }
+    case .removeGroup(let group):
+      for socket in groups.removeValue(forKey: group)?.sockets ?? [] {
+        socket.memberships.removeAll { $0.group == group }
       }
     case .closeAll(let code, let reason):
-      farewell = (code, reason)
-      leaving = Array(sockets.values)
+      closeStatus = (code, reason)
+      socketsToClose = Array(sockets.values)
       loop.requestTurnEnd()
     }
   }
 
-  private func admit(_ id: UInt64, _ crowd: UInt64, _ number: UInt64) {
+  private func join(_ id: UInt64, _ group: UInt64, _ number: UInt64) {
     guard let socket = sockets[id] else { return }
-    let index = crowds[crowd, default: CrowdSeats()].admit(socket, number: number)
-    socket.seats.append((crowd, index))
+    let index = groups[group, default: GroupMembers()].add(socket, number: number)
+    socket.memberships.append((group, index))
   }
 
-  private func dismiss(_ socket: SocketConnection, from crowd: UInt64) {
-    guard let place = socket.seats.firstIndex(where: { $0.crowd == crowd }) else { return }
-    let index = socket.seats.remove(at: place).index
-    guard let other = crowds[crowd]?.remove(at: index),
-      let its = other.seats.firstIndex(where: { $0.crowd == crowd })
+  private func leave(_ socket: SocketConnection, from group: UInt64) {
+    guard let membership = socket.memberships.firstIndex(where: { $0.group == group }) else { return }
+    let index = socket.memberships.remove(at: membership).index
+    guard let moved = groups[group]?.remove(at: index),
+      let movedMembership = moved.memberships.firstIndex(where: { $0.group == group })
     else { return }
-    other.seats[its].index = index
+    moved.memberships[movedMembership].index = index
   }
 
-  // MARK: What clients say
+  // MARK: Client messages
 
   func report(_ text: [UInt8], of socket: SocketConnection) {
-    unheardBytes += text.count + SocketLimits.textBytes
+    unprocessedBytes += text.count + SocketLimits.messageOverheadBytes
     reports.add(.text(socket.id, text))
   }
 
-  /// Whether a socket must wait because its owner has too much to read; it is then told when not.
-  func isHolding(_ socket: SocketConnection) -> Bool {
-    guard unheardBytes >= limits.unheardBytesMaxOfAll else { return false }
-    held[socket.id] = socket
+  /// Returns whether the owner's backlog is full, and if so registers the socket for resumption.
+  func pauseIfOverloaded(_ socket: SocketConnection) -> Bool {
+    guard unprocessedBytes >= limits.totalUnprocessedBytesMax else { return false }
+    paused[socket.id] = socket
     return true
   }
 
-  private func noteHeard(_ count: Int, of id: UInt64) {
-    unheardBytes -= count + SocketLimits.textBytes
-    sockets[id]?.noteHeard(count)
-    guard !held.isEmpty, unheardBytes < limits.unheardBytesMaxOfAll / 2 else { return }
-    let waiting = held.values
-    held = [:]
-    for socket in waiting { socket.watch() }
+  private func markProcessed(_ count: Int, of id: UInt64) {
+    unprocessedBytes -= count + SocketLimits.messageOverheadBytes
+    sockets[id]?.markProcessed(count)
+    guard !paused.isEmpty, unprocessedBytes < limits.totalUnprocessedBytesMax / 2 else { return }
+    let waiting = paused.values
+    paused = [:]
+    for socket in waiting { socket.updateInterest() }
   }
 
-  /// Forgets a socket that is closed.
-  func remove(_ socket: SocketConnection, _ end: SocketEnd) {
-    for seat in socket.seats { dismiss(socket, from: seat.crowd) }
+  /// Removes a closed socket.
+  func remove(_ socket: SocketConnection, _ reason: SocketCloseReason) {
+    for member in socket.memberships { leave(socket, from: member.group) }
     sockets[socket.id] = nil
-    held[socket.id] = nil
-    reports.add(.ended(socket.id, end))
+    paused[socket.id] = nil
+    reports.add(.ended(socket.id, reason))
   }
 
-  // MARK: What many get
+  // MARK: Broadcasts
 
   private func endTurn() {
-    var left = SocketLimits.sliceCount
+    var budget = SocketLimits.socketsPerSlice
     var finished = 0
-    while finished < broadcasts.count, left > 0 {
-      guard advance(&broadcasts[finished], &left) else { break }
-      reports.add(.sent(crowd: broadcasts[finished].order.crowd))
+    while finished < broadcasts.count, budget > 0 {
+      guard advance(&broadcasts[finished], &budget) else { break }
+      reports.add(.sent(group: broadcasts[finished].request.group))
       finished += 1
     }
     broadcasts.removeFirst(finished)
-    if let farewell, broadcasts.isEmpty {
-      for socket in leaving.suffix(left) { socket.close(farewell.code, farewell.reason) }
-      leaving.removeLast(min(left, leaving.count))
+    if let closeStatus, broadcasts.isEmpty {
+      for socket in socketsToClose.suffix(budget) { socket.close(closeStatus.code, closeStatus.reason) }
+      socketsToClose.removeLast(min(budget, socketsToClose.count))
     }
-    if !broadcasts.isEmpty || !leaving.isEmpty { loop.requestTurnEnd() }
+    if !broadcasts.isEmpty || !socketsToClose.isEmpty { loop.requestTurnEnd() }
     gauge.queuedBytes.store(queuedBytes, ordering: .relaxed)
   }
 
-  /// Sends a broadcast to the next seats; true when all had their turn.
-  private func advance(_ broadcast: inout Broadcast, _ left: inout Int) -> Bool {
-    let crowd = broadcast.order.crowd
-    while left > 0, let count = crowds[crowd]?.count {
+  /// Sends a broadcast to the next slice of members; returns true when all have been served.
+  private func advance(_ broadcast: inout Broadcast, _ budget: inout Int) -> Bool {
+    let group = broadcast.request.group
+    while budget > 0, let count = groups[group]?.count {
       let end = min(broadcast.end ?? count, count)
       guard end > 0 else { return true }
       broadcast.end = end - 1
-      guard let (socket, number) = crowds[crowd]?.take(broadcast.number, at: end - 1) else {
+      guard let (socket, number) = groups[group]?.claim(broadcast.number, at: end - 1) else {
         continue
       }
-      left -= 1
-      if socket.give(broadcast.order.frame) { continue }
-      // Where nobody can go on, the rest of what belongs together must follow.
-      guard let mark = broadcast.order.mark else { continue }
-      dismiss(socket, from: crowd)
-      reports.add(.behind(crowd: crowd, seat: number, mark: mark))
-      socket.reportDrain()
+      budget -= 1
+      if socket.sendBroadcast(broadcast.request.frame) { continue }
+      // Without a cursor the client cannot resume, so it must receive the rest of the batch.
+      guard let cursor = broadcast.request.cursor else { continue }
+      leave(socket, from: group)
+      reports.add(.lagging(group: group, member: number, cursor: cursor))
+      socket.requestDrainReport()
     }
-    return crowds[crowd] == nil
+    return groups[group] == nil
   }
 }
 
-/// What the sockets' thread lets others see.
+/// Statistics that the I/O thread publishes to other threads.
 final class SocketGauge: Sendable {
-  /// Bytes that wait for clients.
+  /// Output bytes queued for all clients.
   let queuedBytes = Atomic<Int>(0)
 }

@@ -4,181 +4,182 @@ internal import Synchronization
 
 /// A WebSocket server (RFC 6455) for connections that the HTTP server has upgraded.
 ///
-/// All sockets live on one thread, which reads, checks, frames, sends and keeps time; their owner's
-/// loop only exchanges whole messages with it, in batches. So 10,000 clients cost the owner nothing
-/// while they are silent, and a broadcast to them costs it one message.
+/// All sockets live on one I/O thread, which handles reads, validation, framing, writes and
+/// timeouts; the owner's loop only exchanges complete messages with it, in batches. So 10,000
+/// clients cost the owner nothing while they are idle, and a broadcast to them costs it one
+/// message.
 ///
 /// ```
-/// owner's loop:    WebSocket, WebSocketCrowd ── orders ──► ◄── reports ── SocketPool: the thread
+/// owner's loop:    WebSocket, WebSocketGroup ── commands ──► ◄── reports ── SocketPool: I/O thread
 /// ```
 ///
 /// Invariants:
-/// - **S1** What the owner asks for happens in its order for each socket; of a crowd see C1.
-/// - **S2** A client that sends faster than its owner listens is not read from, and neither is one
-///   that does not take its answers: what waits on either way is bounded.
-/// - **S3** A client that does not read costs references to shared frames, and is left behind.
+/// - **S1** The owner's commands are executed in order per socket; for groups see C1.
+/// - **S2** Reads pause for a client that sends faster than the owner processes, or that does not
+///   read its responses, so the queues in both directions are bounded.
+/// - **S3** A client that does not read costs only references to shared frames, and is removed from
+///   its groups.
 ///
-/// Confined to the loop that it was made on.
+/// Confined to the loop that created it.
 package final class SocketServer {
-  /// Messages that one turn of the owner's loop takes.
+  /// The maximum number of reports per iteration of the owner's loop.
   private static let reportsMax = 1_024
-  private static let ordersMax = 16_384
+  private static let commandsMax = 16_384
 
   /// Open sockets.
   package var count: Int { sockets.count }
-  /// Bytes that wait for clients to read, as the thread last said.
+  /// Output bytes queued for clients, as last published by the I/O thread.
   package var queuedBytes: Int { gauge.queuedBytes.load(ordering: .relaxed) }
-  /// What has happened to sockets.
   private(set) var counters = SocketCounters()
 
   private let limits: SocketLimits
   private let thread: LoopThread
-  private let orders: Outbox<SocketOrder>
+  private let commands: Outbox<SocketCommand>
   private let gauge: SocketGauge
   private var sockets: [UInt64: WebSocket] = [:]
-  private var crowds: [UInt64: WebSocketCrowd] = [:]
+  private var groups: [UInt64: WebSocketGroup] = [:]
   private var lastID: UInt64 = 0
-  /// Places kept for connections whose upgrade is under way.
-  private var promisedCount = 0
+  /// Slots reserved for upgrades in progress.
+  private var reservedCount = 0
   private var isQuiescing = false
-  private var hasEnded = false
+  private var hasClosedAll = false
 
   /// Starts the thread.
   package init(loop: EventLoop, limits: SocketLimits = SocketLimits()) throws {
     self.limits = limits
-    let place = Place()
+    let reference = WeakReference()
     let reports = loop.makeMailbox(limit: SocketServer.reportsMax) { (reports: [SocketReport]) in
-      place.server?.take(reports)
+      reference.server?.handle(reports)
     }
     let gauge = SocketGauge()
-    let mailbox = Mutex<Mailbox<SocketOrder>?>(nil)
+    let mailbox = Mutex<Mailbox<SocketCommand>?>(nil)
     thread = try LoopThread { loop in
       let pool = SocketPool(on: loop, limits, reports: reports, gauge)
       loop.attach(pool)
-      let orders = loop.makeMailbox(limit: SocketServer.ordersMax) {
-        [weak pool] (orders: [SocketOrder]) in pool?.obey(orders)
+      let commands = loop.makeMailbox(limit: SocketServer.commandsMax) {
+        [weak pool] (commands: [SocketCommand]) in pool?.execute(commands)
       }
-      mailbox.withLock { $0 = orders }
+      mailbox.withLock { $0 = commands }
     }
     guard let mailbox = mailbox.withLock({ $0 }) else {
       preconditionFailure("the sockets' thread has started without its mailbox")
     }
-    orders = Outbox(from: loop, to: mailbox)
+    commands = Outbox(from: loop, to: mailbox)
     self.gauge = gauge
-    place.server = self
+    reference.server = self
   }
 
-  /// Lets the mailbox, which is made first, find its server.
-  private final class Place {
+  /// Lets the mailbox, which is created first, refer to the server.
+  private final class WeakReference {
     weak var server: SocketServer?
   }
 
   // MARK: Sockets
 
-  /// Keeps a place for a connection whose upgrade begins; false when there is none.
+  /// Reserves a slot for an upgrade; returns false at the limit or while quiescing.
   package func reserve() -> Bool {
-    guard sockets.count + promisedCount < limits.socketsMax, !isQuiescing else {
+    guard sockets.count + reservedCount < limits.socketsMax, !isQuiescing else {
       counters.refused += 1
       return false
     }
-    promisedCount += 1
+    reservedCount += 1
     return true
   }
 
-  /// Gives back a place, since nothing became of the upgrade.
-  package func release() { promisedCount -= 1 }
+  /// Releases the slot of a failed upgrade.
+  package func release() { reservedCount -= 1 }
 
-  /// Takes a connected socket, for which a place was kept, and owns it.
+  /// Takes ownership of a connected socket for which a slot was reserved.
   ///
   /// - Parameters:
-  ///   - descriptor: The connection, which is this server's from now on.
-  ///   - early: What its client has sent already.
-  ///   - timeoutCode: With which code a client is sent away that says nothing for long.
+  ///   - descriptor: The upgraded connection.
+  ///   - buffered: Bytes already received from the client.
+  ///   - timeoutCode: The close code for a client that sends no first message in time.
   ///   - onClosed: Called on this loop once the socket is closed.
-  /// - Returns: The loop's side of the socket.
+  /// - Returns: The owner's handle to the socket.
   package func open(
-    _ descriptor: Int32, early: [UInt8] = [], silenceCode: UInt16,
+    _ descriptor: Int32, buffered: [UInt8] = [], timeoutCode: UInt16,
     onClosed: @escaping () -> Void = {}
   ) -> WebSocket {
-    promisedCount -= 1
+    reservedCount -= 1
     counters.opened += 1
     lastID += 1
     let socket = WebSocket(lastID, of: self, onClosed: onClosed)
     sockets[socket.id] = socket
-    let opening = SocketOpening(descriptor: descriptor, early: early, silenceCode: silenceCode)
-    tell(.open(socket.id, opening))
-    if hasEnded { socket.close(CloseCode.goingAway, SocketServer.farewell) }
+    let handover = SocketHandover(descriptor: descriptor, buffered: buffered, timeoutCode: timeoutCode)
+    submit(.open(socket.id, handover))
+    if hasClosedAll { socket.close(CloseCode.goingAway, SocketServer.shutdownReason) }
     return socket
   }
 
-  /// Makes a crowd without anybody in it.
-  package func makeCrowd() -> WebSocketCrowd {
+  /// Creates an empty broadcast group.
+  package func makeGroup() -> WebSocketGroup {
     lastID += 1
-    let crowd = WebSocketCrowd(lastID, of: self)
-    crowds[crowd.id] = crowd
-    return crowd
+    let group = WebSocketGroup(lastID, of: self)
+    groups[group.id] = group
+    return group
   }
 
-  func end(_ crowd: WebSocketCrowd) {
-    crowds[crowd.id] = nil
-    tell(.endCrowd(crowd.id))
+  func end(_ group: WebSocketGroup) {
+    groups[group.id] = nil
+    submit(.removeGroup(group.id))
   }
 
-  func tell(_ order: SocketOrder) { orders.add(order) }
+  func submit(_ command: SocketCommand) { commands.add(command) }
 
-  private func take(_ reports: [SocketReport]) {
+  private func handle(_ reports: [SocketReport]) {
     for report in reports {
       switch report {
       case .text(let id, let text):
-        if !isQuiescing { sockets[id]?.take(text) }
-        tell(.heard(id, text.count))
-      case .drained(let id, let count): sockets[id]?.noteDrained(count)
-      case .behind(let crowd, let seat, let mark): crowds[crowd]?.onBehind?(seat, mark)
-      case .sent(let crowd): crowds[crowd]?.noteSent()
+        if !isQuiescing { sockets[id]?.receive(text) }
+        submit(.processed(id, text.count))
+      case .drained(let id, let count): sockets[id]?.handleDrained(count)
+      case .lagging(let group, let member, let cursor): groups[group]?.onBehind?(member, cursor)
+      case .sent(let group): groups[group]?.handleSent()
       case .ended(let id, let end):
         counters.ended[end, default: 0] += 1
-        sockets.removeValue(forKey: id)?.noteEnded()
+        sockets.removeValue(forKey: id)?.handleEnded()
       }
     }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  private static let farewell = "the node is stopping"
+  private static let shutdownReason = "the node is stopping"
 
   /// Whether no socket is open.
-  package var isIdle: Bool { sockets.isEmpty && promisedCount == 0 }
+  package var isIdle: Bool { sockets.isEmpty && reservedCount == 0 }
 
-  /// Takes no more sockets and listens to nobody; answers still go out.
+  /// Rejects new sockets and ignores incoming messages; responses are still sent.
   package func quiesce() { isQuiescing = true }
 
-  /// Ends every conversation with 1001, behind what was sent, so that clients go elsewhere.
-  package func endAll() {
-    guard !hasEnded else { return }
+  /// Closes every connection with 1001 after its pending output, so that clients fail over.
+  package func closeAll() {
+    guard !hasClosedAll else { return }
     quiesce()
-    hasEnded = true
-    tell(.closeAll(code: CloseCode.goingAway, reason: SocketServer.farewell))
+    hasClosedAll = true
+    submit(.closeAll(code: CloseCode.goingAway, reason: SocketServer.shutdownReason))
   }
 
   /// Closes every socket and ends the thread.
   package func stop() {
     isQuiescing = true
-    hasEnded = true
+    hasClosedAll = true
     let open = sockets
     sockets = [:]
-    crowds = [:]
-    // Whatever ended the thread before has ended its sockets, too.
+    groups = [:]
+    // An error that ended the thread earlier has also closed its sockets.
     try? thread.stopAndJoin()
-    for socket in open.values { socket.noteEnded() }
+    for socket in open.values { socket.handleEnded() }
   }
 }
 
-/// What happened to sockets since the start.
+/// Connection counters since startup.
 struct SocketCounters {
   var opened: UInt64 = 0
-  /// Connections for which there was no place.
+  /// Connections rejected for lack of a slot.
   var refused: UInt64 = 0
-  var ended: [SocketEnd: UInt64] = [:]
+  var ended: [SocketCloseReason: UInt64] = [:]
 }
 
 extension SocketServer: MetricSource {

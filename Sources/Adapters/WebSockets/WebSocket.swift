@@ -1,18 +1,17 @@
-/// One WebSocket as its owner has it, on the owner's loop; the socket itself is on another thread.
+/// The owner's handle to a WebSocket, confined to its loop; the socket is on the I/O thread.
 package final class WebSocket {
   let id: UInt64
   private weak var server: SocketServer?
   private let onClosed: () -> Void
   private var isClosing = false
 
-  /// Called with each text message, whole and in UTF-8.
+  /// Called with each complete UTF-8 text message.
   package var onText: (([UInt8]) -> Void)?
-  /// Called once when the connection has ended, whoever ended it.
+  /// Called once when the connection has been closed by either side.
   package var onEnded: (() -> Void)?
-  /// Called whenever everything that was sent to this client has gone out, also after it left a
-  /// crowd because it was behind.
+  /// Called whenever the output queue drains, including after removal from a group for lagging.
   package var onDrained: (() -> Void)?
-  /// Bytes that were sent to this client and have not gone out, as far as this loop has heard.
+  /// Bytes queued for this client that the I/O thread has not yet reported as written.
   package private(set) var pendingBytes = 0
 
   init(_ id: UInt64, of server: SocketServer, onClosed: @escaping () -> Void) {
@@ -21,31 +20,31 @@ package final class WebSocket {
     self.onClosed = onClosed
   }
 
-  /// Sends a text message behind all that was sent before; to nobody when the client has left.
+  /// Queues a text message, in order; does nothing once the socket is closing.
   package func send(_ text: [UInt8]) {
     guard !isClosing, let server else { return }
     let frame = Frame.text(text)
     pendingBytes += frame.count
-    server.tell(.send(id, frame))
+    server.submit(.send(id, frame))
   }
 
-  /// Ends the conversation behind what was sent, with a code of RFC 6455 section 7.4.
+  /// Closes the connection after its pending output, with a code from RFC 6455 section 7.4.
   package func close(_ code: UInt16, _ reason: String) {
     guard !isClosing else { return }
     isClosing = true
-    server?.tell(.close(id, code: code, reason: reason))
+    server?.submit(.close(id, code: code, reason: reason))
   }
 
-  func take(_ text: [UInt8]) {
+  func receive(_ text: [UInt8]) {
     if !isClosing { onText?(text) }
   }
 
-  func noteDrained(_ count: Int) {
+  func handleDrained(_ count: Int) {
     pendingBytes -= count
     if pendingBytes == 0, !isClosing { onDrained?() }
   }
 
-  func noteEnded() {
+  func handleEnded() {
     isClosing = true
     let callback = onEnded
     onText = nil
@@ -56,22 +55,22 @@ package final class WebSocket {
   }
 }
 
-/// Sockets that are sent the same, each message made once.
+/// A broadcast group: sockets that receive the same messages, each encoded once.
 ///
-/// Messages reach everybody in their order. A client that reads too slowly leaves the crowd behind
-/// a message with a mark, so that its owner can go on from there at the client's pace.
-package final class WebSocketCrowd {
-  /// Messages on their way at once; the next wait where they come from, and can be merged there.
-  private static let underWayMax = 2
+/// Every member receives messages in order. A slow client is removed after a message with a cursor,
+/// so that the owner can resume from there at the client's pace.
+package final class WebSocketGroup {
+  /// The limit on broadcasts in flight; later ones wait at the producer, which can coalesce them.
+  private static let inFlightMax = 2
 
   let id: UInt64
   private weak var server: SocketServer?
-  private var underWay = 0
+  private var inFlight = 0
 
-  /// Called when there is room again after `send` has said that there is none.
+  /// Called when capacity is available again after `send` returned false.
   package var onReady: (() -> Void)?
-  /// Called when a seat was given up because its client is behind, with the mark of the last
-  /// message that it was sent. `WebSocket.onDrained` follows.
+  /// Called when a lagging member is removed, with the cursor of the last message sent to it.
+  /// `WebSocket.onDrained` follows.
   package var onBehind: ((_ seat: UInt64, _ mark: String) -> Void)?
 
   init(_ id: UInt64, of server: SocketServer) {
@@ -79,31 +78,32 @@ package final class WebSocketCrowd {
     self.server = server
   }
 
-  /// Sends a text message to everybody; false when that is enough until `onReady` is called.
+  /// Broadcasts a text message; returns false if the caller should wait for `onReady`.
   package func send(_ text: [UInt8], mark: String?) -> Bool {
     guard let server else { return true }
-    underWay += 1
-    server.tell(.broadcast(SocketBroadcast(crowd: id, frame: Frame.text(text), mark: mark)))
-    return underWay < WebSocketCrowd.underWayMax
+    inFlight += 1
+    server.submit(.broadcast(SocketBroadcast(group: id, frame: Frame.text(text), cursor: mark)))
+    return inFlight < WebSocketGroup.inFlightMax
   }
 
-  /// Takes a socket in: it gets what is sent from now on. The owner names the seat, each only once.
-  package func admit(_ socket: WebSocket, seat: UInt64) {
-    server?.tell(.admit(socket.id, crowd: id, seat: seat))
+  /// Adds a socket, which receives all later broadcasts. The owner chooses the member number and
+  /// must not reuse it.
+  package func add(_ socket: WebSocket, member: UInt64) {
+    server?.submit(.join(socket.id, group: id, member: member))
   }
 
-  /// Lets a socket go.
-  package func dismiss(_ socket: WebSocket) {
-    server?.tell(.dismiss(socket.id, crowd: id))
+  /// Removes a socket from the group.
+  package func remove(_ socket: WebSocket) {
+    server?.submit(.leave(socket.id, group: id))
   }
 
-  /// Lets everybody go.
+  /// Removes all members and ends the group.
   package func end() {
     server?.end(self)
   }
 
-  func noteSent() {
-    underWay -= 1
-    if underWay == WebSocketCrowd.underWayMax - 1 { onReady?() }
+  func handleSent() {
+    inFlight -= 1
+    if inFlight == WebSocketGroup.inFlightMax - 1 { onReady?() }
   }
 }

@@ -89,7 +89,7 @@ package final class AgentAPI {
       rooms
       ?? sockets.map { sockets in
         RoomRegistry(service.events, later: { [unowned service] in service.backend.later($0) }) {
-          sockets.makeCrowd()
+          sockets.makeGroup()
         }
       }
     hub = WatchHub(service)
@@ -145,7 +145,7 @@ package final class AgentAPI {
     return responder.upgrade(request, subprotocol: upgrade.subprotocol) { connection in
       guard let connection else { return sockets.release() }
       let socket = sockets.open(
-        connection.descriptor, early: connection.buffered, silenceCode: upgrade.silenceCode,
+        connection.descriptor, buffered: connection.buffered, timeoutCode: upgrade.silenceCode,
         onClosed: connection.onClosed)
       let talk = upgrade.begin(socket)
       socket.onText = { talk.received($0) }

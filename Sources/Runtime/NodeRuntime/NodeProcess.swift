@@ -209,12 +209,12 @@ package final class NodeProcess {
         node.fleet.forwarder.serving.isEmpty
       else { return }
       // Behind the answers that were owed.
-      sockets.endAll()
+      sockets.closeAll()
       if http.isIdle && sockets.isIdle && node.hasLeft { loop.stop() }
     }
     try run(nanoseconds: 2_000_000_000) {}
     node.onTurnEnd = nil
-    sockets.endAll()
+    sockets.closeAll()
   }
 
   /// Runs the loop until it is stopped, for at most the time given.

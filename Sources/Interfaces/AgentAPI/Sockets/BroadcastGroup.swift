@@ -21,12 +21,12 @@ package protocol BroadcastGroup: AnyObject {
 
 extension WebSocket: SocketLine {}
 
-extension WebSocketCrowd: BroadcastGroup {
+extension WebSocketGroup: BroadcastGroup {
   package func admit(_ line: any SocketLine, seat: UInt64) {
-    if let socket = line as? WebSocket { admit(socket, seat: seat) }
+    if let socket = line as? WebSocket { add(socket, member: seat) }
   }
 
   package func dismiss(_ line: any SocketLine) {
-    if let socket = line as? WebSocket { dismiss(socket) }
+    if let socket = line as? WebSocket { remove(socket) }
   }
 }

@@ -3,10 +3,10 @@ import Reactor
 import Testing
 import WebSockets
 
-/// Who owns a server of sockets: the loop of a test, which turns until something is so.
-final class SocketOwner {
-  /// What one socket told its owner.
-  final class Record {
+/// A WebSocket server on an event loop that the test drives.
+final class SocketHarness {
+  /// The callbacks received from one socket.
+  final class EventLog {
     var texts: [String] = []
     var isEnded = false
     var drainCount = 0
@@ -39,8 +39,8 @@ final class SocketOwner {
     server.stop()
   }
 
-  /// Connects a client; the server gets the socket with what has come `early`.
-  func connect(early: [UInt8] = []) throws -> (TestClient, WebSocket, Record) {
+  /// Connects a client. `early` simulates bytes that the server read before the upgrade.
+  func connect(early: [UInt8] = []) throws -> (TestClient, WebSocket, EventLog) {
     let client = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     let result = withUnsafePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
@@ -50,16 +50,16 @@ final class SocketOwner {
     try #require(client >= 0 && result == 0)
     let accepted = accept(listener, nil, nil)
     try #require(accepted >= 0 && server.reserve())
-    let socket = server.open(accepted, early: early, silenceCode: 4_501)
-    let record = Record()
-    socket.onText = { record.texts.append(String(decoding: $0, as: UTF8.self)) }
-    socket.onEnded = { record.isEnded = true }
-    socket.onDrained = { record.drainCount += 1 }
-    return (try TestClient(client, on: loop), socket, record)
+    let socket = server.open(accepted, buffered: early, timeoutCode: 4_501)
+    let events = EventLog()
+    socket.onText = { events.texts.append(String(decoding: $0, as: UTF8.self)) }
+    socket.onEnded = { events.isEnded = true }
+    socket.onDrained = { events.drainCount += 1 }
+    return (try TestClient(client, on: loop), socket, events)
   }
 
-  /// Turns the loop until something is so; fails when that takes longer than anything may.
-  func turn(
+  /// Runs the loop until the condition holds, and fails after 20 seconds.
+  func run(
     until condition: () -> Bool, location: SourceLocation = #_sourceLocation
   ) throws {
     let deadline = loop.refreshClock() + 20_000_000_000
