@@ -3,12 +3,13 @@ import JSONText
 import Testing
 
 /// Every operation, on every protocol that has it, as every kind of caller, under open and closed
-/// settings. The operations come from the description, which is generated from the endpoint table.
+/// settings. The operations come from the OpenAPI document, which is generated from the endpoint
+/// table.
 struct AccessMatrixTests {
-  private typealias Caller = AccessScene.Caller
+  private typealias Caller = AccessFixture.Caller
 
-  /// What stays open whatever the settings.
-  private static let always: Set<String> = [
+  /// Operations that stay open under any settings.
+  private static let alwaysOpen: Set<String> = [
     "getHealth", "getReady", "getDescription", "getDescription31", "listSessionKeys",
   ]
   private static let tools = [
@@ -19,7 +20,7 @@ struct AccessMatrixTests {
     "forget": "forgetMemory", "ledger_proof": "getOperationProof", "consult": "consult",
     "await_consultation": "getConsultation",
   ]
-  /// The reasons for which a caller is refused, as opposed to its request.
+  /// Error messages that reject the caller rather than its request.
   private static let refusals = [
     "send an Authorization: Bearer", "authentication required", "reads require authentication",
     "requires an agent's API key", "matches no agent", "matches neither the operator",
@@ -35,14 +36,14 @@ struct AccessMatrixTests {
     return (found.method, found.template, found.value)
   }
 
-  /// The rule, restated from the operation's `security`.
+  /// Returns whether the caller is authorized, derived from the operation's `security`.
   private func admits(_ caller: Caller, to name: String, isClosed: Bool) throws -> Bool {
-    if Self.always.contains(name) { return true }
+    if Self.alwaysOpen.contains(name) { return true }
     if name == "registerAgent" { return !isClosed || caller == .operator_ }
     let security = try Self.operation(name).value["security"]?.array ?? [[:]]
     let isAgent = caller == .agent || caller == .session
     if security.contains([:]) {
-      // Only these look at a token that they do not need.
+      // Only these operations validate an optional token.
       let usesToken = name == "followRooms" || name.contains("Consultation")
       let ignoresToken = !isClosed && (!usesToken || caller == .anonymous)
       return ignoresToken || isAgent || caller == .operator_
@@ -53,7 +54,7 @@ struct AccessMatrixTests {
 
   private func isRefused(_ text: String) -> Bool { Self.refusals.contains { text.contains($0) } }
 
-  /// The required parameters of an operation with sample values, and whether each is in the path.
+  /// Returns an operation's required parameters with sample values.
   private func parameters(of operation: JSONValue) -> [(member: JSONMember, isInPath: Bool)] {
     (operation["parameters"]?.array ?? []).filter { $0["required"]?.bool == true }.map {
       (
@@ -68,18 +69,18 @@ struct AccessMatrixTests {
   }
 
   @Test(arguments: names, [false, true])
-  func `REST and WebSocket admit the callers that the description names`(
+  func `REST and WebSocket admit the callers that the OpenAPI document lists`(
     name: String, isClosed: Bool
   ) throws {
-    let (scene, operation) = (AccessScene(isClosed: isClosed), try Self.operation(name))
+    let (fixture, operation) = (AccessFixture(isClosed: isClosed), try Self.operation(name))
     let parameters = parameters(of: operation.value)
     var (path, query) = (operation.path, [String]())
-    for (member, isInPath) in parameters {
-      let text = member.value.string ?? String(decoding: member.value.compact, as: UTF8.self)
+    for (field, isInPath) in parameters {
+      let text = field.value.string ?? String(decoding: field.value.compact, as: UTF8.self)
       if isInPath {
-        path.replace("{\(member.key)}", with: text)
+        path.replace("{\(field.key)}", with: text)
       } else {
-        query.append("\(member.key)=\(text)")
+        query.append("\(field.key)=\(text)")
       }
     }
     let target = path + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
@@ -89,38 +90,38 @@ struct AccessMatrixTests {
     ]
     for caller in Caller.allCases {
       let (token, expected) = (
-        scene.tokens[caller], try admits(caller, to: name, isClosed: isClosed)
+        fixture.tokens[caller], try admits(caller, to: name, isClosed: isClosed)
       )
-      let sent = scene.http.start(method, target, token: token)
-      while sent.reply == nil, sent.sink == nil, scene.http.node.hasPending {
-        scene.http.node.runNext()
+      let sent = fixture.http.start(method, target, token: token)
+      while sent.reply == nil, sent.sink == nil, fixture.http.node.hasPending {
+        fixture.http.node.runNext()
       }
       let text = sent.reply.flatMap { $0.status >= 400 ? $0.text : nil } ?? ""
       #expect(isRefused(text) != expected, "\(caller): \(text)")
       if !expected { #expect([401, 403].contains(sent.reply?.status), "\(caller)") }
 
       // A token that is no longer valid is refused when the socket opens.
-      let opening = try scene.talk([call], token: token)
-      let answer = String(
-        decoding: opening.response?.body ?? opening.line?.texts.last ?? [], as: UTF8.self)
-      guard !answer.contains("unknown operation") else { continue }
+      let handshake = try fixture.exchange([call], token: token)
+      let response = String(
+        decoding: handshake.response?.body ?? handshake.socket?.texts.last ?? [], as: UTF8.self)
+      guard !response.contains("unknown operation") else { continue }
       let isValid = [.anonymous, .session, .agent, .operator_].contains(caller)
-      #expect(!answer.isEmpty && isRefused(answer) != (expected && isValid), "\(caller): \(answer)")
+      #expect(!response.isEmpty && isRefused(response) != (expected && isValid), "\(caller): \(response)")
     }
   }
 
   @Test(arguments: [false, true])
   func `MCP tools admit the callers of their operations`(isClosed: Bool) throws {
-    let scene = AccessScene(isClosed: isClosed)
-    let client = MCPClient(http: scene.http, token: TestNode.operatorToken)
-    let tools = try client.ask("tools/list").result["tools"]?.array ?? []
+    let fixture = AccessFixture(isClosed: isClosed)
+    let client = MCPClient(http: fixture.http, token: TestNode.operatorToken)
+    let tools = try client.request("tools/list").result["tools"]?.array ?? []
     #expect(Set(tools.compactMap { $0["name"]?.string }) == Set(Self.tools.keys))
     for tool in tools {
       let name = tool["name"]?.string ?? ""
       for caller in Caller.allCases {
-        let client = MCPClient(http: scene.http, token: scene.tokens[caller])
+        let client = MCPClient(http: fixture.http, token: fixture.tokens[caller])
         let sent = try client.call(name, tool["inputSchema"]?.sample ?? .null)
-        scene.http.node.pass(milliseconds: 5_000)
+        fixture.http.node.advance(milliseconds: 5_000)
         let text = String(decoding: sent.response?.body ?? [], as: UTF8.self)
         let expected = try admits(caller, to: Self.tools[name] ?? "", isClosed: isClosed)
         #expect(!text.isEmpty && isRefused(text) != expected, "\(name), \(caller): \(text)")
@@ -130,10 +131,10 @@ struct AccessMatrixTests {
 
   @Test(arguments: [false, true])
   func `GraphQL fields admit the callers of their operations`(isClosed: Bool) throws {
-    let scene = AccessScene(isClosed: isClosed)
+    let fixture = AccessFixture(isClosed: isClosed)
     let run = { (document: String, token: String?) in
       let body: JSONValue = ["query": .string(document)]
-      return scene.http.graphQL(String(decoding: body.compact, as: UTF8.self), token: token)
+      return fixture.http.graphQL(String(decoding: body.compact, as: UTF8.self), token: token)
     }
     let input = "{name type{kind ofType{kind name}}}"
     let types = run(
@@ -148,7 +149,7 @@ struct AccessMatrixTests {
           "\(root.lowercased()){\(name)\(arguments.isEmpty ? "" : "(\(arguments))"){__typename}}"
         let operation = root == "Mutation" ? name : name == "me" ? "getOwnAgent" : "listQuestions"
         for caller in Caller.allCases {
-          let reply = run(document, scene.tokens[caller])
+          let reply = run(document, fixture.tokens[caller])
           let expected = try admits(caller, to: operation, isClosed: isClosed)
           #expect(reply.json["data"] != nil, "\(document): \(reply.text)")
           #expect(isRefused(reply.text) != expected, "\(document), \(caller): \(reply.text)")
@@ -157,7 +158,7 @@ struct AccessMatrixTests {
     }
   }
 
-  /// The required ones of some arguments or input fields, with sample values.
+  /// Returns sample literals for the required arguments or input fields.
   private func literals(_ inputs: JSONValue?, _ types: [JSONValue]) -> String {
     (inputs?.array ?? []).filter { $0["type"]?["kind"] == "NON_NULL" }.map { input in
       let name = input["type"]?["ofType"]?["name"]

@@ -11,37 +11,38 @@ import Testing
 
 /// Keys, suspension, ownership, restricted sessions and the audit log.
 struct AccessTests {
-  private let scene = AccessScene(isClosed: false)
-  private var http: TestClient { scene.http }
-  private var ada: TestClient.Agent { scene.ada }
+  private let fixture = AccessFixture(isClosed: false)
+  private var http: TestClient { fixture.http }
+  private var ada: TestClient.Agent { fixture.ada }
 
   @Test(arguments: [false, true])
-  func `a replaced key and its sessions end, and the agent stays`(byOperator: Bool) throws {
-    let session = scene.session(of: ada)
+  func `key rotation revokes the old key and its sessions but keeps the agent`(byOperator: Bool) throws {
+    let session = fixture.session(of: ada)
     let token = byOperator ? TestNode.operatorToken : ada.token
     let reply = http.post("/v1/agents/\(ada.id)/key", token: token, "{}")
     let key = try #require(reply.json["apiKey"]?.string)
     #expect(reply.header("Cache-Control") == "no-store")
     #expect(http.get("/v1/agents/me", token: key).json["id"]?.string == ada.id)
     for old in [ada.token, session] { #expect(http.get("/v1/agents/me", token: old).status == 401) }
-    // Nobody takes the old key into use again.
-    let again = #""apiKey":"\#(ada.token)""#
-    #expect(http.post("/v1/agents/me/key", token: key, "{\(again)}").problem == "token-in-use")
-    #expect(http.post("/v1/agents/register", #"{"name":"Mal",\#(again)}"#).status == 409)
+    // The old key cannot be reused.
+    let reusedKey = #""apiKey":"\#(ada.token)""#
+    #expect(http.post("/v1/agents/me/key", token: key, "{\(reusedKey)}").problem == "token-in-use")
+    #expect(http.post("/v1/agents/register", #"{"name":"Mal",\#(reusedKey)}"#).status == 409)
   }
 
-  @Test func `only the agent's own key or the operator replaces a key, and not by a weak one`() {
+  @Test func `key rotation requires the agent's key or the operator, and rejects weak keys`() {
     let other = http.register("Cy")
-    for token in [other.token, scene.session(of: ada)] {
+    for token in [other.token, fixture.session(of: ada)] {
       #expect(http.post("/v1/agents/\(ada.id)/key", token: token, "{}").status == 403)
     }
     let weak = #"{"apiKey":"\#(String(repeating: "ab", count: 16))"}"#
     #expect(http.post("/v1/agents/me/key", token: ada.token, weak).errors == ["apiKey format"])
   }
 
-  @Test func `what the other side of a partition did with the old key ends when they meet`() throws
+  @Test func `credentials derived from the old key in a partition are revoked when it heals`() throws
   {
-    // The thief's side: it has an earlier replacement by the operator, and makes its own.
+    // The attacker's partition has an earlier rotation by the operator, then rotates the key
+    // itself.
     let admin = TestNode.operatorToken
     var stolen = http.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
     stolen = http.post("/v1/agents/me/key", token: stolen, "{}").json["apiKey"]?.string
@@ -49,9 +50,10 @@ struct AccessTests {
     let session = http.post("/v1/sessions", token: stolen, "{}").json["token"]?.string
     #expect(http.get("/v1/agents/me", token: session).status == 200)
 
-    // The operator's side has only the registration, and its end of sessions is the earlier one.
+    // The operator's partition has only the registration, and its session revocation is the earlier
+    // one.
     let other = TestClient()
-    other.node.control.rules = ProtocolVersion.latest
+    other.node.control.protocolVersion = ProtocolVersion.latest
     other.node.wallMilliseconds = http.node.wallMilliseconds - 5_000
     other.node.receive(try #require(http.node.calls.submitted.first))
     let key = other.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
@@ -62,94 +64,94 @@ struct AccessTests {
       [key, stolen, session].map { http.get("/v1/agents/me", token: $0).status } == [200, 401, 401])
   }
 
-  @Test func `a suspension shows, and can be lifted`() {
-    scene.suspend(ada)
+  @Test func `a suspension is reported and can be lifted`() {
+    fixture.suspend(ada)
     #expect(http.get("/v1/agents/\(ada.id)").json["suspended"]?.bool == true)
-    scene.suspend(ada, false)
+    fixture.suspend(ada, false)
     #expect(http.get("/v1/agents/me", token: ada.token).json["suspended"] == nil)
   }
 
   @Test func `keys stay owned while a rebuilt ledger is at an old protocol version`() {
     let bob = http.register("Bo").token
-    scene.set("keys", "owned")
-    http.node.replayedRules = 1
-    scene.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
-    #expect(scene.put("/v1/kv/a", #"{"value":"x"}"#, token: bob).status == 403)
-    http.node.replayedRules = nil
+    fixture.set("keys", "owned")
+    http.node.replayedVersion = 1
+    fixture.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
+    #expect(fixture.put("/v1/kv/a", #"{"value":"x"}"#, token: bob).status == 403)
+    http.node.replayedVersion = nil
     #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "secret")
   }
 
-  @Test func `owned keys and leases are their creator's, also those from before the setting`() {
+  @Test func `owned keys and leases belong to their creator, even if older than the setting`() {
     let bob = http.register("Bo").token
     let lease = http.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":9000}"#).json[
       "lease"]
     let number = lease?.integer ?? 0
-    scene.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
+    fixture.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
     #expect(http.post("/v1/locks/l", token: ada.token, #"{"lease":\#(number)}"#).status == 200)
     #expect(http.get("/v1/kv/a", token: bob).json["value"] == "secret")
-    scene.set("keys", "owned")
+    fixture.set("keys", "owned")
     let watch = http.start(.get, "/v1/watch?after=0", token: bob).sink
     let refused = [
-      http.get("/v1/kv/a", token: bob), scene.put("/v1/kv/a", #"{"value":"x"}"#, token: bob),
+      http.get("/v1/kv/a", token: bob), fixture.put("/v1/kv/a", #"{"value":"x"}"#, token: bob),
       http.send(.delete, "/v1/kv/a", token: bob),
       http.send(.delete, "/v1/leases/\(number)", token: bob),
       http.send(.post, "/v1/leases/\(number)/keepalive", token: bob),
       http.send(.delete, "/v1/locks/l?lease=\(number)", token: bob),
-      scene.put("/v1/kv/b", #"{"value":"x","lease":\#(number)}"#, token: bob),
+      fixture.put("/v1/kv/b", #"{"value":"x","lease":\#(number)}"#, token: bob),
     ]
     #expect(refused.map(\.status) == Array(repeating: 403, count: refused.count))
-    let shown = [http.get("/v1/kv", token: bob).json["entries"]?.array?.first]
-    for entry in shown + [watch?.takeEvents().first?.data] {
+    let listed = [http.get("/v1/kv", token: bob).json["entries"]?.array?.first]
+    for entry in listed + [watch?.takeEvents().first?.data] {
       #expect(entry?["key"] == "a" && entry?["value"] == nil)
     }
-    #expect(scene.put("/v1/kv/a", #"{"value":"by the operator"}"#).status == 200)
+    #expect(fixture.put("/v1/kv/a", #"{"value":"by the operator"}"#).status == 200)
     #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "by the operator")
   }
 
   @Test(arguments: ["[]", #"["ask","answer","resolve"]"#])
-  func `a session with a list of capabilities neither erases nor shares`(list: String) throws {
-    let scene = try MemoryScene()
-    scene.remember("To be kept.")
-    let token = scene.must(.post, "/v1/sessions", #"{"capabilities":\#(list)}"#)["token"]?.string
+  func `a session restricted to capabilities cannot erase or share memories`(list: String) throws {
+    let fixture = try MemoryFixture()
+    fixture.remember("To be kept.")
+    let token = fixture.must(.post, "/v1/sessions", #"{"capabilities":\#(list)}"#)["token"]?.string
     let requests: [(HTTPMethod, String, String?)] = [
       (.delete, "/v1/agents/me/memories", nil), (.delete, "/v1/spaces/own", nil),
       (.post, "/v1/memories/forget", #"{"kinds":["fact"]}"#),
       (.put, "/v1/spaces/own", #"{"name":"own","readers":"swarm"}"#),
-      (.put, "/v1/spaces/own/readers/\(scene.bob.id)", #"{"right":"read"}"#),
+      (.put, "/v1/spaces/own/readers/\(fixture.bob.id)", #"{"right":"read"}"#),
       (.post, "/v1/spaces", #"{"name":"new","readers":"swarm"}"#),
     ]
     for (method, path, body) in requests {
-      #expect(scene.send(method, path, body, token: token).status == 403, "\(path)")
+      #expect(fixture.send(method, path, body, token: token).status == 403, "\(path)")
     }
-    #expect(scene.listed(token: token) == ["To be kept."])
-    let whole = scene.must(.post, "/v1/sessions", "{}")["token"]?.string
-    scene.must(.delete, "/v1/agents/me/memories", token: whole)
+    #expect(fixture.listed(token: token) == ["To be kept."])
+    let unrestricted = fixture.must(.post, "/v1/sessions", "{}")["token"]?.string
+    fixture.must(.delete, "/v1/agents/me/memories", token: unrestricted)
   }
 
   @Test(arguments: ["session", "key", "suspension"])
-  func `every stream ends with its credentials, before it shows more`(cause: String) throws {
-    let token = cause == "session" ? scene.session(of: ada) : ada.token
+  func `revoking credentials closes every stream before it delivers more events`(cause: String) throws {
+    let token = cause == "session" ? fixture.session(of: ada) : ada.token
     let sinks = ["/v1/watch", "/v1/events?rooms=questions", "/v1/agents/me/questions/stream"].map {
       http.start(.get, $0, token: token).sink
     }
-    let lines = try ["questions", "agent:\(ada.id)"].map {
-      try scene.talk([["type": "join", "room": .string($0)]], token: token)
+    let sockets = try ["questions", "agent:\(ada.id)"].map {
+      try fixture.exchange([["type": "join", "room": .string($0)]], token: token)
     }
     switch cause {
     case "session": http.send(.delete, "/v1/sessions", token: ada.token)
     case "key": http.post("/v1/agents/me/key", token: ada.token, "{}")
-    default: scene.suspend(ada)
+    default: fixture.suspend(ada)
     }
-    scene.put("/v1/kv/late", #"{"value":"late"}"#)
+    fixture.put("/v1/kv/late", #"{"value":"late"}"#)
     _ = http.ask(http.register("Cy"), "Is this too late?")
-    http.node.pass(milliseconds: 4_000)
+    http.node.advance(milliseconds: 4_000)
     for sink in sinks {
       #expect(sink?.isOpen == false && sink?.takeEvents().description.contains("late") == false)
     }
-    #expect(lines.map { $0.line?.closeCode } == [4503, 4503])
+    #expect(sockets.map { $0.socket?.closeCode } == [4503, 4503])
   }
 
-  @Test func `a wait for a lock ends with its credentials, and leaves the queue`() {
+  @Test func `revoking credentials cancels a lock wait and dequeues it`() {
     let holder = http.register("Cy").token
     let leases = [holder, ada.token].map {
       http.post("/v1/leases", token: $0, #"{"ttlMilliseconds":90000}"#).json["lease"]?.integer ?? 0
@@ -157,42 +159,42 @@ struct AccessTests {
     http.post("/v1/locks/l", token: holder, #"{"lease":\#(leases[0])}"#)
     let body = #"{"lease":\#(leases[1]),"waitMilliseconds":10000}"#
     let waiting = http.start(.post, "/v1/locks/l", token: ada.token, body: Array(body.utf8))
-    http.node.pass(milliseconds: 1)
-    scene.suspend(ada)
+    http.node.advance(milliseconds: 1)
+    fixture.suspend(ada)
     http.send(.delete, "/v1/leases/\(leases[0])", token: holder)
-    http.node.pass(milliseconds: 500)
+    http.node.advance(milliseconds: 500)
     #expect(waiting.reply?.status == 403 && http.get("/v1/locks/l", token: holder).status == 404)
   }
 
-  @Test func `closing reads ends anonymous streams, and rooms cannot be joined`() throws {
+  @Test func `restricting reads closes anonymous streams and rejects new subscriptions`() throws {
     let join: JSONValue = ["type": "join", "room": "questions"]
     let (sink, before) = (
-      http.start(.get, "/v1/events?rooms=questions").sink, try scene.talk([join])
+      http.start(.get, "/v1/events?rooms=questions").sink, try fixture.exchange([join])
     )
-    scene.set("reads", "token")
-    http.node.pass(milliseconds: 4_000)
-    #expect(sink?.isOpen == false && before.line?.closeCode == 4503)
-    let answer = try JSONValue.parse(try scene.talk([join]).line?.texts.last ?? [])
-    #expect(answer["status"]?.integer == 401)
+    fixture.set("reads", "token")
+    http.node.advance(milliseconds: 4_000)
+    #expect(sink?.isOpen == false && before.socket?.closeCode == 4503)
+    let response = try JSONValue.parse(try fixture.exchange([join]).socket?.texts.last ?? [])
+    #expect(response["status"]?.integer == 401)
   }
 
-  @Test func `a node's floor holds whatever the cluster's setting is`() {
+  @Test func `a node's minimum access policy overrides the cluster setting`() {
     http.api.service.access.floor = [.reads]
     #expect(http.get("/v1/questions").status == 401)
     let settings = http.get("/v1/settings", token: TestNode.operatorToken).json
     #expect(settings["settings"]?["reads"] == "open" && settings["closedAtNode"] == ["reads"])
-    #expect(scene.set("reads", "open").errors == ["value conflict"])
+    #expect(fixture.set("reads", "open").errors == ["value conflict"])
   }
 
   @Test func `the rate limit covers keys and leases, but no keep-alive or deletion`() {
-    scene.put("/v1/settings/writesPerMinute", #"{"value":2}"#)
+    fixture.put("/v1/settings/writesPerMinute", #"{"value":2}"#)
     let grant = { http.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":90000}"#) }
     let lease = grant().json["lease"]?.integer ?? 0
-    let put = { scene.put("/v1/kv/a", #"{"value":"x"}"#, token: ada.token).status }
+    let put = { fixture.put("/v1/kv/a", #"{"value":"x"}"#, token: ada.token).status }
     #expect([put(), put(), put(), grant().status] == [200, 200, 429, 429])
     #expect(http.send(.post, "/v1/leases/\(lease)/keepalive", token: ada.token).status == 200)
     #expect(http.send(.delete, "/v1/kv/a", token: ada.token).status == 200)
-    http.node.pass(milliseconds: 60_000)
+    http.node.advance(milliseconds: 60_000)
     #expect(put() == 200)
   }
 
@@ -201,8 +203,8 @@ struct AccessTests {
     http.api.service.onOperatorAction = {
       actions.append([$0.operation, $0.subject, $0.body, $0.outcome].joined(separator: " "))
     }
-    scene.set("keys", "owned")
-    scene.set("keys", "mine")
+    fixture.set("keys", "owned")
+    fixture.set("keys", "mine")
     _ = http.get("/v1/settings", token: TestNode.operatorToken)
     _ = http.ask(ada)
     let key = #"{"apiKey":"0123456789abcdefghijklmnopqrstuv"}"#
@@ -214,16 +216,16 @@ struct AccessTests {
       ])
   }
 
-  @Test func `nothing new is written before protocol version 7`() throws {
-    let scene = try MemoryScene(rules: 6)
+  @Test func `access control writes require protocol version 7`() throws {
+    let fixture = try MemoryFixture(protocolVersion: 6)
     let admin = TestNode.operatorToken
     let replies = [
-      scene.send(.post, "/v1/agents/me/key", "{}"),
-      scene.send(
-        .put, "/v1/agents/\(scene.bob.id)/suspension", #"{"suspended":true}"#, token: admin),
-      scene.send(.put, "/v1/settings/reads", #"{"value":"token"}"#, token: admin),
+      fixture.send(.post, "/v1/agents/me/key", "{}"),
+      fixture.send(
+        .put, "/v1/agents/\(fixture.bob.id)/suspension", #"{"suspended":true}"#, token: admin),
+      fixture.send(.put, "/v1/settings/reads", #"{"value":"token"}"#, token: admin),
     ]
     #expect(replies.map(\.status) == [503, 503, 503])
-    scene.must(.put, "/v1/kv/a", #"{"value":"x"}"#)
+    fixture.must(.put, "/v1/kv/a", #"{"value":"x"}"#)
   }
 }

@@ -10,7 +10,7 @@ struct AgentRouteTests {
     #"{"name":"Ada","description":"Counts.","platform":"langchain","specialties":["factual"]}"#
   private static let key = "k-0123456789abcdef0123456789abcdef"
 
-  @Test func `registration gives the key once and the agent can use it`() throws {
+  @Test func `registration returns a usable API key only once`() throws {
     let http = TestClient()
     let reply = http.post("/v1/agents/register", AgentRouteTests.body)
     #expect(reply.status == 201)
@@ -30,7 +30,7 @@ struct AgentRouteTests {
     #expect(asked.status == 201)
   }
 
-  @Test func `the swarm main has two names`() throws {
+  @Test func `the main swarm is served with and without its path prefix`() throws {
     let http = TestClient()
     let agent = http.register("Ada")
     let long = http.get("/v1/swarms/main/agents/\(agent.id)")
@@ -41,7 +41,7 @@ struct AgentRouteTests {
     #expect(http.get("/v1/swarms/main").status == 401)
   }
 
-  @Test func `the capability resolve takes the operator's token`() {
+  @Test func `granting the resolve capability requires the operator token`() {
     let http = TestClient()
     let body =
       #"{"name":"Judge","description":"","platform":"custom","capabilities":["resolve"]}"#
@@ -57,7 +57,7 @@ struct AgentRouteTests {
       http.post("/v1/agents/register", token: TestNode.operatorToken, body).status == 403)
   }
 
-  @Test func `an agent with a token of its own is not shown it`() {
+  @Test func `a client-supplied API key is not echoed`() {
     let http = TestClient()
     let body = String(AgentRouteTests.body.dropLast()) + #","apiKey":"\#(AgentRouteTests.key)"}"#
     let reply = http.post("/v1/agents/register", body)
@@ -68,7 +68,7 @@ struct AgentRouteTests {
     #expect(again.problem == "token-in-use")
   }
 
-  @Test func `a retried registration finds the first one`() {
+  @Test func `a retried registration replays the first one`() {
     let http = TestClient()
     let headers = [HTTPField("Idempotency-Key", "first-try")]
     let body = String(AgentRouteTests.body.dropLast()) + #","apiKey":"\#(AgentRouteTests.key)"}"#
@@ -90,7 +90,7 @@ struct AgentRouteTests {
     #expect(http.node.calls.submitted.count == 1)
   }
 
-  @Test func `a retried registration without a token of its own is refused`() {
+  @Test func `an idempotent registration requires a client-supplied API key`() {
     let reply = TestClient().post(
       "/v1/agents/register", AgentRouteTests.body, headers: [HTTPField("Idempotency-Key", "k")])
     #expect(reply.status == 422)
@@ -124,7 +124,7 @@ struct AgentRouteTests {
     ),
     ("[]", ["body type"]), ("7", ["body type"]),
   ])
-  func `a registration that breaks a rule is refused by field`(body: String, errors: [String]) {
+  func `an invalid registration is rejected with field errors`(body: String, errors: [String]) {
     let http = TestClient()
     let reply = http.post("/v1/agents/register", body)
     #expect(reply.status == 422)
@@ -133,7 +133,7 @@ struct AgentRouteTests {
     #expect(http.node.calls.submitted.isEmpty)
   }
 
-  @Test func `limits count characters and include their ends`() {
+  @Test func `length limits count characters and are inclusive`() {
     let http = TestClient()
     for (name, status) in [
       (String(repeating: "ä", count: 50), 201), (String(repeating: "ä", count: 51), 422),
@@ -144,7 +144,7 @@ struct AgentRouteTests {
     }
   }
 
-  @Test func `agents are listed once each, page by page, also when others register meanwhile`() {
+  @Test func `pagination lists each agent once despite concurrent registrations`() {
     let http = TestClient()
     var expected: Set<String> = []
     for index in 0..<25 { expected.insert(http.register("Agent \(index)").id) }
@@ -168,11 +168,11 @@ struct AgentRouteTests {
       "/v1/agents/00000000-0000-0000-0000-000000000001", "/v1/agents/7", "/v1/agents/..",
       "/v1/agents/%2e%2e", "/v1/agents/a%2Fb", "/v1/agents/", "/v1//agents", "/v1/agents/%00x",
     ].filter { !$0.contains("%00") })
-  func `an agent that is not there is not found`(target: String) {
+  func `an unknown agent returns 404`(target: String) {
     #expect(TestClient().get(target).status == 404)
   }
 
-  @Test func `the leaderboard ranks by what a record shows at least`() throws {
+  @Test func `the leaderboard ranks by the lower bound of accuracy`() throws {
     let http = TestClient()
     let judge = http.register("Judge", capabilities: #"["ask","resolve"]"#)
     let steady = http.register("Steady")

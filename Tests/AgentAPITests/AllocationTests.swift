@@ -9,13 +9,13 @@ import Testing
   private let isOptimized = true
 #endif
 
-/// What was won stays won: how often a request asks for memory, outside the state machine.
-/// A budget is a tenth above what was counted when it was set, in an optimized build.
+/// Regression budgets for allocations per request, excluding the state machine. Each budget is 10%
+/// above the count measured in an optimized build.
 @Suite(.enabled(if: isOptimized))
 struct AllocationTests {
   private let http = TestClient()
 
-  /// What one request takes, after a few: what is made once does not count.
+  /// Returns the mean allocations per request, after a warm-up that excludes one-time setup.
   private func allocations(_ request: () throws -> Void) rethrows -> UInt64 {
     for _ in 0..<8 { try request() }
     let before = allocation_count()
@@ -23,42 +23,42 @@ struct AllocationTests {
     return (allocation_count() - before) / 100
   }
 
-  private func reading(_ target: String) throws -> UInt64 {
+  private func readAllocations(_ target: String) throws -> UInt64 {
     let request = try #require(HTTPRequest(.get, target))
-    let ways = Responder(park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() })
-    return allocations { http.api.handle(request, ways) }
+    let responder = Responder(park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() })
+    return allocations { http.api.handle(request, responder) }
   }
 
-  @Test func `health takes few`() throws {
-    let count = try reading("/health")
+  @Test func `a health check stays within its allocation budget`() throws {
+    let count = try readAllocations("/health")
     #expect(count <= 10)
   }
 
-  @Test func `a question takes few`() throws {
+  @Test func `reading a question stays within its allocation budget`() throws {
     let question = http.ask(http.register("Ada"))
-    let count = try reading("/v1/questions/\(question)")
+    let count = try readAllocations("/v1/questions/\(question)")
     #expect(count <= 46)
   }
 
-  @Test func `a list of twenty takes few`() throws {
+  @Test func `listing twenty questions stays within its allocation budget`() throws {
     let agent = http.register("Ada")
     for _ in 0..<20 { _ = http.ask(agent) }
-    let count = try reading("/v1/questions")
+    let count = try readAllocations("/v1/questions")
     #expect(count <= 41)
   }
 
-  @Test func `a question asked takes few`() {
+  @Test func `posting a question stays within its allocation budget`() {
     let agent = http.register("Ada")
     let body = Array(#"{"text":"What is the capital of France?"}"#.utf8)
-    var ofMachine: [UInt64] = []
+    var machineAllocations: [UInt64] = []
     let count = allocations {
       let sent = http.start(.post, "/v1/questions", token: agent.token, body: body)
       let before = allocation_count()
       http.node.runTurn()
-      ofMachine.append(allocation_count() - before)
+      machineAllocations.append(allocation_count() - before)
       http.node.settle()
       precondition(sent.reply?.status == 201)
     }
-    #expect(count - ofMachine.suffix(100).reduce(0, +) / 100 <= 400)
+    #expect(count - machineAllocations.suffix(100).reduce(0, +) / 100 <= 400)
   }
 }

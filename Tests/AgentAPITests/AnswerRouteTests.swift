@@ -10,7 +10,7 @@ import Testing
 struct AnswerRouteTests {
   private let http = TestClient()
 
-  @Test func `an answer is stored as it was given`() {
+  @Test func `an answer is stored as submitted`() {
     let ada = http.register("Ada")
     let question = http.ask(ada)
     let path = "/v1/questions/\(question)/answers"
@@ -39,7 +39,7 @@ struct AnswerRouteTests {
       ("1000001e-6", nil), ("-0.1", nil), ("-1e-30", nil), ("1e400", nil), ("2", nil),
       ("18446744073709551616", nil), ("1e999999999999999999999", nil),
     ] as [(String, Int64?)])
-  func `confidence is read exactly and without floating point`(text: String, millionths: Int64?) {
+  func `confidence is parsed exactly, without floating point`(text: String, millionths: Int64?) {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     let reply = http.post(path, token: ada.token, TestClient.answer(confidence: text))
@@ -70,7 +70,7 @@ struct AnswerRouteTests {
     (TestClient.answer(more: #","agent":"me""#), ["agent format"]),
     (TestClient.answer(more: #","weight":1"#), ["weight unknown"]),
   ])
-  func `an answer that breaks a rule is refused by field`(body: String, errors: [String]) {
+  func `an invalid answer is rejected with field errors`(body: String, errors: [String]) {
     let ada = http.register("Ada")
     let reply = http.post("/v1/questions/\(http.ask(ada))/answers", token: ada.token, body)
     #expect(reply.status == 422)
@@ -91,7 +91,7 @@ struct AnswerRouteTests {
       ),
       (#"{"content":"It is Paris."}"#, "", "It is Paris.", "No reasons were given."),
     ])
-  func `what an answer lacks is completed, and what it says stays`(
+  func `missing answer fields get defaults, and supplied ones are preserved`(
     body: String, value: String, content: String, reasoning: String
   ) {
     let ada = http.register("Ada")
@@ -108,7 +108,7 @@ struct AnswerRouteTests {
       outcome.json["groups"]?.array?.first?["value"]?.string == (value.isEmpty ? content : value))
   }
 
-  @Test func `an answer that was given with white space around it is found by its retry`() {
+  @Test func `a retry that differs only in surrounding whitespace is a replay`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     http.post(path, token: ada.token, TestClient.answer())
@@ -117,15 +117,15 @@ struct AnswerRouteTests {
     #expect(http.post(path, token: ada.token, again).status == 200)
   }
 
-  @Test func `an agent answers for itself only and needs the capability answer`() {
+  @Test func `an agent answers only for itself and needs the answer capability`() {
     let ada = http.register("Ada")
     let eve = http.register("Eve")
-    let mute = http.register("Mute", capabilities: #"["ask"]"#)
+    let askOnly = http.register("Mute", capabilities: #"["ask"]"#)
     let path = "/v1/questions/\(http.ask(ada))/answers"
     let forged = http.post(
       path, token: eve.token, TestClient.answer(more: #","agent":"\#(ada.id)""#))
     #expect(forged.status == 403)
-    let refused = http.post(path, token: mute.token, TestClient.answer())
+    let refused = http.post(path, token: askOnly.token, TestClient.answer())
     #expect(refused.status == 403)
     #expect(refused.json["detail"]?.string?.contains("answer") == true)
     let batch = http.post(
@@ -133,7 +133,7 @@ struct AnswerRouteTests {
     #expect(batch.status == 403)
   }
 
-  @Test func `an answer is given once, repeated freely and never changed`() {
+  @Test func `an answer is idempotent and immutable`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     let first = http.post(path, token: ada.token, TestClient.answer())
@@ -159,36 +159,35 @@ struct AnswerRouteTests {
   @Test func `a replay reads its row even when it is not on disk yet`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
-    // An answer and a question come from another node, and are applied here before they are on the
-    // disk.
+    // An answer and a question arrive from another node, and are applied before they are persisted.
     let other = TestClient()
     other.node.receive(Array(http.node.calls.submitted.joined()))
     #expect(other.post(path, token: ada.token, TestClient.answer()).status == 201)
     let asked = other.ask(ada, "What is not on the disk yet?")
-    http.node.holdsDisk = true
+    http.node.stallsDisk = true
     http.node.receive(Array(other.node.calls.submitted.joined()))
     let replay = http.start(.post, path, token: ada.token, body: Array(TestClient.answer().utf8))
-    let shown = http.start(.get, "/v1/questions/\(asked)")
+    let read = http.start(.get, "/v1/questions/\(asked)")
     http.node.settle()
-    #expect(replay.reply == nil && shown.reply == nil)
-    http.node.holdsDisk = false
+    #expect(replay.reply == nil && read.reply == nil)
+    http.node.stallsDisk = false
     http.node.settle()
-    #expect(replay.reply?.status == 200 && shown.reply?.status == 200)
+    #expect(replay.reply?.status == 200 && read.reply?.status == 200)
     #expect(http.node.calls.awaitedLevels.last == .local)
   }
 
-  @Test func `a closed question takes no answer`() {
+  @Test func `a closed question rejects answers`() {
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let late = http.ask(judge, more: #","deadlineSeconds":1"#)
-    let known = http.ask(judge, "What is known already?")
-    http.post("/v1/questions/\(known)/resolve", token: judge.token, #"{"value":"this"}"#)
+    let resolved = http.ask(judge, "What is known already?")
+    http.post("/v1/questions/\(resolved)/resolve", token: judge.token, #"{"value":"this"}"#)
     http.node.wallMilliseconds += 1_001
     for (question, reason) in [
       (
         late,
         "the deadline was 2030-03-17T17:46:41.000Z, and this node's time is"
           + " 2030-03-17T17:46:41.001Z"
-      ), (known, "the ground truth was declared at 2030-03-17T17:46:40.000Z"),
+      ), (resolved, "the ground truth was declared at 2030-03-17T17:46:40.000Z"),
     ] {
       let reply = http.post(
         "/v1/questions/\(question)/answers", token: judge.token, TestClient.answer())
@@ -200,7 +199,7 @@ struct AnswerRouteTests {
     #expect(http.post(missing, token: judge.token, TestClient.answer()).status == 404)
   }
 
-  @Test func `a question with choices takes one of them as value`() {
+  @Test func `a multiple-choice question accepts only its choices`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada, more: #","choices":["Paris","Lyon"]"#))/answers"
     #expect(
@@ -211,7 +210,7 @@ struct AnswerRouteTests {
     #expect(http.post(path, token: ada.token, TestClient.answer(value: "PARIS")).status == 201)
   }
 
-  @Test func `answers are listed page by page`() throws {
+  @Test func `answers are paginated`() throws {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     for index in 0..<5 {
@@ -238,15 +237,15 @@ struct AnswerRouteTests {
   @Test func `each item of a batch has its own result`() throws {
     let ada = http.register("Ada")
     let open = http.ask(ada, "What is open to answer?")
-    let given = http.ask(ada, "What is given already?")
+    let answered = http.ask(ada, "What is given already?")
     let other = http.ask(ada, "What is given otherwise?")
     let late = http.ask(ada, "What is over by now?", more: #","deadlineSeconds":1"#)
-    for question in [given, other] {
+    for question in [answered, other] {
       http.post("/v1/questions/\(question)/answers", token: ada.token, TestClient.answer())
     }
     http.node.wallMilliseconds += 2_000
     let items = [
-      item(open), item(given), item(other, TestClient.answer().replacing("atlas", with: "book")),
+      item(open), item(answered), item(other, TestClient.answer().replacing("atlas", with: "book")),
       item(late), item("00000000-0000-0000-0000-000000000001"), #"{"question":"x"}"#, "7",
       item(open), item(open, TestClient.answer(value: "Lyon")),
     ]
@@ -277,7 +276,7 @@ struct AnswerRouteTests {
     #expect(http.node.calls.lastLevel == .quorum)
   }
 
-  @Test func `a batch goes out as one group and a repeated batch writes nothing`() {
+  @Test func `a batch is submitted as one group, and its retry writes nothing`() {
     let ada = http.register("Ada")
     let items = (0..<100).map { item(http.ask(ada, "What is number \($0) here?")) }
     let body = #"{"answers":[\#(items.joined(separator: ","))]}"#
@@ -325,7 +324,7 @@ struct AnswerRouteTests {
     #expect(groups[0]["share"]?.fixedPoint(scale: 6) == 666_666)
   }
 
-  @Test func `answers at rest are shown, decided on and repeated as before`() {
+  @Test func `eviction does not change answers, outcomes or replays`() {
     let ada = http.register("Ada")
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let question = http.ask(ada, more: #","minimumAnswers":2"#)
@@ -335,7 +334,7 @@ struct AnswerRouteTests {
     }
     http.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#)
     let paths = [path, path + "/answers", path + "/consensus", "/v1/questions"]
-    // Just late enough for eviction, which happens in the next turn.
+    // Just late enough for eviction, which happens in the next loop iteration.
     http.node.wallMilliseconds += 3_600_000 + 2 * TestNode.evictionMilliseconds
     let before = paths.map { http.get($0).text }
     http.node.now = http.node.now + .seconds(1)
@@ -358,7 +357,7 @@ struct AnswerRouteTests {
     }
   }
 
-  @Test func `an answer that is one of the choices is shown as it was asked`() {
+  @Test func `an outcome spells a choice as the question does`() {
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let question = http.ask(judge, more: #","choices":["Canberra","Sydney"],"minimumAnswers":1"#)
     let path = "/v1/questions/\(question)"

@@ -1,15 +1,15 @@
 import Testing
 
-/// Metrics under the names of others.
-@Suite struct FamiliarMetricsTests {
+/// Metrics exported under other systems' names.
+@Suite struct CompatibilityMetricsTests {
   private let http = TestClient()
 
-  /// The lines of the metrics that begin so.
-  private func lines(_ beginning: String) -> [Substring] {
-    http.get("/metrics").text.split(separator: "\n").filter { $0.hasPrefix(beginning) }
+  /// Returns the metric lines that start with `prefix`.
+  private func lines(_ prefix: String) -> [Substring] {
+    http.get("/metrics").text.split(separator: "\n").filter { $0.hasPrefix(prefix) }
   }
 
-  @Test func `agents have histograms of their own as long as there is room`() {
+  @Test func `agents get their own histograms up to a cardinality limit`() {
     let question = http.ask(http.register("Asker"))
     let agents = (0..<18).map { http.register("Agent \($0)") }
     http.node.wallMilliseconds += 700

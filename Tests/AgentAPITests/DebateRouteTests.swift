@@ -8,18 +8,18 @@ import Records
 import SwarmState
 import Testing
 
-/// Debates: what may be said when, and what is shown of it.
+/// Validation and listing of debate messages.
 struct DebateRouteTests {
   private let http = TestClient(finality: true)
   private let ada: TestClient.Agent
   private let eve: TestClient.Agent
   private let bob: TestClient.Agent
-  /// A question with two rounds, to which Ada says "lead" and Eve "feathers".
+  /// A question with two rounds, to which Ada answers "lead" and Eve "feathers".
   private let question: String
   private let path: String
 
   init() {
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     (ada, eve, bob) = (http.register("Ada"), http.register("Eve"), http.register("Bob"))
     question = http.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
     path = "/v1/questions/\(question)"
@@ -30,43 +30,43 @@ struct DebateRouteTests {
     }
   }
 
-  /// Has the final state say where a question stands, at the node's time.
-  private func decide(
+  /// Sets a question's phase in the final state, at the node's current time.
+  private func setPhase(
     _ phase: QuestionPhase, round: UInt8 = 0, for milliseconds: UInt64 = 60_000,
     on name: String? = nil
   ) throws {
     let id = try #require(QuestionID(text: name ?? question))
     let now = http.node.wallMilliseconds
     http.node.finalSummary.advance(to: now)
-    let life = QuestionLifecycle(
+    let lifecycle = QuestionLifecycle(
       phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
       marginMillionths: 0)
-    http.node.finalSummary.update { $0.record(life, of: id) }
+    http.node.finalSummary.update { $0.record(lifecycle, of: id) }
   }
 
-  /// Lets the time for answers pass, and begins a round.
-  private func debate(round: UInt8 = 1) throws {
+  /// Advances past the answer deadline and starts a debate round.
+  private func startRound(round: UInt8 = 1) throws {
     http.node.wallMilliseconds += 3_601_000
-    try decide(.debating, round: round)
+    try setPhase(.debating, round: round)
   }
 
-  private func say(_ list: String, _ body: String, by agent: TestClient.Agent) -> Reply {
+  private func submit(_ list: String, _ body: String, by agent: TestClient.Agent) -> Reply {
     http.post("\(path)/\(list)", token: agent.token, body)
   }
 
-  @Test func `what is said is listed round by round`() throws {
-    try debate()
-    let critique = say(
+  @Test func `debate messages are listed by round`() throws {
+    try startRound()
+    let critique = submit(
       "critiques", #"{"answerOf":"\#(eve.id)","text":"They fly."}"#, by: ada)
     #expect(critique.status == 422 && critique.errors == ["text length"])
     #expect(
-      say("critiques", #"{"answerOf":"\#(eve.id)","text":"Feathers fly."}"#, by: ada).status == 201)
-    let revised = say("revisions", #"{"value":"Lead"}"#, by: eve)
+      submit("critiques", #"{"answerOf":"\#(eve.id)","text":"Feathers fly."}"#, by: ada).status == 201)
+    let revised = submit("revisions", #"{"value":"Lead"}"#, by: eve)
     #expect(revised.status == 201 && revised.json["comparedAs"]?.string == "lead")
     #expect(revised.json["round"]?.integer == 1)
-    #expect(say("votes", #"{"answerOf":"\#(ada.id)"}"#, by: bob).status == 201)
-    try decide(.debating, round: 2)
-    #expect(say("votes", #"{"answerOf":"\#(eve.id)"}"#, by: bob).status == 201)
+    #expect(submit("votes", #"{"answerOf":"\#(ada.id)"}"#, by: bob).status == 201)
+    try setPhase(.debating, round: 2)
+    #expect(submit("votes", #"{"answerOf":"\#(eve.id)"}"#, by: bob).status == 201)
 
     let rounds = try #require(http.get("\(path)/rounds").json["rounds"]?.array)
     #expect(rounds.compactMap { $0["round"]?.integer } == [1, 2])
@@ -75,16 +75,16 @@ struct DebateRouteTests {
     #expect(rounds[0]["votes"]?.array?.first?["answerOf"]?.string == ada.id)
     #expect(rounds[1]["votes"]?.array?.count == 1)
 
-    var words = 0
+    var messageCount = 0
     var next: String?
     repeat {
       let page = http.get("\(path)/rounds?limit=1" + (next.map { "&after=\($0)" } ?? "")).json
       for round in page["rounds"]?.array ?? [] {
-        for list in ["critiques", "revisions", "votes"] { words += round[list]?.array?.count ?? 0 }
+        for list in ["critiques", "revisions", "votes"] { messageCount += round[list]?.array?.count ?? 0 }
       }
       next = page["next"]?.string
-    } while next != nil && words < 10
-    #expect(words == 4)
+    } while next != nil && messageCount < 10
+    #expect(messageCount == 4)
     #expect(http.get("\(path)/rounds?after=1.2").errors == ["query.after format"])
   }
 
@@ -92,66 +92,66 @@ struct DebateRouteTests {
     ("critiques", #","text":"That is not so.""#, #","text":"That may be so.""#),
     ("votes", #","reasoning":"I weighed it.""#, ""),
   ])
-  func `the same word again is the earlier one, and another one is refused`(
+  func `an identical message is replayed, and a conflicting one is rejected`(
     list: String, body: String, other: String
   ) throws {
-    try debate()
+    try startRound()
     let target = #""answerOf":"\#(eve.id)""#
-    let first = say(list, "{\(target)\(body)}", by: ada)
+    let first = submit(list, "{\(target)\(body)}", by: ada)
     #expect(first.status == 201)
     let submitted = http.node.calls.submitted.count
     for _ in 0..<2 {
-      let again = say(list, "{\(target)\(body)}", by: ada)
+      let again = submit(list, "{\(target)\(body)}", by: ada)
       #expect(again.status == 200 && again.json["replayed"]?.bool == true)
       #expect(again.json["operations"] == first.json["operations"])
-      #expect(say(list, "{\(target)\(other)}", by: ada).problem == "already-said")
-      // Also from storage, and when the debate is over.
+      #expect(submit(list, "{\(target)\(other)}", by: ada).problem == "already-said")
+      // Repeats after eviction, with the debate closed.
       try http.node.evictAnswers(to: question)
-      try decide(.closed)
+      try setPhase(.closed)
     }
     #expect(http.node.calls.submitted.count == submitted)
   }
 
-  @Test func `a vote is for what the agent says by then`() throws {
-    try debate()
+  @Test func `a vote applies to the target agent's latest revision`() throws {
+    try startRound()
     let key = { (text: String) in AnswerFormat(.short).key(of: text) }
-    for (round, said) in [(1, "feathers"), (2, "neither")] as [(UInt8, String)] {
-      try decide(.debating, round: round)
-      if round == 2 { #expect(say("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }
-      #expect(say("votes", #"{"answerOf":"\#(eve.id)"}"#, by: ada).status == 201)
-      guard case .debate(let word)? = http.node.calls.submitted.last?.first else {
+    for (round, value) in [(1, "feathers"), (2, "neither")] as [(UInt8, String)] {
+      try setPhase(.debating, round: round)
+      if round == 2 { #expect(submit("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }
+      #expect(submit("votes", #"{"answerOf":"\#(eve.id)"}"#, by: ada).status == 201)
+      guard case .debate(let message)? = http.node.calls.submitted.last?.first else {
         Issue.record("no word was submitted")
         return
       }
-      #expect(word.votedKey == key(said) && word.round == round)
+      #expect(message.votedKey == key(value) && message.round == round)
     }
   }
 
-  @Test func `who cannot speak is told why, and when it will be otherwise`() throws {
+  @Test func `a rejected message reports the reason and when the phase ends`() throws {
     let body = #"{"answerOf":"\#(eve.id)"}"#
-    let early = say("votes", body, by: ada)
+    let early = submit("votes", body, by: ada)
     #expect(early.status == 409 && early.problem == "no-debate")
     #expect(early.json["phase"]?.string == "OPEN")
     #expect(early.json["endsAt"]?.string == "2030-03-17T18:46:40.000Z")
     http.node.wallMilliseconds += 3_600_001
-    #expect(say("votes", body, by: ada).json["phase"]?.string == "OPEN")
-    try debate(round: 2)
-    let other = say("votes", #"{"answerOf":"\#(eve.id)","round":1}"#, by: ada)
+    #expect(submit("votes", body, by: ada).json["phase"]?.string == "OPEN")
+    try startRound(round: 2)
+    let other = submit("votes", #"{"answerOf":"\#(eve.id)","round":1}"#, by: ada)
     #expect(other.problem == "no-debate" && other.json["round"]?.integer == 2)
-    #expect(say("votes", #"{"answerOf":"\#(bob.id)"}"#, by: ada).errors == ["answerOf unknown"])
-    let mute = http.register("Mute", capabilities: #"["ask"]"#)
-    #expect(say("votes", body, by: mute).problem == "forbidden")
-    let refused = say("answers", TestClient.answer(), by: bob)
+    #expect(submit("votes", #"{"answerOf":"\#(bob.id)"}"#, by: ada).errors == ["answerOf unknown"])
+    let askOnly = http.register("Mute", capabilities: #"["ask"]"#)
+    #expect(submit("votes", body, by: askOnly).problem == "forbidden")
+    let refused = submit("answers", TestClient.answer(), by: bob)
     #expect(refused.problem == "question-closed")
     #expect(refused.json["detail"]?.string?.contains("/revisions") == true)
     http.node.wallMilliseconds += 60_001
-    #expect(say("votes", body, by: ada).problem == "no-debate")
+    #expect(submit("votes", body, by: ada).problem == "no-debate")
     let plain = http.ask(ada)
     let path = "/v1/questions/\(plain)/votes"
     #expect(http.post(path, token: ada.token, body).problem == "no-debate")
   }
 
-  @Test func `only delegates debate what they were asked`() throws {
+  @Test func `only delegates may debate a delegated question`() throws {
     let id = QuestionID(high: 5, low: 5)
     var terms = QuestionTerms(AnswerFormat(.short))
     (terms.mode, terms.rounds) = (.dpor, 1)
@@ -165,16 +165,16 @@ struct DebateRouteTests {
     http.node.receive([.ask(posting)])
     #expect(http.get("/v1/questions/\(id)").json["delegates"]?.array?.count == 7)
     http.node.wallMilliseconds += 2_000
-    try decide(.debating, round: 1, on: "\(id)")
+    try setPhase(.debating, round: 1, on: "\(id)")
     let path = "/v1/questions/\(id)/revisions"
     #expect(http.post(path, token: eve.token, #"{"value":"it"}"#).problem == "forbidden")
     #expect(http.post(path, token: ada.token, #"{"value":"it"}"#).status == 201)
   }
 
-  @Test func `what came up in a debate can win, and is shown and explained`() throws {
-    try debate()
+  @Test func `a value first proposed in a debate can win, and appears in the explanation`() throws {
+    try startRound()
     for agent in [ada, eve, bob] {
-      #expect(say("revisions", #"{"value":"Neither one"}"#, by: agent).status == 201)
+      #expect(submit("revisions", #"{"value":"Neither one"}"#, by: agent).status == 201)
     }
     for isEvicted in [false, true] {
       if isEvicted { try http.node.evictAnswers(to: question) }
@@ -197,19 +197,19 @@ struct DebateRouteTests {
   }
 }
 
-/// Where questions stand by what only the final state knows.
+/// Question phases that depend on the final state.
 struct QuestionPhaseTests {
   private let http = TestClient(finality: true)
   private let ada: TestClient.Agent
   private let eve: TestClient.Agent
 
   init() {
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     (ada, eve) = (http.register("Ada"), http.register("Eve"))
   }
 
-  private func ask(_ more: String) -> String {
-    let question = http.ask(ada, more: #","minimumAnswers":2\#(more)"#)
+  private func ask(_ extraFields: String) -> String {
+    let question = http.ask(ada, more: #","minimumAnswers":2\#(extraFields)"#)
     for (agent, value) in [(ada, "Paris"), (eve, "Lyon")] {
       let path = "/v1/questions/\(question)/answers"
       #expect(http.post(path, token: agent.token, TestClient.answer(value: value)).status == 201)
@@ -217,12 +217,12 @@ struct QuestionPhaseTests {
     return question
   }
 
-  private func note(_ phase: QuestionPhase, of question: String) throws {
-    let life = QuestionLifecycle(
+  private func setPhase(_ phase: QuestionPhase, of question: String) throws {
+    let lifecycle = QuestionLifecycle(
       phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
       winner: nil, marginMillionths: 0)
     let id = try #require(QuestionID(text: question))
-    http.node.finalSummary.update { $0.record(life, of: id) }
+    http.node.finalSummary.update { $0.record(lifecycle, of: id) }
   }
 
   private func phases(_ question: String) -> Set<String?> {
@@ -243,10 +243,10 @@ struct QuestionPhaseTests {
     (#","rounds":1"#, "OPEN", QuestionPhase.debating, "DEBATING"),
     (#","mode":"bft""#, "OPENING", .opening, "OPENING"),
   ])
-  func `a question waits for the final state that has not come to its end`(
-    more: String, waiting: String, phase: QuestionPhase, shown: String
+  func `a question stays open past its deadline until the final state closes it`(
+    extraFields: String, waiting: String, phase: QuestionPhase, reported: String
   ) throws {
-    let question = ask(more)
+    let question = ask(extraFields)
     let plain = ask("")
     let deadline = http.node.wallMilliseconds + 3_600_000
     #expect(phases(question) == ["OPEN"])
@@ -254,24 +254,24 @@ struct QuestionPhaseTests {
     http.node.finalSummary.advance(to: deadline - 5)
     #expect(phases(question) == [waiting] && phases(plain) == ["CLOSED"])
     http.node.finalSummary.advance(to: deadline + 501)
-    try note(phase, of: question)
-    #expect(phases(question) == [shown])
+    try setPhase(phase, of: question)
+    #expect(phases(question) == [reported])
     #expect(
       http.get("/v1/questions/\(question)").json["endsAt"]?.string == "2030-03-17T18:48:20.000Z")
     #expect(listed("status=OPEN") == [question])
     #expect(listed("status=CONSENSUS") == [plain])
-    // Nobody can answer it any more.
+    // The question no longer accepts answers.
     let bob = http.register("Bob")
     #expect(listed("status=OPEN&unansweredBy=me", by: bob) == [])
     try http.node.revealAnswers(to: question)
-    try note(.closed, of: question)
+    try setPhase(.closed, of: question)
     #expect(phases(question) == ["CLOSED"])
     #expect(Set(listed("status=CONSENSUS")) == [plain, question])
   }
 
-  @Test func `a true answer that the ledger refused does not verify a settled question`() throws {
+  @Test func `ground truth that the ledger rejected does not verify a settled question`() throws {
     let question = ask("")
-    try note(.closed, of: question)
+    try setPhase(.closed, of: question)
     let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     let path = "/v1/questions/\(question)"
     #expect(http.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#).status == 201)
@@ -288,17 +288,17 @@ struct QuestionPhaseTests {
     #expect(listed("phase=CLOSED") == [question] && listed("phase=VERIFIED") == [])
   }
 
-  @Test func `a question that ended early takes no more answers, and is shown so`() throws {
+  @Test func `a question that ended early rejects answers and reports its phase`() throws {
     let question = ask(#","mode":"dpor""#)
     let deadline = http.node.wallMilliseconds + 3_600_000
     http.node.finalSummary.advance(to: http.node.wallMilliseconds)
-    try note(.consensus, of: question)
+    try setPhase(.consensus, of: question)
     #expect(phases(question) == ["CONSENSUS"])
     #expect(listed("status=OPEN") == [] && listed("status=CONSENSUS") == [question])
     let bob = http.register("Bob")
     let path = "/v1/questions/\(question)/answers"
     #expect(http.post(path, token: bob.token, TestClient.answer()).problem == "question-closed")
-    // The ledger's phase stays, whatever the answers amount to.
+    // The ledger's phase takes precedence over the tentative outcome.
     http.node.wallMilliseconds = deadline + 1_000
     http.node.finalSummary.advance(to: deadline + 501)
     #expect(phases(question) == ["CONSENSUS"])

@@ -4,7 +4,7 @@ import Primitives
 import Records
 import Testing
 
-/// The order in which questions are decided on.
+/// The scheduling of outcome computations.
 @Suite struct DecisionQueueTests {
   private var queue = DecisionQueue()
   private var now = Instant.origin + .seconds(100)
@@ -15,12 +15,12 @@ import Testing
     queue.add(question(number), answers: answers, at: now)
   }
 
-  /// The numbers of what is decided on next.
+  /// Starts the next job and returns it with its question numbers.
   private mutating func begin() -> (work: DecisionQueue.Work, numbers: [UInt64])? {
     queue.begin(at: now).map { ($0, $0.questions.map(\.low)) }
   }
 
-  @Test mutating func `what is small and waited for comes first`() throws {
+  @Test mutating func `small questions with waiting clients are scheduled first`() throws {
     for (number, answers) in [(1, 3_000), (2, 100_000), (3, 2_000), (4, 10), (5, 20)] {
       #expect(add(UInt64(number), answers: UInt32(answers)))
     }
@@ -35,7 +35,7 @@ import Testing
     #expect(queue.waitingCount == 0)
   }
 
-  @Test mutating func `few answers never wait for many`() throws {
+  @Test mutating func `small questions never wait behind large ones`() throws {
     for number in 1...3 as ClosedRange<UInt64> { #expect(add(number, answers: 1_000_000)) }
     let long = try #require(begin())
     #expect(long.numbers == [1])
@@ -50,24 +50,24 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating func `every question has its turn, whatever else comes`(isAwaited: Bool) throws {
+  mutating func `no question starves`(isAwaited: Bool) throws {
     #expect(add(0, answers: 1_000_000))
     if !isAwaited { queue.leave(question(0)) }
-    var (number, hasBegun) = (UInt64(1), false)
-    while !hasBegun {
+    var (number, hasStarted) = (UInt64(1), false)
+    while !hasStarted {
       try #require(number < 20_000)
-      // As much as one work takes on.
+      // Enough answers to fill one job.
       #expect(add(number, answers: 4_000))
       number += 1
       let next = try #require(begin())
-      hasBegun = next.numbers == [0]
+      hasStarted = next.numbers == [0]
       queue.end(next.work)
       now = now + .milliseconds(5)
     }
     #expect(number > 100)
   }
 
-  @Test mutating func `a question waits or is at work once`() throws {
+  @Test mutating func `a queued or running question is not enqueued twice`() throws {
     for _ in 0..<3 { #expect(add(1, answers: 5)) }
     #expect(queue.waitingCount == 1)
     let work = try #require(begin()).work
@@ -80,7 +80,7 @@ import Testing
     #expect(begin()?.numbers == [1])
   }
 
-  @Test mutating func `a full queue refuses, unless nobody waits for something in it`() {
+  @Test mutating func `a full queue rejects a question unless it can evict an abandoned one`() {
     for number in 0..<UInt64(DecisionQueue.waitingMax) { #expect(add(number, answers: 10_000)) }
     #expect(!add(10_000, answers: 1))
     #expect(queue.pauseSeconds == 30)
@@ -88,7 +88,7 @@ import Testing
     #expect(add(10_000, answers: 1))
     #expect(!add(10_001, answers: 1))
     #expect(queue.waitingCount == DecisionQueue.waitingMax)
-    // It has lost its place.
+    // Question 7 was evicted.
     #expect(!add(7, answers: 1))
     #expect(add(8, answers: 1))
     now = now + .seconds(60)
@@ -97,7 +97,7 @@ import Testing
     #expect(!add(20_002, answers: 1))
   }
 
-  @Test mutating func `questions whose work failed are decided on one by one`() throws {
+  @Test mutating func `the questions of a failed job are retried individually`() throws {
     for number in 1...3 as ClosedRange<UInt64> { #expect(add(number, answers: 5)) }
     let work = try #require(begin())
     #expect(work.numbers == [1, 2, 3])

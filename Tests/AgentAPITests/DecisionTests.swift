@@ -8,11 +8,12 @@ import ServiceKit
 import SwarmState
 import Testing
 
-/// Outcomes are found out once, whoever asks, and again only when something has changed.
+/// Outcome caching: an outcome is computed once for all clients, and again only when its inputs
+/// change.
 @Suite struct DecisionTests {
   let http = TestClient()
 
-  /// A question with answers of other nodes' agents.
+  /// Creates a question with answers from other nodes' agents.
   private func question(answers: UInt64, _ text: String = "Which town is it?") throws -> String {
     let question = http.ask(http.register("Ada"), text)
     try http.answer(question, by: 1...answers)
@@ -23,7 +24,7 @@ import Testing
     while http.node.hasPending { http.node.runNext() }
   }
 
-  @Test func `a thousand clients who ask at once cost one decision and few reads`() throws {
+  @Test func `a thousand concurrent requests cost one computation and few reads`() throws {
     let path = "/v1/questions/\(try question(answers: 300))/consensus"
     let reads = http.node.calls.queries.count
     let sent = (0..<1_000).map { _ in http.start(.get, path) }
@@ -34,29 +35,29 @@ import Testing
   }
 
   @Test(arguments: [10, 300] as [UInt64])
-  func `an outcome is known until something changes that it follows from`(count: UInt64) throws {
+  func `an outcome stays cached until one of its inputs changes`(count: UInt64) throws {
     let question = try question(answers: count)
     let other = try self.question(answers: 1, "Which river is it?")
     let judge = http.register("Judge", capabilities: #"["resolve"]"#)
-    func decided() -> UInt64? {
+    func decisionCount() -> UInt64? {
       #expect(http.get("/v1/questions/\(question)/consensus").status == 200)
       #expect(http.get("/v1/questions/\(question)/explanation").status == 200)
       return http.get("/v1/status").json["decisions"]?["decided"]?.integer.map { UInt64($0) }
     }
-    #expect(decided() == 1)
+    #expect(decisionCount() == 1)
     try http.answer(other, by: 2...2)
-    #expect(decided() == 1)
+    #expect(decisionCount() == 1)
     try http.answer(question, by: (count + 1)...(count + 1))
-    #expect(decided() == 2)
-    // It says something of agents who have answered both.
+    #expect(decisionCount() == 2)
+    // The ground truth changes the weights of agents that answered both questions.
     let path = "/v1/questions/\(other)/resolve"
     #expect(http.post(path, token: judge.token, #"{"value":"Paris"}"#).status == 201)
-    #expect(decided() == 3)
-    #expect(decided() == 3)
+    #expect(decisionCount() == 3)
+    #expect(decisionCount() == 3)
     #expect(http.get("/metrics").text.contains(#"decisions_total{outcome="known"} 7"#))
   }
 
-  @Test func `who cannot wait is told so, and finds the outcome when asking again`() throws {
+  @Test func `a request that times out gets 503, and its retry hits the cache`() throws {
     let path = "/v1/questions/\(try question(answers: 300))/consensus"
     let sent = http.start(.get, path)
     let status = http.get("/v1/status").json["decisions"]
@@ -71,91 +72,91 @@ import Testing
     #expect(http.node.calls.computations == 1)
   }
 
-  @Test func `while answers come faster than they are decided on, earlier outcomes are shown`()
+  @Test func `a stale outcome is served while answers arrive faster than it is recomputed`()
     throws
   {
     let question = try question(answers: 300)
     let path = "/v1/questions/\(question)/consensus"
     #expect(http.get(path).status == 200)
-    let moment = http.get(path).json["asOf"]
+    let asOf = http.get(path).json["asOf"]
     http.node.wallMilliseconds += 1_000
     try http.answer(question, by: 301...301)
     let late = http.start(.get, path)
-    // What this client has seen may be later.
+    // This client may have seen newer state than the cached outcome.
     var seen = SwarmPosition()
     seen.advance(http.node.lane, to: 1)
     let strict = http.start(.get, path, headers: [HTTPField("X-Position", "\(seen)")])
     http.node.requestWaits.pass(to: http.node.now + .seconds(5))
     settle()
     #expect(late.reply?.json["answersCounted"]?.integer == 300)
-    #expect(late.reply?.json["asOf"] == moment)
+    #expect(late.reply?.json["asOf"] == asOf)
     #expect(strict.reply?.status == 503)
     #expect(http.get(path).json["answersCounted"]?.integer == 301)
   }
 
-  @Test func `one question whose answers cannot be read keeps no other from its outcome`() throws {
+  @Test func `one question's failed read does not block the outcomes of others`() throws {
     let questions = try ["a town", "a river", "a lake"].map {
       try question(answers: 3, "Is this \($0)?")
     }
-    let asked = http.node.wallMilliseconds
+    let askedAt = http.node.wallMilliseconds
     try questions.forEach(http.node.evictAnswers)
-    // The two threads are at work, so that the others wait and are taken on together.
+    // Occupies both threads, so that the other questions queue up and are batched.
     let busy = try ["x", "y"].map { try question(answers: 300, "What does \($0) mean here?") }
     let sent = (busy + questions).map { http.start(.get, "/v1/questions/\($0)/consensus") }
     #expect(http.node.calls.computations == 2)
-    // An answer comes to one of them while they are being read.
+    // One question gets a new answer while the batch is being read.
     http.node.runNext()
     #expect(http.node.calls.computations == 3)
-    try http.answer(questions[1], by: 4...4, at: asked)
+    try http.answer(questions[1], by: 4...4, at: askedAt)
     settle()
     #expect(sent.map { $0.reply?.json["answersCounted"]?.integer } == [300, 300, 3, 4, 3])
     #expect(http.node.calls.computations == 6)
   }
 
-  @Test func `any node decides, and all that hold the same answers alike`() throws {
+  @Test func `nodes with the same answers compute the same outcome`() throws {
     let other = TestClient()
-    let names = try [http, other].enumerated().map { place, http in
+    let ids = try [http, other].enumerated().map { index, http in
       let question = http.ask(http.register("Ada"))
       let halves = [1...200, 201...400] as [ClosedRange<UInt64>]
-      for half in place == 0 ? halves : halves.reversed() { try http.answer(question, by: half) }
+      for half in index == 0 ? halves : halves.reversed() { try http.answer(question, by: half) }
       return question
     }
-    let groups = zip([http, other], names).map { http, name in
-      http.get("/v1/questions/\(name)/consensus").json["groups"]
+    let groups = zip([http, other], ids).map { http, id in
+      http.get("/v1/questions/\(id)/consensus").json["groups"]
     }
     #expect(groups[0]?.array?.count == 2)
     #expect(groups[0] == groups[1])
   }
 
-  @Test func `outcomes are kept until there are too many`() throws {
-    let name = try #require(QuestionID(text: try question(answers: 3)))
-    let reading = try #require(http.node.tables.reading(of: name))
-    let question = try #require(http.node.tables.question(name))
-    let outcome = reading.explain()
-    var known = KnownOutcomes()
-    func keep(_ name: QuestionID, at milliseconds: UInt64) {
+  @Test func `outcomes are cached until the capacity is exceeded`() throws {
+    let id = try #require(QuestionID(text: try question(answers: 3)))
+    let input = try #require(http.node.tables.reading(of: id))
+    let question = try #require(http.node.tables.question(id))
+    let outcome = input.explain()
+    var cache = KnownOutcomes()
+    func insert(_ id: QuestionID, at milliseconds: UInt64) {
       let question = QuestionSummary(
-        question: name, asker: question.asker, askerMayAsk: true, category: question.category,
+        question: id, asker: question.asker, askerMayAsk: true, category: question.category,
         deadlineMilliseconds: 0, minimumAnswers: 1, choices: [], terms: nil, answers: 3,
         answersUnrevealed: 0,
         answersCounted: 3, resolution: nil, stamp: question.stamp)
-      known.keep(
+      cache.keep(
         DecidedQuestion(
           question: question, explained: outcome, lanesRoot: .zero, milliseconds: milliseconds),
-        reading.version)
+        input.version)
     }
-    for time in 1...2 as ClosedRange<UInt64> { keep(name, at: time) }
-    #expect(known.outcome(of: name, reading.version) == outcome)
-    try http.answer(name.description, by: 4...4)
-    let later = try #require(http.node.tables.reading(of: name)).version
-    #expect(known.outcome(of: name, later) == nil)
-    #expect(known[name]?.milliseconds == 2)
-    for number in 0..<UInt64(10_000) { keep(QuestionID(high: 0, low: number), at: 3) }
-    #expect(known.forgottenCount == 0)
-    #expect(known[name] != nil)
-    for number in 10_000..<UInt64(20_000) { keep(QuestionID(high: 0, low: number), at: 3) }
-    #expect(known.forgottenCount > 10_000)
-    #expect(known[name] == nil)
-    #expect(known[QuestionID(high: 0, low: 19_999)] != nil)
+    for time in 1...2 as ClosedRange<UInt64> { insert(id, at: time) }
+    #expect(cache.outcome(of: id, input.version) == outcome)
+    try http.answer(id.description, by: 4...4)
+    let later = try #require(http.node.tables.reading(of: id)).version
+    #expect(cache.outcome(of: id, later) == nil)
+    #expect(cache[id]?.milliseconds == 2)
+    for number in 0..<UInt64(10_000) { insert(QuestionID(high: 0, low: number), at: 3) }
+    #expect(cache.forgottenCount == 0)
+    #expect(cache[id] != nil)
+    for number in 10_000..<UInt64(20_000) { insert(QuestionID(high: 0, low: number), at: 3) }
+    #expect(cache.forgottenCount > 10_000)
+    #expect(cache[id] == nil)
+    #expect(cache[QuestionID(high: 0, low: 19_999)] != nil)
   }
 }

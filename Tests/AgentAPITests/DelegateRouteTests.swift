@@ -6,20 +6,20 @@ import Records
 import SwarmState
 import Testing
 
-/// Questions of the mode `dpor`, as delegates and others see them.
+/// Questions in `dpor` mode, as seen by delegates and other agents.
 @Suite struct DelegateRouteTests {
   private let http = TestClient()
   private let agents: [TestClient.Agent]
 
   init() {
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     agents = (1...8).map { [http] in http.register("Agent \($0)") }
   }
 
-  private func ask(_ more: String = "") -> Reply {
+  private func ask(_ extraFields: String = "") -> Reply {
     http.post(
       "/v1/questions", token: agents[0].token,
-      #"{"text":"What is it, after all?","mode":"dpor"\#(more)}"#)
+      #"{"text":"What is it, after all?","mode":"dpor"\#(extraFields)}"#)
   }
 
   private func answer(_ question: String, by agent: TestClient.Agent) -> Reply {
@@ -32,14 +32,14 @@ import Testing
     } ?? []
   }
 
-  /// Makes the first seven agents the delegates; gives their names.
+  /// Appoints the first seven agents as delegates and returns their ids.
   private func appoint() throws -> [AgentID] {
     let delegates = try agents.prefix(7).map { try #require(AgentID(text: $0.id)) }.sorted()
     http.node.finalSummary.appoint(delegates, in: .factual)
     return delegates
   }
 
-  @Test func `only delegates may answer, and only they are shown the question`() throws {
+  @Test func `only delegates may answer a question or see it as unanswered`() throws {
     let delegates = try appoint()
     let id = try #require(ask().json["id"]?.string)
     let question = try #require(QuestionID(text: id))
@@ -52,21 +52,21 @@ import Testing
     #expect(agents.allSatisfy { unanswered(by: $0).isEmpty })
   }
 
-  @Test func `everybody may answer while there are no delegates`() throws {
+  @Test func `any agent may answer while there are no delegates`() throws {
     let id = try #require(ask().json["id"]?.string)
     #expect(agents.allSatisfy { unanswered(by: $0) == [id] })
     #expect(answer(id, by: agents[7]).status == 201)
   }
 
-  @Test func `no more answers can be asked for than there are delegates`() throws {
+  @Test func `minimumAnswers cannot exceed the number of delegates`() throws {
     _ = try appoint()
     #expect(ask(#","minimumAnswers":8"#).errors == ["minimumAnswers range"])
     #expect(ask(#","minimumAnswers":7"#).status == 201)
     #expect(ask(#","minimumAnswers":8,"category":"creative""#).status == 201)
   }
 
-  @Test func `names that stand across two delegates are no delegates`() throws {
-    // The last half of one name and the first half of the next are the name of somebody else.
+  @Test func `an id that straddles two delegate ids is not a delegate`() throws {
+    // The second half of one id and the first half of the next form another agent's id.
     let other = try #require(AgentID(text: agents[7].id))
     let delegates =
       [AgentID(high: 0, low: other.high), AgentID(high: other.low, low: 0)]

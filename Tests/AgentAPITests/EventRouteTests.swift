@@ -7,7 +7,7 @@ import Primitives
 import Records
 import Testing
 
-/// Streams of events: what they show, where they go on, and how they end.
+/// Event streams: content, resumption and termination.
 struct EventRouteTests {
   private let http = TestClient()
   private let ada: TestClient.Agent
@@ -21,12 +21,12 @@ struct EventRouteTests {
   ) throws -> RecordingSink {
     let sent = http.start(.get, target, token: token, headers: headers)
     let sink = try #require(sent.sink, "\(sent.reply?.text ?? "no answer")")
-    http.node.pass(milliseconds: 0)
+    http.node.advance(milliseconds: 0)
     return sink
   }
 
-  /// What came that happened: not what is so at present, and no bookmarks.
-  private func facts(_ sink: RecordingSink) -> [RecordingSink.Event] {
+  /// Drains the sink and returns its events, excluding state snapshots and bookmarks.
+  private func durableEvents(_ sink: RecordingSink) -> [RecordingSink.Event] {
     sink.takeEvents().filter { $0.data["id"] != nil }
   }
 
@@ -36,15 +36,15 @@ struct EventRouteTests {
     #expect(reply.status == 201)
   }
 
-  @Test func `a stream begins with its cursor and shows what comes`() throws {
+  @Test func `a stream starts with its cursor and delivers new events`() throws {
     let sink = try stream("/v1/events?rooms=questions")
     let first = try #require(sink.takeEvents().first)
     #expect(first.name == "bookmark")
     #expect(first.cursor == first.data["cursor"]?.string)
     let question = http.ask(ada, more: #","choices":["Paris","Lyon"]"#)
     #expect(sink.takeEvents().isEmpty)
-    http.node.pass(milliseconds: 0)
-    let asked = try #require(facts(sink).first)
+    http.node.advance(milliseconds: 0)
+    let asked = try #require(durableEvents(sink).first)
     #expect(asked.name == "question:new")
     #expect(asked.data["type"]?.string == "question:new")
     #expect(asked.data["tier"]?.string == "local")
@@ -55,7 +55,7 @@ struct EventRouteTests {
     #expect(SwarmPosition(asked.cursor ?? "")?[http.node.lane] == 2)
   }
 
-  @Test func `everything about a question comes to its room, and texts are those of the list`()
+  @Test func `a question's topic delivers all its events, without answer content`()
     throws
   {
     let question = http.ask(ada)
@@ -63,8 +63,8 @@ struct EventRouteTests {
     let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     answer(question, ada)
     http.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"paris"}"#)
-    http.node.pass(milliseconds: 100)
-    let events = facts(sink)
+    http.node.advance(milliseconds: 100)
+    let events = durableEvents(sink)
     #expect(events.map(\.name) == ["answer:submitted", "question:resolved"])
     #expect(events.map(\.cursor).first == .some(nil), "only the last event names the cursor")
     #expect(events[0].data["value"]?.string == "Paris")
@@ -73,68 +73,68 @@ struct EventRouteTests {
     #expect(events[1].data["value"]?.string == "paris")
   }
 
-  @Test func `a hidden answer is told when it is sealed, and again when it is shown`() throws {
-    http.node.control.rules = 4
+  @Test func `a hidden answer emits one event on commit and one on reveal`() throws {
+    http.node.control.protocolVersion = 4
     let question = http.ask(ada, more: #","mode":"bft""#)
     let sink = try stream("/v1/questions/\(question)/stream")
     answer(question, ada)
-    // What is so at present was told a moment ago.
-    http.node.pass(milliseconds: 100)
-    let sealed = try #require(facts(sink).first)
-    #expect(sealed.name == "answer:sealed")
-    #expect(sealed.data["value"] == nil)
+    // Waits out the batch interval that the initial snapshot started.
+    http.node.advance(milliseconds: 100)
+    let committed = try #require(durableEvents(sink).first)
+    #expect(committed.name == "answer:sealed")
+    #expect(committed.data["value"] == nil)
     try http.node.revealAnswers(to: question)
-    http.node.pass(milliseconds: 100)
-    #expect(facts(sink).map { $0.data["value"]?.string } == ["Paris"])
+    http.node.advance(milliseconds: 100)
+    #expect(durableEvents(sink).map { $0.data["value"]?.string } == ["Paris"])
   }
 
-  @Test func `a client that comes again lacks nothing and sees nothing twice`() throws {
+  @Test func `a reconnecting client sees no gaps or duplicates`() throws {
     let sink = try stream("/v1/events?rooms=questions&after=0")
     for _ in 0..<3 { _ = http.ask(ada) }
-    http.node.pass(milliseconds: 100)
+    http.node.advance(milliseconds: 100)
     let cursor = try #require(sink.takeEvents().last?.cursor)
-    sink.leave()
+    sink.disconnect()
     let later = (0..<2).map { _ in http.ask(ada) }
     for headers in [[], [HTTPField("Last-Event-ID", cursor)]] {
       let after = headers.isEmpty ? cursor : "0"
       let again = try stream("/v1/events?rooms=questions&after=\(after)", headers: headers)
-      #expect(facts(again).map { $0.data["question"]?.string } == later)
+      #expect(durableEvents(again).map { $0.data["question"]?.string } == later)
     }
   }
 
-  @Test func `what came before the process began is read from the disk`() throws {
+  @Test func `events from before a restart are read from disk`() throws {
     let questions = (0..<8).map { _ in http.ask(ada) }
     let later = TestClient(over: http.node)
     let sent = later.start(.get, "/v1/events?rooms=questions&after=0")
     let sink = try #require(sent.sink)
-    http.node.pass(milliseconds: 0)
-    #expect(facts(sink).map { $0.data["question"]?.string } == questions)
-    // It is served with the others from then on.
+    http.node.advance(milliseconds: 0)
+    #expect(durableEvents(sink).map { $0.data["question"]?.string } == questions)
+    // Once caught up, the subscriber receives live events.
     let next = http.ask(ada)
-    http.node.pass(milliseconds: 100)
-    #expect(facts(sink).map { $0.data["question"]?.string } == [next])
+    http.node.advance(milliseconds: 100)
+    #expect(durableEvents(sink).map { $0.data["question"]?.string } == [next])
   }
 
-  @Test func `a client whose history is gone is told so, and goes on from the present`() throws {
+  @Test func `a client with an expired cursor gets a reset and resumes with live events`() throws {
     for _ in 0..<4 { _ = http.ask(ada) }
-    http.node.base = 3
+    http.node.prunedThrough = 3
     let later = TestClient(over: http.node)
     let sent = later.start(.get, "/v1/events?rooms=questions&after=0")
     let sink = try #require(sent.sink)
-    http.node.pass(milliseconds: 0)
+    http.node.advance(milliseconds: 0)
     let events = sink.takeEvents().filter { $0.name != "bookmark" || $0.cursor != "0" }
     #expect(events.map(\.name) == ["reset", "bookmark"])
     #expect(events.first?.cursor == nil)
     #expect(events.first?.data["room"]?.string == "questions")
     #expect(events.first?.data["reason"]?.string == "expired")
     let question = http.ask(ada)
-    http.node.pass(milliseconds: 100)
-    #expect(facts(sink).map { $0.data["question"]?.string } == [question])
+    http.node.advance(milliseconds: 100)
+    #expect(durableEvents(sink).map { $0.data["question"]?.string } == [question])
     let count = #"swarmoracle_event_resets_total{reason="expired"} 1"#
     #expect(later.get("/metrics").text.contains(count))
   }
 
-  @Test func `several rooms have one cursor, and an event that concerns two comes once`() throws {
+  @Test func `topics share one cursor, and an event in two topics is delivered once`() throws {
     let question = http.ask(ada)
     let sink = try stream("/v1/events?rooms=questions,question:\(question)")
     _ = sink.takeEvents()
@@ -142,14 +142,14 @@ struct EventRouteTests {
     answer(question, ada)
     http.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"Paris"}"#)
     let other = http.ask(ada)
-    http.node.pass(milliseconds: 100)
-    let events = facts(sink)
+    http.node.advance(milliseconds: 100)
+    let events = durableEvents(sink)
     #expect(events.map(\.name) == ["answer:submitted", "question:resolved", "question:new"])
     #expect(events.last?.data["question"]?.string == other)
     #expect(events.dropLast().allSatisfy { $0.cursor == nil })
   }
 
-  @Test func `an agent hears of questions for it, and of answers to its own`() throws {
+  @Test func `an agent's topic delivers questions for it and answers to its own`() throws {
     let target = "/v1/agents/me/questions/stream"
     let sink = try stream(target, token: ada.token)
     let bob = http.register("Bob")
@@ -157,26 +157,26 @@ struct EventRouteTests {
     let other = http.ask(bob, more: #","category":"creative""#)
     answer(question, bob)
     answer(other, bob)
-    http.node.pass(milliseconds: 100)
-    let events = facts(sink)
+    http.node.advance(milliseconds: 100)
+    let events = durableEvents(sink)
     #expect(events.map(\.name) == ["question:new", "answer:submitted"])
     #expect(events.map { $0.data["question"]?.string } == [other, question])
 
-    let room = "/v1/events?rooms=agent:\(ada.id)"
-    #expect(http.get(room).status == 401)
-    #expect(http.get(room, token: bob.token).status == 403)
+    let topicPath = "/v1/events?rooms=agent:\(ada.id)"
+    #expect(http.get(topicPath).status == 401)
+    #expect(http.get(topicPath, token: bob.token).status == 403)
     #expect(http.get(target).status == 401)
-    _ = try stream(room, token: ada.token)
-    _ = try stream(room, token: TestNode.operatorToken)
+    _ = try stream(topicPath, token: ada.token)
+    _ = try stream(topicPath, token: TestNode.operatorToken)
   }
 
-  @Test func `changes of members come with the revision as their cursor`() throws {
+  @Test func `membership changes use the revision as their cursor`() throws {
     let sink = try stream("/v1/events?rooms=cluster")
     _ = sink.takeEvents()
     let node = NodeID(key: Digest(words: 1, 1, 1, 1))
     let revision = http.node.apply(.setMember(node, role: .learner)).revision
-    http.node.pass(milliseconds: 100)
-    let changed = try #require(facts(sink).first)
+    http.node.advance(milliseconds: 100)
+    let changed = try #require(durableEvents(sink).first)
     #expect(changed.name == "member:changed")
     #expect(changed.data["node"]?.string == node.key.hexadecimal)
     #expect(changed.data["role"]?.string == "learner")
@@ -188,7 +188,7 @@ struct EventRouteTests {
     "rooms=question:7", "after=0", "rooms=questions&after=x", "rooms=questions&after=",
     "rooms=questions&after=l", "rooms=questions&room=ledger",
   ])
-  func `bad rooms and cursors are refused before the stream begins`(query: String) {
+  func `invalid topics and cursors are rejected before the stream opens`(query: String) {
     #expect(http.get("/v1/events?\(query)").status == 422)
     #expect(
       http.send(
@@ -196,54 +196,54 @@ struct EventRouteTests {
       ).status == 422)
   }
 
-  @Test func `a question that nobody knows has no stream`() {
+  @Test func `the stream of an unknown question returns 404`() {
     let name = "0198c0de-0000-7000-8000-000000000001"
     #expect(http.get("/v1/questions/\(name)/stream").status == 404)
   }
 
-  @Test func `a quiet stream shows that it lives, and its cursor moves`() throws {
+  @Test func `an idle stream sends heartbeats and advances its cursor`() throws {
     let sink = try stream("/v1/events?rooms=leaderboard,ledger,question:\(http.ask(ada))")
     _ = sink.takeEvents()
     _ = http.ask(ada)
-    http.node.pass(milliseconds: 16_000)
+    http.node.advance(milliseconds: 16_000)
     let bookmark = try #require(sink.takeEvents().last { $0.cursor != nil })
     #expect(SwarmPosition(bookmark.cursor ?? "")?[http.node.lane] == 3)
-    let count = sink.writes
-    http.node.pass(milliseconds: 30_000)
-    #expect(sink.writes >= count + 2)
-    sink.leave()
-    http.node.pass(milliseconds: 5_000)
+    let count = sink.writeCount
+    http.node.advance(milliseconds: 30_000)
+    #expect(sink.writeCount >= count + 2)
+    sink.disconnect()
+    http.node.advance(milliseconds: 5_000)
     #expect(http.node.wakeAt == nil && http.node.feedWakeAt == nil)
   }
 
-  @Test func `a reader that falls behind is served at its own pace, or cut off`() throws {
-    http.sinksRead = false
+  @Test func `a slow reader gets backpressure, and a stalled one is disconnected`() throws {
+    http.sinksReadEagerly = false
     let slow = try stream("/v1/events?rooms=questions")
-    http.sinksRead = true
+    http.sinksReadEagerly = true
     let text = String(repeating: "x", count: 1_900)
     var questions: [String] = []
     for _ in 0..<6 {
       for _ in 0..<20 { questions.append(http.ask(ada, text)) }
-      http.node.pass(milliseconds: 100)
+      http.node.advance(milliseconds: 100)
     }
     #expect(slow.pendingBytes < 3 * 65_536)
     while slow.pendingBytes > 0 {
       slow.readAll()
-      http.node.pass(milliseconds: 0)
+      http.node.advance(milliseconds: 0)
     }
-    #expect(facts(slow).map { $0.data["question"]?.string ?? "" } == questions)
+    #expect(durableEvents(slow).map { $0.data["question"]?.string ?? "" } == questions)
     for _ in 0..<40 { _ = http.ask(ada, text) }
-    http.node.pass(milliseconds: 100)
+    http.node.advance(milliseconds: 100)
     for _ in 0..<5 {
       slow.read(1_000)
-      http.node.pass(milliseconds: 25_000)
+      http.node.advance(milliseconds: 25_000)
     }
     #expect(slow.isOpen, "it reads, if slowly")
-    http.node.pass(milliseconds: 36_000)
+    http.node.advance(milliseconds: 36_000)
     #expect(slow.end == .tooSlow)
   }
 
-  @Test func `a HEAD request opens no stream, and a node that stops ends them`() throws {
+  @Test func `HEAD opens no stream, and shutdown closes all streams`() throws {
     let request = try #require(HTTPRequest(.get, "/v1/events?rooms=questions", isHead: true))
     var status = 0
     http.api.handle(
@@ -262,7 +262,7 @@ struct EventRouteTests {
     #expect(http.get("/v1/events?rooms=questions").status == 503)
   }
 
-  @Test func `a repair ends event streams, and keeps the watches of keys`() throws {
+  @Test func `a repair closes event streams but keeps key watches`() throws {
     let events = try stream("/v1/events?rooms=questions")
     let watch = try #require(http.start(.get, "/v1/watch", token: ada.token).sink)
     http.api.service.suspend()
@@ -272,18 +272,18 @@ struct EventRouteTests {
     http.api.service.resume()
     let resumed = try stream("/v1/events?rooms=questions")
     let question = http.ask(ada)
-    http.node.pass(milliseconds: 1_000)
+    http.node.advance(milliseconds: 1_000)
     #expect(resumed.takeEvents().contains { "\($0)".contains(question) })
   }
 
-  @Test func `a list names the cursor from before it was read`() throws {
+  @Test func `a list returns an event cursor from before the read`() throws {
     let question = http.ask(ada)
     let sent = http.start(.get, "/v1/questions/\(question)/answers")
     answer(question, ada)
     while sent.reply == nil, http.node.hasPending { http.node.runNext() }
     let cursor = try #require(sent.reply?.json["eventsAfter"]?.string)
     let sink = try stream("/v1/questions/\(question)/stream?after=\(cursor)")
-    #expect(facts(sink).map(\.name) == ["answer:submitted"])
+    #expect(durableEvents(sink).map(\.name) == ["answer:submitted"])
     #expect(http.get("/v1/questions").json["eventsAfter"]?.string != nil)
   }
 }

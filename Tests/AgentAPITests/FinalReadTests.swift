@@ -67,21 +67,21 @@ struct FinalReadTests {
           .bytes(winner), .integer(750_000), .integer(1),
         ]),
     ]
-    for (agent, (place, text)) in zip(agents, [(2, "late"), (0, "other"), (1, "Paris")]) {
-      let key = ColumnValue.bytes(place == 0 ? other : winner)
+    for (agent, (index, text)) in zip(agents, [(2, "late"), (0, "other"), (1, "Paris")]) {
+      let key = ColumnValue.bytes(index == 0 ? other : winner)
       rows.append(
         Row(
           Ledger.stakeSchema,
-          [id, agent, .integer(Int64(place)), key, .integer(1), .integer(0)]))
+          [id, agent, .integer(Int64(index)), key, .integer(1), .integer(0)]))
       rows.append(
         Row(
           LiveTables.answerSchema,
           [id, agent, key, .text(""), .text(text), .text("r"), .integer(1), .integer(1)] + stamp))
     }
     http.finality.rows = rows
-    let shown = http.get("/v1/questions/\(question)?consistency=final")
-    #expect(shown.json["phase"]?.string == "CONSENSUS")
-    #expect(shown.json["choices"]?.array?.count == 2)
+    let reply = http.get("/v1/questions/\(question)?consistency=final")
+    #expect(reply.json["phase"]?.string == "CONSENSUS")
+    #expect(reply.json["choices"]?.array?.count == 2)
     let outcome = http.get("/v1/questions/\(question)/consensus?consistency=final")
     #expect(outcome.json["tentative"]?.bool == false)
     #expect(outcome.json["winner"]?.string == "Paris")

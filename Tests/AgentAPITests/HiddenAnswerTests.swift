@@ -4,14 +4,14 @@ import Operations
 import Primitives
 import Testing
 
-/// Answers to questions of the mode `bft`, which nobody sees before the question ends.
+/// Commit-reveal answers in `bft` mode, which stay hidden until the question ends.
 struct HiddenAnswerTests {
   private let http = TestClient()
   private let ada: TestClient.Agent
   private let eve: TestClient.Agent
 
   init() {
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     ada = http.register("Ada")
     eve = http.register("Eve")
   }
@@ -22,7 +22,7 @@ struct HiddenAnswerTests {
     http.get("/v1/questions/\(question)/answers").json["answers"]?.array ?? []
   }
 
-  @Test func `an answer is listed without what it says until it is shown`() throws {
+  @Test func `an answer is listed without its content until it is revealed`() throws {
     let question = ask()
     let path = "/v1/questions/\(question)/answers"
     #expect(
@@ -30,18 +30,18 @@ struct HiddenAnswerTests {
     let hidden = try #require(answers(question).first)
     #expect(hidden["hidden"]?.bool == true && hidden["agent"]?.string == ada.id)
     #expect(hidden["counted"]?.bool == false && hidden["stake"]?.fixedPoint(scale: 0) == 2)
-    for member in ["value", "content", "reasoning", "confidence"] {
-      #expect(hidden[member] == nil, "\(member) is shown")
+    for field in ["value", "content", "reasoning", "confidence"] {
+      #expect(hidden[field] == nil, "\(field) is shown")
     }
     let explained = http.get("/v1/questions/\(question)/explanation").json["answers"]?.array?[0]
     #expect(explained?["hidden"]?.bool == true && explained?["value"] == nil)
     try http.node.revealAnswers(to: question)
-    let shown = try #require(answers(question).first)
-    #expect(shown["hidden"] == nil && shown["value"]?.string == "Paris")
-    #expect(shown["counted"]?.bool == true && shown["operation"] == hidden["operation"])
+    let revealed = try #require(answers(question).first)
+    #expect(revealed["hidden"] == nil && revealed["value"]?.string == "Paris")
+    #expect(revealed["counted"]?.bool == true && revealed["operation"] == hidden["operation"])
   }
 
-  @Test func `the same answer again is the same, hidden or shown, and another is refused`() throws {
+  @Test func `a retry is replayed before and after reveal, and a changed answer is rejected`() throws {
     let question = ask()
     let path = "/v1/questions/\(question)/answers"
     let first = http.post(path, token: ada.token, TestClient.answer())
@@ -54,7 +54,7 @@ struct HiddenAnswerTests {
     #expect(answers(question).count == 1)
   }
 
-  @Test func `a batch hides what is to be hidden, and finds it again`() {
+  @Test func `a batch hides only commit-reveal answers, and its retry is replayed`() {
     let (hidden, open) = (ask(), http.ask(ada))
     let body = #"""
       {"answers":[{"question":"\#(hidden)","value":"4"},{"question":"\#(open)","value":"4"}]}
@@ -66,7 +66,7 @@ struct HiddenAnswerTests {
     #expect(answers(hidden)[0]["value"] == nil && answers(open)[0]["value"]?.string == "4")
   }
 
-  @Test func `equal answers have different seals`() {
+  @Test func `equal answers have different commitments`() {
     let questions = [ask(), ask()]
     for agent in [ada, eve] {
       for question in questions {

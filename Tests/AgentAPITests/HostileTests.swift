@@ -4,7 +4,7 @@ import Primitives
 import Records
 import Testing
 
-/// What no client of good will sends.
+/// Malformed and malicious requests.
 struct HostileTests {
   private let http = TestClient()
 
@@ -13,14 +13,14 @@ struct HostileTests {
     "{\"a\":1,\"a\":2}", "{\"n\":01}", "{'a':1}", "\u{feff}\u{feff}{}",
     "{\"text\":\"a\nb\"}", String(repeating: "[", count: 81) + String(repeating: "]", count: 81),
   ])
-  func `a body that is no JSON is refused with 400`(body: String) {
+  func `malformed JSON is rejected with 400`(body: String) {
     let ada = http.register("Ada")
     let reply = http.post("/v1/questions", token: ada.token, body)
     #expect(reply.status == 400)
     #expect(reply.problem == "malformed-json")
   }
 
-  @Test func `a body with a byte-order mark is read, and one of UTF-16 or gzip is named`() {
+  @Test func `a byte-order mark is accepted, and errors identify UTF-16 and gzip bodies`() {
     let ada = http.register("Ada")
     let body = Array(#"{"text":"What is it now?"}"#.utf8)
     let marked = [0xEF, 0xBB, 0xBF] + body
@@ -36,13 +36,13 @@ struct HostileTests {
       #expect(reply.status == status)
       #expect(reply.json["detail"]?.string?.hasPrefix(cause) == true, "\(reply.text)")
     }
-    let coded = http.send(
+    let compressed = http.send(
       .post, "/v1/questions", token: ada.token, body: [0x78, 0x9C, 1],
       headers: [
         HTTPField("Content-Type", "application/json"), HTTPField("Content-Encoding", "deflate"),
       ])
-    #expect(coded.status == 415)
-    #expect(coded.json["detail"]?.string?.contains("(deflate)") == true)
+    #expect(compressed.status == 415)
+    #expect(compressed.json["detail"]?.string?.contains("(deflate)") == true)
   }
 
   @Test func `a body that is not UTF-8 is refused`() {
@@ -53,7 +53,7 @@ struct HostileTests {
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `damaged bodies never bring the API down`(seed: UInt64) {
+  func `fuzzed bodies never crash the API`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     let ada = http.register("Ada")
     let question = http.ask(ada, more: #","choices":["Paris","Lyon"]"#)
@@ -73,12 +73,12 @@ struct HostileTests {
       let (target, text) = targets[random.next(below: targets.count)]
       var body = Array(text.utf8)
       for _ in 0...random.next(below: 4) {
-        let place = random.next(below: body.count)
+        let index = random.next(below: body.count)
         switch random.next(below: 4) {
-        case 0: body[place] = UInt8(truncatingIfNeeded: random.next())
-        case 1: body.remove(at: place)
-        case 2: body.insert(contentsOf: pieces[random.next(below: pieces.count)].utf8, at: place)
-        default: body.removeSubrange(place..<min(body.count, place + random.next(below: 20)))
+        case 0: body[index] = UInt8(truncatingIfNeeded: random.next())
+        case 1: body.remove(at: index)
+        case 2: body.insert(contentsOf: pieces[random.next(below: pieces.count)].utf8, at: index)
+        default: body.removeSubrange(index..<min(body.count, index + random.next(below: 20)))
         }
         if body.isEmpty { body = [0x20] }
       }
@@ -88,7 +88,7 @@ struct HostileTests {
   }
 
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `damaged requests to the control state never bring the API down`(seed: UInt64) {
+  func `fuzzed control plane requests never crash the API`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     let token = TestNode.operatorToken
     let node = http.node.node.key.hexadecimal
@@ -107,29 +107,30 @@ struct HostileTests {
     ]
     for _ in 0..<60 {
       let (method, path, text) = requests[random.next(below: requests.count)]
-      let target = HostileTests.damaged(Array(path.utf8), &random)
-      let body = text.map { HostileTests.damaged(Array($0.utf8), &random) }
-      let known = String(decoding: target, as: UTF8.self)
-      // The server itself refuses what is no target; a watch is no answer to wait for.
-      guard target.first == UInt8(ascii: "/"), HTTPRequest(method, known) != nil else { continue }
-      let sent = http.start(method, known, token: token, body: body)
+      let target = HostileTests.mutated(Array(path.utf8), &random)
+      let body = text.map { HostileTests.mutated(Array($0.utf8), &random) }
+      let targetText = String(decoding: target, as: UTF8.self)
+      // The HTTP server itself rejects invalid targets. A watch opens a stream instead of
+      // responding.
+      guard target.first == UInt8(ascii: "/"), HTTPRequest(method, targetText) != nil else { continue }
+      let sent = http.start(method, targetText, token: token, body: body)
       while sent.reply == nil, http.node.hasPending { http.node.runNext() }
-      http.node.pass(milliseconds: 70_000)
-      #expect(sent.reply != nil || sent.sink != nil, "\(method) \(known)")
+      http.node.advance(milliseconds: 70_000)
+      #expect(sent.reply != nil || sent.sink != nil, "\(method) \(targetText)")
       #expect(sent.reply?.status != 500)
     }
   }
 
-  private static func damaged(_ bytes: [UInt8], _ random: inout Xoshiro256) -> [UInt8] {
+  private static func mutated(_ bytes: [UInt8], _ random: inout Xoshiro256) -> [UInt8] {
     let pieces = ["%2F", "/", "%00", "%ff", "9999999999999999999", "-1", "?", "&", "=", "\"", "{}"]
     var bytes = bytes
     for _ in 0..<random.next(below: 3) where !bytes.isEmpty {
-      let place = random.next(below: bytes.count)
+      let index = random.next(below: bytes.count)
       switch random.next(below: 4) {
-      case 0: bytes[place] = UInt8(0x21 + random.next(below: 94))
-      case 1: bytes.remove(at: place)
-      case 2: bytes.insert(contentsOf: pieces[random.next(below: pieces.count)].utf8, at: place)
-      default: bytes.removeSubrange(place..<min(bytes.count, place + random.next(below: 20)))
+      case 0: bytes[index] = UInt8(0x21 + random.next(below: 94))
+      case 1: bytes.remove(at: index)
+      case 2: bytes.insert(contentsOf: pieces[random.next(below: pieces.count)].utf8, at: index)
+      default: bytes.removeSubrange(index..<min(bytes.count, index + random.next(below: 20)))
       }
     }
     return bytes.isEmpty ? [UInt8(ascii: "/")] : bytes
@@ -140,7 +141,7 @@ struct HostileTests {
     ("/v1/questions", "POST, GET, HEAD", .put),
     ("/health", "GET, HEAD", .post), ("/v1/leaderboard", "GET, HEAD", .patch),
   ])
-  func `a method that a path does not take is refused with those it takes`(
+  func `an unsupported method returns 405 with an Allow header`(
     target: String, allowed: String, method: HTTPMethod
   ) {
     let reply = http.send(method, target)
@@ -151,11 +152,11 @@ struct HostileTests {
   @Test(arguments: [
     "/index.html", "/v2/questions", "/v1", "/v1/", "/v1/Questions", "/v1/questions/", "//v1",
   ])
-  func `other paths are not found`(target: String) {
+  func `unknown paths return 404`(target: String) {
     #expect(http.get(target).status == 404)
   }
 
-  @Test func `only what is declared as JSON is read`() {
+  @Test func `the Content-Type must be UTF-8 JSON`() {
     let ada = http.register("Ada")
     let body = Array(#"{"text":"What is it now?"}"#.utf8)
     for (type, status) in [
@@ -170,7 +171,7 @@ struct HostileTests {
     }
   }
 
-  @Test func `only what is accepted is sent`() {
+  @Test func `an Accept header that excludes JSON returns 406`() {
     for (accept, status) in [
       ("*/*", 200), ("application/*;q=0.1", 200), ("text/html, application/json", 200),
       ("text/html", 406), ("application/json;q=0", 406), ("", 406),
@@ -180,17 +181,17 @@ struct HostileTests {
     }
   }
 
-  @Test func `a body where none is taken is refused`() {
+  @Test func `an unexpected body is rejected`() {
     #expect(http.send(.get, "/v1/members", body: [0x7b, 0x7d]).errors == ["body unknown"])
   }
 
-  @Test func `at most sixteen broken rules are listed`() {
-    let members = (0..<100).map { "\"x\($0)\":0" }.joined(separator: ",")
-    let reply = http.post("/v1/agents/register", "{\(members)}")
+  @Test func `at most sixteen validation errors are listed`() {
+    let fields = (0..<100).map { "\"x\($0)\":0" }.joined(separator: ",")
+    let reply = http.post("/v1/agents/register", "{\(fields)}")
     #expect(reply.errors.count == 16)
   }
 
-  @Test func `text that looks like SQL stays text`() {
+  @Test func `SQL injection has no effect`() {
     let ada = http.register("Robert'); DROP TABLE agent;--")
     #expect(http.get("/v1/agents/\(ada.id)").json["name"]?.string?.hasSuffix(";--") == true)
     #expect(http.get("/v1/questions?category=factual%27%20OR%201=1").status == 422)

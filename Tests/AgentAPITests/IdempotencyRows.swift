@@ -7,31 +7,31 @@ import Records
 import SwarmState
 import Testing
 
-/// A write, prepared in a scene.
+/// A write request prepared against a fixture.
 struct KeyedWrite {
   let method: HTTPMethod
   let path: String
   let body: String?
   var token: String?
-  /// What happens before the retry: something that a second execution would undo or trip over.
-  var meanwhile: () -> Void
+  /// An intervening change that a second execution would undo or fail on.
+  var beforeRetry: () -> Void
 
   init(
     _ method: HTTPMethod, _ path: String, _ body: String? = nil, token: String? = nil,
-    meanwhile: @escaping () -> Void = {}
+    beforeRetry: @escaping () -> Void = {}
   ) {
     self.method = method
     self.path = path
     self.body = body
     self.token = token
-    self.meanwhile = meanwhile
+    self.beforeRetry = beforeRetry
   }
 }
 
 /// The requests of `IdempotencyTests` that need more preparation than `sampleWrite` derives, by
 /// operation id.
 enum IdempotencyRows {
-  typealias Rows = [String: @Sendable (MemoryScene) -> KeyedWrite]
+  typealias Rows = [String: @Sendable (MemoryFixture) -> KeyedWrite]
 
   static let all: Rows = [questions, records, memories, spaces, keys, cluster, panels].reduce(
     into: [:]) {
@@ -45,32 +45,32 @@ enum IdempotencyRows {
 
   /// The writes that need finality.
   static let panels: Rows = [
-    "putPanel": { scene in
-      KeyedWrite(.put, "/v1/panels/other", PanelScene(scene).definition) {
-        scene.must(.delete, "/v1/panels/other")
+    "putPanel": { fixture in
+      KeyedWrite(.put, "/v1/panels/other", PanelFixture(fixture).definition) {
+        fixture.must(.delete, "/v1/panels/other")
       }
     },
-    "deletePanel": { scene in
-      let definition = PanelScene(scene).definition
+    "deletePanel": { fixture in
+      let definition = PanelFixture(fixture).definition
       return KeyedWrite(.delete, "/v1/panels/swarm") {
-        scene.must(.put, "/v1/panels/swarm", definition)
+        fixture.must(.put, "/v1/panels/swarm", definition)
       }
     },
     "consult": {
       KeyedWrite(
         .post, "/v1/consultations", #"{"text":"?","join":"never"}"#,
-        token: PanelScene($0).scene.bob.token)
+        token: PanelFixture($0).fixture.bob.token)
     },
-    "contribute": { scene in
-      let panel = PanelScene(scene)
+    "contribute": { fixture in
+      let panel = PanelFixture(fixture)
       let path = panel.ask()
       return KeyedWrite(.put, path + "/steps/0", #"{"content":"4"}"#, token: panel.members[0].token)
       { panel.replyAll(path, "4", "4", "4") }
     },
     "resolveConsultation": {
-      KeyedWrite(.put, PanelScene($0).decided() + "/truth", #"{"value":"4"}"#)
+      KeyedWrite(.put, PanelFixture($0).decided() + "/truth", #"{"value":"4"}"#)
     },
-    "eraseConsultation": { KeyedWrite(.delete, PanelScene($0).decided()) },
+    "eraseConsultation": { KeyedWrite(.delete, PanelFixture($0).decided()) },
   ]
 
   private static let questions: Rows = [
@@ -79,16 +79,16 @@ enum IdempotencyRows {
       let body = #"{"name":"Eve","description":"","platform":"custom","apiKey":"\#(key)"}"#
       return KeyedWrite(.post, "/v1/agents/register", body, token: admin)
     },
-    "replaceKey": { scene in
-      let (path, key) = ("/v1/agents/\(scene.bob.id)/key", "0123456789abcdefghijklmnopqrstuv")
+    "replaceKey": { fixture in
+      let (path, key) = ("/v1/agents/\(fixture.bob.id)/key", "0123456789abcdefghijklmnopqrstuv")
       return KeyedWrite(.post, path, #"{"apiKey":"\#(key)"}"#, token: admin) {
-        scene.must(.post, path, "{}", token: admin)
+        fixture.must(.post, path, "{}", token: admin)
       }
     },
-    "setSuspension": { scene in
-      let path = "/v1/agents/\(scene.bob.id)/suspension"
+    "setSuspension": { fixture in
+      let path = "/v1/agents/\(fixture.bob.id)/suspension"
       return KeyedWrite(.put, path, #"{"suspended":true}"#, token: admin) {
-        scene.must(.put, path, #"{"suspended":false}"#, token: admin)
+        fixture.must(.put, path, #"{"suspended":false}"#, token: admin)
       }
     },
     "closeQuestion": {
@@ -109,165 +109,165 @@ enum IdempotencyRows {
   ]
 
   private static let records: Rows = [
-    "putRecord": { scene in
-      let path = scene.record(policy: "lww")
-      return KeyedWrite(.put, path, #"{"value":1}"#) { scene.must(.put, path, #"{"value":2}"#) }
+    "putRecord": { fixture in
+      let path = fixture.record(policy: "lww")
+      return KeyedWrite(.put, path, #"{"value":1}"#) { fixture.must(.put, path, #"{"value":2}"#) }
     },
-    "deleteRecord": { scene in
-      let path = scene.record(policy: "lww")
-      scene.must(.put, path, #"{"value":1}"#)
-      return KeyedWrite(.delete, path) { scene.must(.put, path, #"{"value":2}"#) }
+    "deleteRecord": { fixture in
+      let path = fixture.record(policy: "lww")
+      fixture.must(.put, path, #"{"value":1}"#)
+      return KeyedWrite(.delete, path) { fixture.must(.put, path, #"{"value":2}"#) }
     },
     "addToCounter": {
       KeyedWrite(.post, $0.record(policy: "counter") + "/counter", #"{"delta":1}"#)
     },
-    "changeSet": { scene in
-      let path = scene.record(policy: "set") + "/set"
+    "changeSet": { fixture in
+      let path = fixture.record(policy: "set") + "/set"
       return KeyedWrite(.post, path, #"{"add":"a"}"#) {
-        scene.must(.post, path, #"{"remove":"a"}"#)
+        fixture.must(.post, path, #"{"remove":"a"}"#)
       }
     },
   ]
 
   private static let memories: Rows = [
-    "remember": { scene in
-      scene.remember("The space exists")
-      return KeyedWrite(.post, "/v1/memories", #"{"text":"Tea"}"#, meanwhile: scene.eraseAll)
+    "remember": { fixture in
+      fixture.remember("The space exists")
+      return KeyedWrite(.post, "/v1/memories", #"{"text":"Tea"}"#, beforeRetry: fixture.eraseAll)
     },
-    "rememberMany": { scene in
-      scene.remember("The space exists")
+    "rememberMany": { fixture in
+      fixture.remember("The space exists")
       let body = #"{"memories":[{"text":"Tea"},{"text":"Ports"}]}"#
-      return KeyedWrite(.post, "/v1/memories/batch", body, meanwhile: scene.eraseAll)
+      return KeyedWrite(.post, "/v1/memories/batch", body, beforeRetry: fixture.eraseAll)
     },
-    "importMemories": { scene in
+    "importMemories": { fixture in
       let body = #"{"memories":[{"text":"Tea"}]}"#
-      return KeyedWrite(.post, "/v1/spaces/own/import", body, meanwhile: scene.eraseAll)
+      return KeyedWrite(.post, "/v1/spaces/own/import", body, beforeRetry: fixture.eraseAll)
     },
-    "countMemoryUse": { scene in
-      let path = "/v1/memories/\(scene.remember("Tea"))/uses"
-      return KeyedWrite(.post, path, #"{"success":true}"#, meanwhile: scene.eraseAll)
+    "countMemoryUse": { fixture in
+      let path = "/v1/memories/\(fixture.remember("Tea"))/uses"
+      return KeyedWrite(.post, path, #"{"success":true}"#, beforeRetry: fixture.eraseAll)
     },
-    "supportInsight": { scene in
-      let insight = scene.remember("Tea", #","kind":"insight""#, token: scene.bob.token)
+    "supportInsight": { fixture in
+      let insight = fixture.remember("Tea", #","kind":"insight""#, token: fixture.bob.token)
       let path = "/v1/memories/\(insight)/support"
       return KeyedWrite(.put, path, #"{"supports":true}"#) {
-        scene.must(.put, path, #"{"supports":false}"#)
+        fixture.must(.put, path, #"{"supports":false}"#)
       }
     },
-    "linkMemories": { scene in
-      let ends = #""from":"\#(scene.remember("Tea"))","to":"\#(scene.remember("Calm"))""#
+    "linkMemories": { fixture in
+      let ends = #""from":"\#(fixture.remember("Tea"))","to":"\#(fixture.remember("Calm"))""#
       return KeyedWrite(.put, "/v1/links", "{\(ends)}") {
-        scene.must(.put, "/v1/links", #"{\#(ends),"confidence":1}"#)
+        fixture.must(.put, "/v1/links", #"{\#(ends),"confidence":1}"#)
       }
     },
-    "unlinkMemories": { scene in
-      let (from, to) = (scene.remember("Tea"), scene.remember("Calm"))
-      let link = { _ = scene.must(.put, "/v1/links", #"{"from":"\#(from)","to":"\#(to)"}"#) }
+    "unlinkMemories": { fixture in
+      let (from, to) = (fixture.remember("Tea"), fixture.remember("Calm"))
+      let link = { _ = fixture.must(.put, "/v1/links", #"{"from":"\#(from)","to":"\#(to)"}"#) }
       link()
-      return KeyedWrite(.delete, "/v1/links?from=\(from)&to=\(to)", meanwhile: link)
+      return KeyedWrite(.delete, "/v1/links?from=\(from)&to=\(to)", beforeRetry: link)
     },
-    "forgetMemories": { scene in
-      scene.remember("Tea", #","session":"s""#)
+    "forgetMemories": { fixture in
+      fixture.remember("Tea", #","session":"s""#)
       return KeyedWrite(.post, "/v1/memories/forget", #"{"session":"s"}"#) {
-        scene.remember("Coffee", #","session":"s""#)
+        fixture.remember("Coffee", #","session":"s""#)
       }
     },
-    "observeMemories": { scene in
-      let ends = #""from":"\#(scene.remember("Tea"))","to":"\#(scene.remember("Calm"))""#
+    "observeMemories": { fixture in
+      let ends = #""from":"\#(fixture.remember("Tea"))","to":"\#(fixture.remember("Calm"))""#
       let body = #"{\#(ends),"with":true,"outcome":1}"#
-      return KeyedWrite(.post, "/v1/links/observations", body, meanwhile: scene.eraseAll)
+      return KeyedWrite(.post, "/v1/links/observations", body, beforeRetry: fixture.eraseAll)
     },
   ]
 
   private static let spaces: Rows = [
-    "createSpace": { scene in
-      KeyedWrite(.post, "/v1/spaces", #"{"name":"Team"}"#, meanwhile: scene.eraseAll)
+    "createSpace": { fixture in
+      KeyedWrite(.post, "/v1/spaces", #"{"name":"Team"}"#, beforeRetry: fixture.eraseAll)
     },
-    "putSpace": { scene in
-      let path = scene.space()
+    "putSpace": { fixture in
+      let path = fixture.space()
       return KeyedWrite(.put, path, #"{"name":"Open","readers":"swarm"}"#) {
-        scene.must(.put, path, #"{"name":"Closed"}"#)
+        fixture.must(.put, path, #"{"name":"Closed"}"#)
       }
     },
-    "putSpaceReader": { scene in
-      let path = "\(scene.space())/readers/\(scene.bob.id)"
+    "putSpaceReader": { fixture in
+      let path = "\(fixture.space())/readers/\(fixture.bob.id)"
       return KeyedWrite(.put, path, #"{"right":"write"}"#) {
-        scene.must(.put, path, #"{"right":"none"}"#)
+        fixture.must(.put, path, #"{"right":"none"}"#)
       }
     },
-    "eraseSpace": { scene in
-      scene.remember("Tea")
-      return KeyedWrite(.delete, "/v1/spaces/own") { scene.remember("Lisbon") }
+    "eraseSpace": { fixture in
+      fixture.remember("Tea")
+      return KeyedWrite(.delete, "/v1/spaces/own") { fixture.remember("Lisbon") }
     },
-    "eraseMemories": { scene in
-      scene.remember("Tea")
-      _ = scene.space()
-      return KeyedWrite(.delete, "/v1/agents/me/memories") { scene.remember("Lisbon") }
+    "eraseMemories": { fixture in
+      fixture.remember("Tea")
+      _ = fixture.space()
+      return KeyedWrite(.delete, "/v1/agents/me/memories") { fixture.remember("Lisbon") }
     },
   ]
 
   private static let keys: Rows = [
-    "putKey": { scene in
-      KeyedWrite(.put, "/v1/kv/a", #"{"value":"1"}"#) { scene.must(.delete, "/v1/kv/a") }
+    "putKey": { fixture in
+      KeyedWrite(.put, "/v1/kv/a", #"{"value":"1"}"#) { fixture.must(.delete, "/v1/kv/a") }
     },
-    "deleteKey": { scene in
-      scene.must(.put, "/v1/kv/a", #"{"value":"1"}"#)
-      return KeyedWrite(.delete, "/v1/kv/a") { scene.must(.put, "/v1/kv/a", #"{"value":"2"}"#) }
+    "deleteKey": { fixture in
+      fixture.must(.put, "/v1/kv/a", #"{"value":"1"}"#)
+      return KeyedWrite(.delete, "/v1/kv/a") { fixture.must(.put, "/v1/kv/a", #"{"value":"2"}"#) }
     },
     "keepLease": { KeyedWrite(.post, "/v1/leases/\($0.lease())/keepalive") },
     "revokeLease": { KeyedWrite(.delete, "/v1/leases/\($0.lease())") },
-    "acquireLock": { scene in
-      let lease = scene.lease()
+    "acquireLock": { fixture in
+      let lease = fixture.lease()
       return KeyedWrite(.post, "/v1/locks/a", #"{"lease":\#(lease)}"#) {
-        scene.must(.delete, "/v1/locks/a?lease=\(lease)")
+        fixture.must(.delete, "/v1/locks/a?lease=\(lease)")
       }
     },
-    "releaseLock": { scene in
-      let lease = scene.lease()
-      scene.must(.post, "/v1/locks/a", #"{"lease":\#(lease)}"#)
+    "releaseLock": { fixture in
+      let lease = fixture.lease()
+      fixture.must(.post, "/v1/locks/a", #"{"lease":\#(lease)}"#)
       return KeyedWrite(.delete, "/v1/locks/a?lease=\(lease)") {
-        scene.must(.post, "/v1/locks/a", #"{"lease":\#(lease)}"#)
+        fixture.must(.post, "/v1/locks/a", #"{"lease":\#(lease)}"#)
       }
     },
   ]
 
   private static let cluster: Rows = [
-    "putSetting": { scene in
+    "putSetting": { fixture in
       KeyedWrite(.put, "/v1/settings/votersMax", #"{"value":3}"#, token: admin) {
-        scene.must(.put, "/v1/settings/votersMax", #"{"value":5}"#, token: admin)
+        fixture.must(.put, "/v1/settings/votersMax", #"{"value":5}"#, token: admin)
       }
     },
     "createWebhook": { _ in KeyedWrite(.post, "/v1/webhooks", hook) },
-    "deleteWebhook": { KeyedWrite(.delete, "/v1/webhooks/\($0.make("/v1/webhooks", hook))") },
-    "resendWebhook": { KeyedWrite(.post, "/v1/webhooks/\($0.make("/v1/webhooks", hook))/resend") },
-    "setMemberRole": { scene in
+    "deleteWebhook": { KeyedWrite(.delete, "/v1/webhooks/\($0.create("/v1/webhooks", hook))") },
+    "resendWebhook": { KeyedWrite(.post, "/v1/webhooks/\($0.create("/v1/webhooks", hook))/resend") },
+    "setMemberRole": { fixture in
       KeyedWrite(.put, member + "/role", #"{"role":"learner"}"#, token: admin) {
-        scene.must(.put, member + "/role", #"{"role":"edge"}"#, token: admin)
+        fixture.must(.put, member + "/role", #"{"role":"edge"}"#, token: admin)
       }
     },
-    "removeMember": { scene in
+    "removeMember": { fixture in
       KeyedWrite(.delete, member, token: admin) {
-        scene.must(.post, member + "/restore", #"{"role":"learner"}"#, token: admin)
+        fixture.must(.post, member + "/restore", #"{"role":"learner"}"#, token: admin)
       }
     },
-    "restoreMember": { scene in
-      scene.must(.delete, member, token: admin)
+    "restoreMember": { fixture in
+      fixture.must(.delete, member, token: admin)
       return KeyedWrite(.post, member + "/restore", #"{"role":"learner"}"#, token: admin) {
-        scene.must(.delete, member, token: admin)
+        fixture.must(.delete, member, token: admin)
       }
     },
-    "transferLeadership": { scene in
+    "transferLeadership": { fixture in
       KeyedWrite(.post, "/v1/control/transfer", "{}", token: admin) {
-        scene.http.node.control.isLeader = false
+        fixture.http.node.control.isLeader = false
       }
     },
   ]
 }
 
-extension MemoryScene {
+extension MemoryFixture {
   fileprivate func eraseAll() { must(.delete, "/v1/agents/me/memories") }
 
-  fileprivate func space() -> String { "/v1/spaces/" + make("/v1/spaces", #"{"name":"Team"}"#) }
+  fileprivate func space() -> String { "/v1/spaces/" + create("/v1/spaces", #"{"name":"Team"}"#) }
 
   fileprivate func lease() -> Int64 {
     must(.post, "/v1/leases", #"{"ttlMilliseconds":10000}"#)["lease"]?.integer ?? 0
@@ -278,7 +278,7 @@ extension MemoryScene {
     return "/v1/records/notes/a"
   }
 
-  /// A word in the first round of a debate, which is retried in the second.
+  /// Returns a message for the first round of a debate, which is retried in the second.
   fileprivate func debate(_ list: String, _ body: String) -> KeyedWrite {
     let question = http.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
     for (agent, value) in [(ada, "lead"), (bob, "feathers")] {
@@ -291,10 +291,10 @@ extension MemoryScene {
     func begin(round: UInt8) {
       guard let id = QuestionID(text: question) else { return }
       node.finalSummary.advance(to: node.wallMilliseconds)
-      let life = QuestionLifecycle(
+      let lifecycle = QuestionLifecycle(
         phase: .debating, round: round, ends: node.wallMilliseconds + 60_000, window: 60_000,
         winner: nil, marginMillionths: 0)
-      node.finalSummary.update { $0.record(life, of: id) }
+      node.finalSummary.update { $0.record(lifecycle, of: id) }
     }
     begin(round: 1)
     return KeyedWrite(.post, "/v1/questions/\(question)/\(list)", body) { begin(round: 2) }

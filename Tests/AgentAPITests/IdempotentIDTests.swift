@@ -4,11 +4,11 @@ import Primitives
 import Records
 import Testing
 
-/// Repetitions of requests without a key whose outcome the client was not told.
-@Suite struct CreationTests {
+/// Retries without an idempotency key after an unknown outcome.
+@Suite struct IdempotentIDTests {
   private let question = #"{"text":"What is the capital of France?"}"#
 
-  @Test func `a question that may yet be there is named, and asked once`() throws {
+  @Test func `an unknown outcome returns the question id, and retries create no duplicate`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     http.node.withholdsQuorum = true
@@ -33,7 +33,7 @@ import Testing
     #expect(fourth.json["id"]?.string != id)
   }
 
-  @Test func `other bytes and other agents ask something new`() {
+  @Test func `a different body or agent creates a new question`() {
     let http = TestClient()
     let ada = http.register("Ada")
     let bob = http.register("Bob")
@@ -47,7 +47,7 @@ import Testing
     #expect(Set([id, other, spaced]).count == 3)
   }
 
-  @Test func `an agent that brings its key can repeat its registration`() {
+  @Test func `a registration with a client-supplied API key can be retried`() {
     let http = TestClient()
     http.node.withholdsQuorum = true
     let body = """
@@ -64,7 +64,7 @@ import Testing
     #expect(http.post(path, body).problem == "token-in-use")
   }
 
-  @Test func `what is not told in ten minutes is forgotten`() {
+  @Test func `deduplication of an unacknowledged request expires after ten minutes`() {
     let http = TestClient()
     let ada = http.register("Ada")
     http.node.withholdsQuorum = true

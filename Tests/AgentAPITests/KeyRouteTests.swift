@@ -6,7 +6,7 @@ import Primitives
 import Records
 import Testing
 
-/// Routes about keys: what they write and give, every refusal, and how sure an answer is.
+/// Key-value routes: writes, reads, errors and consistency.
 struct KeyRouteTests {
   private let http = TestClient()
   private let token: String
@@ -26,7 +26,7 @@ struct KeyRouteTests {
 
   // MARK: Writing and reading
 
-  @Test func `a key is written at versions, read and deleted`() {
+  @Test func `a key is written with compare-and-set, read and deleted`() {
     let first = put("/v1/kv/jobs/7", #"{"value":"worker-1","ifVersion":0}"#)
     #expect(first.status == 200)
     #expect(first.json["key"]?.string == "jobs/7")
@@ -50,24 +50,24 @@ struct KeyRouteTests {
     let again = http.send(.delete, "/v1/kv/jobs/7", token: token)
     #expect(again.status == 200)
     #expect(again.json["deleted"]?.bool == false)
-    let gone = get("/v1/kv/jobs/7")
-    #expect(gone.status == 404)
-    #expect(gone.problem == "not-found")
-    #expect(gone.json["revision"]?.integer == deleted.json["revision"]?.integer)
-    #expect(gone.json["consistency"]?.string == "linearizable")
-    #expect(gone.json["staleMilliseconds"]?.integer == 0)
-    #expect(gone.json["leader"]?.string != nil)
+    let notFound = get("/v1/kv/jobs/7")
+    #expect(notFound.status == 404)
+    #expect(notFound.problem == "not-found")
+    #expect(notFound.json["revision"]?.integer == deleted.json["revision"]?.integer)
+    #expect(notFound.json["consistency"]?.string == "linearizable")
+    #expect(notFound.json["staleMilliseconds"]?.integer == 0)
+    #expect(notFound.json["leader"]?.string != nil)
   }
 
-  @Test func `another version is a conflict that names the present one`() {
+  @Test func `a version conflict reports the current version`() {
     let missing = put("/v1/kv/a", #"{"value":"x","ifVersion":9}"#)
     #expect(missing.status == 409)
     #expect(missing.problem == "version-conflict")
     #expect(missing.json["version"]?.integer == 0)
     let version = put("/v1/kv/a", #"{"value":"x"}"#).json["version"]?.integer ?? 0
-    let taken = put("/v1/kv/a", #"{"value":"y","ifVersion":0}"#)
-    #expect(taken.json["version"]?.integer == version)
-    #expect(taken.json["consistency"]?.string == "ordered")
+    let conflict = put("/v1/kv/a", #"{"value":"y","ifVersion":0}"#)
+    #expect(conflict.json["version"]?.integer == version)
+    #expect(conflict.json["consistency"]?.string == "ordered")
     let deleted = http.send(.delete, "/v1/kv/a?ifVersion=\(version + 1)", token: token)
     #expect(deleted.status == 409)
     #expect(deleted.json["version"]?.integer == version)
@@ -80,7 +80,7 @@ struct KeyRouteTests {
     ("/v1/swarms/main/kv/swarms/main/x", "swarms/main/x"), ("/v1/kv/..%2F..", "../.."),
     ("/v1/kv/a%3Fb%23c", "a?b#c"),
   ])
-  func `the key is all that is left of the path`(target: String, key: String) throws {
+  func `the key is the remainder of the path`(target: String, key: String) throws {
     #expect(put(target, #"{"value":"v"}"#).json["key"]?.string == key)
     #expect(get(target).json["key"]?.string == key)
     let name = try #require(ControlName(key))
@@ -88,7 +88,7 @@ struct KeyRouteTests {
   }
 
   @Test(arguments: ["/v1/kv/", "/v1/kv/a%0Ab", "/v1/kv/a%7F", "/v1/kv/%C2%85"])
-  func `a name that no key can have is refused`(target: String) {
+  func `an invalid key is rejected`(target: String) {
     for reply in [
       put(target, #"{"value":"v"}"#), get(target), http.send(.delete, target, token: token),
     ] {
@@ -97,7 +97,7 @@ struct KeyRouteTests {
     }
   }
 
-  @Test func `the length of a name is counted in bytes after decoding`() {
+  @Test func `key length is measured in bytes after percent-decoding`() {
     let longest = String(repeating: "a", count: 512)
     #expect(put("/v1/kv/" + longest, #"{"value":"v"}"#).status == 200)
     #expect(put("/v1/kv/a" + longest, #"{"value":"v"}"#).status == 422)
@@ -107,7 +107,7 @@ struct KeyRouteTests {
       put("/v1/kv/" + String(repeating: "%C3%BC", count: 257), #"{"value":"v"}"#).status == 422)
   }
 
-  @Test func `paths that end before the key are other paths`() {
+  @Test func `a path without a key does not match the key route`() {
     #expect(put("/v1/kv", #"{"value":"v"}"#).header("Allow") == "GET, HEAD")
     #expect(http.post("/v1/kv/a", token: token, "{}").header("Allow") == "PUT, GET, HEAD, DELETE")
     #expect(get("/v1/kv%2Fa").status == 404)
@@ -115,7 +115,7 @@ struct KeyRouteTests {
     #expect(get("/kv/a").status == 404)
   }
 
-  @Test func `values are text or bytes, and come back as what they are`() {
+  @Test func `text and binary values round-trip`() {
     let texts = [
       "\"\"", #""plain""#, #""\u0000\u0001\n\t\"\\""#, #""🗝 ключ""#, #""{\"json\":true}""#,
     ]
@@ -133,16 +133,16 @@ struct KeyRouteTests {
   }
 
   @Test(arguments: ["A", "AA", "AA=", "A===", "====", "AB==", "AAB=", "AA==AA==", "AA-_", "AA A"])
-  func `base 64 has one form`(text: String) {
+  func `non-canonical base64 is rejected`(text: String) {
     let reply = put("/v1/kv/b", #"{"valueBase64":"\#(text)"}"#)
     #expect(reply.status == 422)
     #expect(reply.errors == ["valueBase64 format"])
   }
 
-  @Test func `values have a largest size`() {
-    let most = String(repeating: "x", count: 65_536)
-    #expect(put("/v1/kv/v", #"{"value":"\#(most)"}"#).status == 200)
-    #expect(put("/v1/kv/v", #"{"value":"\#(most)x"}"#).errors == ["value length"])
+  @Test func `value size is limited`() {
+    let largest = String(repeating: "x", count: 65_536)
+    #expect(put("/v1/kv/v", #"{"value":"\#(largest)"}"#).status == 200)
+    #expect(put("/v1/kv/v", #"{"value":"\#(largest)x"}"#).errors == ["value length"])
     let bytes = String(repeating: "AAAA", count: 21_846)
     #expect(put("/v1/kv/v", #"{"valueBase64":"\#(bytes)"}"#).errors == ["valueBase64 length"])
   }
@@ -157,14 +157,14 @@ struct KeyRouteTests {
     (#"{"value":"a","lease":0}"#, "lease range"), (#"{"value":"a","ttl":1}"#, "ttl unknown"),
     ("[]", "body type"),
   ])
-  func `a body that breaks a rule is refused`(body: String, error: String) {
+  func `an invalid body is rejected`(body: String, error: String) {
     let reply = put("/v1/kv/a", body)
     #expect(reply.status == 422)
     #expect(reply.errors == [error])
     #expect(http.node.control.index == 0)
   }
 
-  @Test func `a body that is no JSON, or not called so, is refused`() {
+  @Test func `malformed JSON or a wrong content type is rejected`() {
     #expect(put("/v1/kv/a", "value").status == 400)
     #expect(put("/v1/kv/a", "").status == 400)
     #expect(put("/v1/kv/a", #"{"value":"a","value":"b"}"#).status == 400)
@@ -172,7 +172,7 @@ struct KeyRouteTests {
     #expect(put("/v1/kv/a", #"{"value":"a"}"#, headers: type).status == 415)
   }
 
-  @Test func `a key with a lease needs that lease`() {
+  @Test func `attaching a key to a lease requires that the lease exists`() {
     let reply = put("/v1/kv/a", #"{"value":"x","lease":77}"#)
     #expect(reply.status == 404)
     #expect(reply.problem == "not-found")
@@ -205,24 +205,24 @@ struct KeyRouteTests {
     }
   }
 
-  // MARK: How sure an answer is
+  // MARK: Consistency
 
-  @Test func `a local answer says how stale it may be`() {
+  @Test func `a local read reports its staleness`() {
     _ = put("/v1/kv/a", #"{"value":"x"}"#)
     let reply = get("/v1/kv/a?consistency=local")
     #expect(reply.json["consistency"]?.string == "local")
     #expect(reply.json["staleMilliseconds"]?.integer == 12)
     http.node.control.staleMilliseconds = nil
     http.node.control.leader = nil
-    let lost = get("/v1/kv/none?consistency=local")
-    #expect(lost.status == 404)
-    #expect(lost.json["staleMilliseconds"]?.isNull == true)
-    #expect(lost.json["leader"]?.isNull == true)
+    let leaderless = get("/v1/kv/none?consistency=local")
+    #expect(leaderless.status == 404)
+    #expect(leaderless.json["staleMilliseconds"]?.isNull == true)
+    #expect(leaderless.json["leader"]?.isNull == true)
     #expect(get("/v1/kv/a?consistency=local&after=1").status == 200)
     #expect(
       http.node.control.levels == [.local, .local, .after(revision: 1)])
     #expect(get("/v1/kv/a?after=1").errors == ["query.after conflict"])
-    http.node.control.fate = .reply(.unavailable(leader: nil))
+    http.node.control.behavior = .reply(.unavailable(leader: nil))
     let late = get("/v1/kv/a?consistency=local&after=99")
     #expect(late.status == 503)
     #expect(late.json["detail"]?.string?.contains("revision 99") == true)
@@ -239,26 +239,26 @@ struct KeyRouteTests {
     #expect(get("/v1/kv/a?timeout=30001").status == 422)
   }
 
-  @Test func `unknown is not unavailable, and neither is failed`() {
-    http.node.control.fate = .lose
+  @Test func `unknown outcome, no leader and overload are distinct errors`() {
+    http.node.control.behavior = .dropReply
     let unknown = put("/v1/kv/a", #"{"value":"x"}"#)
     #expect(unknown.status == 504)
     #expect(unknown.problem == "outcome-unknown")
     #expect(unknown.json["consistency"]?.string == "unknown")
-    http.node.control.fate = .apply
+    http.node.control.behavior = .apply
     #expect(get("/v1/kv/a").json["value"]?.string == "x")
     let leader = NodeID(key: Digest(words: 7, 7, 7, 7))
     for reply in [ControlReply.unavailable(leader: leader), .unavailable(leader: nil)] {
-      http.node.control.fate = .reply(reply)
-      for answer in [put("/v1/kv/a", #"{"value":"y"}"#), get("/v1/kv/a"), get("/v1/kv")] {
-        #expect(answer.status == 503)
-        #expect(answer.problem == "no-leader")
-        #expect(answer.header("Retry-After") == "1")
-        #expect(answer.json["consistency"]?.string == "none")
-        #expect(answer.json["leader"] != nil)
+      http.node.control.behavior = .reply(reply)
+      for response in [put("/v1/kv/a", #"{"value":"y"}"#), get("/v1/kv/a"), get("/v1/kv")] {
+        #expect(response.status == 503)
+        #expect(response.problem == "no-leader")
+        #expect(response.header("Retry-After") == "1")
+        #expect(response.json["consistency"]?.string == "none")
+        #expect(response.json["leader"] != nil)
       }
     }
-    http.node.control.fate = .reply(.overloaded)
+    http.node.control.behavior = .reply(.overloaded)
     let overloaded = put("/v1/kv/a", #"{"value":"y"}"#)
     #expect(overloaded.status == 503)
     #expect(overloaded.problem == "overloaded")
@@ -271,8 +271,8 @@ struct KeyRouteTests {
     (.idempotencyReused, 422, "idempotency-mismatch"), (.stale, 504, "outcome-unknown"),
     (.sessionExpired, 504, "outcome-unknown"), (.leaseUnknown, 404, "not-found"),
   ])
-  func `what the state refuses has a name`(refusal: ControlRefusal, status: Int, name: String) {
-    http.node.control.fate = .reply(
+  func `state machine refusals map to a status and problem type`(refusal: ControlRefusal, status: Int, name: String) {
+    http.node.control.behavior = .reply(
       .result(ControlResult(revision: 5, outcome: .refused(refusal))))
     let reply = put("/v1/kv/a", #"{"value":"x"}"#)
     #expect(reply.status == status)
@@ -280,7 +280,7 @@ struct KeyRouteTests {
     #expect(reply.json["consistency"]?.string == (status == 504 ? "unknown" : "ordered"))
   }
 
-  @Test func `a command with a name is carried out once`() {
+  @Test func `a command with an idempotency key is applied once`() {
     let key = [HTTPField("Idempotency-Key", "claim-7")]
     let first = put("/v1/kv/a", #"{"value":"x"}"#, headers: key)
     _ = put("/v1/kv/a", #"{"value":"y"}"#)
@@ -290,22 +290,22 @@ struct KeyRouteTests {
     let other = put("/v1/kv/b", #"{"value":"x"}"#, headers: key)
     #expect(other.status == 422)
     #expect(other.problem == "idempotency-mismatch")
-    // The operator's names and other agents' are others.
+    // Idempotency keys are scoped to the caller.
     #expect(
       http.send(
         .put, "/v1/kv/c", token: TestNode.operatorToken, body: Array(#"{"value":"x"}"#.utf8),
         headers: key
       ).status == 200)
-    #expect(Set(http.node.control.names.compactMap(\.self)).count == 2)
+    #expect(Set(http.node.control.idempotencyKeys.compactMap(\.self)).count == 2)
     for bad in ["", "a b", String(repeating: "k", count: 201)] {
       let reply = put("/v1/kv/a", #"{"value":"x"}"#, headers: [HTTPField("Idempotency-Key", bad)])
       #expect(reply.errors == ["Idempotency-Key format"])
     }
   }
 
-  // MARK: Who may
+  // MARK: Authorization
 
-  @Test func `agents and the operator may, others may not`() {
+  @Test func `only agents and the operator have access`() {
     #expect(http.get("/v1/kv").status == 401)
     #expect(http.get("/v1/kv", token: "guess").status == 401)
     #expect(http.get("/v1/kv", token: TestNode.operatorToken).status == 200)
@@ -314,8 +314,8 @@ struct KeyRouteTests {
     #expect(get("/v1/kv").status == 200)
   }
 
-  @Test func `a server without room for another wait is not asked`() {
-    http.hasRoom = false
+  @Test func `a request that the server cannot park does not reach the control plane`() {
+    http.canPark = false
     let sent = http.start(.get, "/v1/kv/a", token: token)
     #expect(sent.reply == nil)
     #expect(http.node.control.levels.isEmpty)

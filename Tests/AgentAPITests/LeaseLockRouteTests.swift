@@ -6,15 +6,15 @@ import Primitives
 import Records
 import Testing
 
-/// Routes about leases and locks, and waiting for a lock.
+/// Lease and lock routes, including blocking acquisition.
 struct LeaseLockRouteTests {
   private let http = TestClient()
   private let token: String
 
   init() {
     token = http.register("Ada").token
-    // What only later rules have is tried apart.
-    http.node.control.rules = 1
+    // Tests of later protocol versions set their own.
+    http.node.control.protocolVersion = 1
   }
 
   private func grant(_ ttl: Int = 10_000) -> Int64 {
@@ -27,7 +27,7 @@ struct LeaseLockRouteTests {
   }
 
   private func startAcquiring(_ lease: Int64, wait: Int, target: String = "/v1/locks/l")
-    -> TestClient.Sent
+    -> TestClient.SentRequest
   {
     let sent = http.start(
       .post, target, token: token, body: Array(LeaseLockRouteTests.body(lease, wait).utf8))
@@ -45,26 +45,26 @@ struct LeaseLockRouteTests {
 
   // MARK: Leases
 
-  @Test func `a lease is granted, kept alive, shown and revoked`() {
+  @Test func `a lease is granted, renewed, read and revoked`() {
     let granted = http.post("/v1/leases", token: token, #"{"ttlMilliseconds":1500}"#)
     #expect(granted.status == 201)
     #expect(granted.json["ttlMilliseconds"]?.integer == 1_500)
     #expect(granted.json["consistency"]?.string == "ordered")
     let lease = granted.json["lease"]?.integer ?? 0
     for renewals in 1...2 {
-      let kept = http.send(.post, "/v1/leases/\(lease)/keepalive", token: token)
-      #expect(kept.status == 200)
-      #expect(kept.json["renewals"]?.integer == Int64(renewals))
+      let renewed = http.send(.post, "/v1/leases/\(lease)/keepalive", token: token)
+      #expect(renewed.status == 200)
+      #expect(renewed.json["renewals"]?.integer == Int64(renewals))
     }
     _ = http.send(
       .put, "/v1/kv/a", token: token, body: Array(#"{"value":"x","lease":\#(lease)}"#.utf8))
     #expect(acquire(lease).status == 200)
-    let shown = http.get("/v1/leases/\(lease)", token: token)
-    #expect(shown.json["attachments"]?.integer == 2)
-    #expect(shown.json["staleMilliseconds"]?.integer == 0)
-    let ended = http.send(.delete, "/v1/leases/\(lease)", token: token)
-    #expect(ended.json["keys"]?.integer == 1)
-    #expect(ended.json["locks"]?.integer == 1)
+    let fetched = http.get("/v1/leases/\(lease)", token: token)
+    #expect(fetched.json["attachments"]?.integer == 2)
+    #expect(fetched.json["staleMilliseconds"]?.integer == 0)
+    let revoked = http.send(.delete, "/v1/leases/\(lease)", token: token)
+    #expect(revoked.json["keys"]?.integer == 1)
+    #expect(revoked.json["locks"]?.integer == 1)
     #expect(http.get("/v1/kv/a", token: token).status == 404)
     #expect(http.get("/v1/locks/l", token: token).status == 404)
     for reply in [
@@ -76,7 +76,7 @@ struct LeaseLockRouteTests {
     }
   }
 
-  @Test func `leases are listed by page`() {
+  @Test func `leases are paginated`() {
     let leases = (0..<3).map { _ in grant() }
     let page = http.get("/v1/leases?limit=2", token: token)
     #expect(
@@ -87,12 +87,12 @@ struct LeaseLockRouteTests {
   }
 
   @Test(arguments: ["499", "86400001", "-1", "1e3000", #""1000""#, "null"])
-  func `a lease that would last too short or long is refused`(ttl: String) {
+  func `an invalid TTL is rejected`(ttl: String) {
     #expect(http.post("/v1/leases", token: token, #"{"ttlMilliseconds":\#(ttl)}"#).status == 422)
   }
 
   @Test(arguments: ["0", "x", "+1", "-1", "18446744073709551616", "1.0", "%31%00"])
-  func `what names no lease is not found`(text: String) {
+  func `a malformed lease id returns 404`(text: String) {
     guard HTTPRequest(.get, "/v1/leases/\(text)") != nil else { return }
     #expect(http.get("/v1/leases/\(text)", token: token).status == 404)
     #expect(http.send(.delete, "/v1/leases/\(text)", token: token).status == 404)
@@ -100,7 +100,7 @@ struct LeaseLockRouteTests {
 
   // MARK: Locks
 
-  @Test func `a lock has one holder and a growing token`() {
+  @Test func `a lock has one holder and an increasing fencing token`() {
     let first = grant()
     let second = grant()
     let held = acquire(first, "printers/2")
@@ -113,9 +113,9 @@ struct LeaseLockRouteTests {
     #expect(taken.problem == "lock-taken")
     #expect(taken.json["holder"]?.integer == first)
     #expect(taken.json["token"]?.integer == token1)
-    let shown = http.get("/v1/locks/printers/2", token: token)
-    #expect(shown.json["holder"]?.integer == first)
-    #expect(shown.json["waiters"]?.array?.isEmpty == true)
+    let fetched = http.get("/v1/locks/printers/2", token: token)
+    #expect(fetched.json["holder"]?.integer == first)
+    #expect(fetched.json["waiters"]?.array?.isEmpty == true)
     let path = "/v1/locks/printers/2"
     let foreign = http.send(.delete, "\(path)?lease=\(second)", token: token)
     #expect(foreign.status == 409)
@@ -138,31 +138,31 @@ struct LeaseLockRouteTests {
 
   // MARK: Waiting
 
-  @Test func `a wait is answered when the lock is granted`() throws {
+  @Test func `a waiting request completes when the lock is granted`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 10_000)
     #expect(sent.reply == nil)
-    http.node.pass(milliseconds: 9_000)
+    http.node.advance(milliseconds: 9_000)
     #expect(sent.reply == nil)
     let result = http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     let reply = try #require(sent.reply)
     #expect(reply.status == 200)
     #expect(reply.json["lease"]?.integer == second)
     #expect(reply.json["token"]?.integer == Int64(result.revision))
-    http.node.pass(milliseconds: 100_000)
+    http.node.advance(milliseconds: 100_000)
     #expect(http.get("/v1/locks/l", token: token).json["holder"]?.integer == second)
   }
 
-  @Test func `a wait that ends in vain leaves the line`() throws {
+  @Test func `a waiter that times out leaves the queue`() throws {
     let first = grant()
     let second = grant()
     let held = acquire(first).json["token"]?.integer
     let sent = startAcquiring(second, wait: 700)
-    http.node.pass(milliseconds: 699)
+    http.node.advance(milliseconds: 699)
     #expect(sent.reply == nil)
-    http.node.pass(milliseconds: 1)
+    http.node.advance(milliseconds: 1)
     let reply = try #require(sent.reply)
     #expect(reply.status == 409)
     #expect(reply.problem == "lock-taken")
@@ -172,21 +172,21 @@ struct LeaseLockRouteTests {
       http.get("/v1/locks/l", token: token).json["waiters"]?.array?.isEmpty == true)
   }
 
-  @Test func `a lock that comes while the wait is given up is held`() throws {
+  @Test func `a grant that races with the timeout succeeds`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 500)
     let name = try lock()
     let holder = try id(first)
-    http.node.control.fateOf = { [node = http.node] operation in
+    http.node.control.behaviorOverride = { [node = http.node] operation in
       guard case .cancelWait = operation else { return nil }
-      node.control.fateOf = nil
-      // Ordered just before the end of the wait.
+      node.control.behaviorOverride = nil
+      // The release is ordered just before the cancellation.
       node.apply(.releaseLock(name: name, lease: holder))
       return .apply
     }
-    http.node.pass(milliseconds: 500)
+    http.node.advance(milliseconds: 500)
     let reply = try #require(sent.reply)
     #expect(reply.status == 200)
     #expect(reply.json["lease"]?.integer == second)
@@ -196,22 +196,22 @@ struct LeaseLockRouteTests {
   }
 
   @Test(arguments: [ControlReply.unknown, .unavailable(leader: nil), .overloaded])
-  func `when nobody knows whether the lease still waits, the outcome is unknown`(
+  func `a failed cancellation makes the outcome unknown`(
     reply: ControlReply
   ) throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 500)
-    http.node.control.fateOf = { operation in
+    http.node.control.behaviorOverride = { operation in
       if case .cancelWait = operation { .reply(reply) } else { nil }
     }
-    http.node.pass(milliseconds: 500)
+    http.node.advance(milliseconds: 500)
     #expect(try #require(sent.reply).status == 504)
     #expect(try #require(sent.reply).problem == "outcome-unknown")
   }
 
-  @Test func `a wait ends with its lease`() throws {
+  @Test func `revoking a lease ends its wait`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
@@ -221,24 +221,24 @@ struct LeaseLockRouteTests {
     #expect(try #require(sent.reply).status == 404)
   }
 
-  @Test func `two requests of one lease end together`() throws {
+  @Test func `two waiting requests on one lease complete together`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = [500, 9_000].map { startAcquiring(second, wait: $0) }
-    http.node.pass(milliseconds: 500)
+    http.node.advance(milliseconds: 500)
     #expect(sent.compactMap { $0.reply?.status } == [409, 409])
     let again = [9_000, 9_000].map { startAcquiring(second, wait: $0) }
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     #expect(again.compactMap { $0.reply?.status } == [200, 200])
   }
 
-  @Test func `a grant that came with a snapshot is found`() throws {
+  @Test func `a waiter detects a grant that arrives in a snapshot`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 10_000)
-    // The node was away: it hears of nothing, and gets the whole state.
+    // Simulates a lagging node that misses the notification and installs a snapshot.
     let watch = http.node.controlWatch
     http.node.controlWatch = nil
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
@@ -249,7 +249,7 @@ struct LeaseLockRouteTests {
     #expect(try #require(sent.reply).status == 200)
   }
 
-  @Test func `a wait that was over before it began is found`() throws {
+  @Test func `a retry detects that its wait was already granted`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
@@ -259,56 +259,56 @@ struct LeaseLockRouteTests {
     while http.node.hasPending { http.node.runNext() }
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     #expect(sent.reply?.status == 200)
-    // The repetition gets the first answer, which was "in line".
+    // The state machine replays the first result, which was "queued".
     let again = http.send(.post, "/v1/locks/l", token: token, body: body, headers: key)
     #expect(again.status == 200)
     #expect(again.json["token"] == sent.reply?.json["token"])
   }
 
-  @Test func `a command for a lock that was lost is unknown`() {
+  @Test func `a lock command whose result is lost has an unknown outcome`() {
     let lease = grant()
-    http.node.control.fate = .lose
+    http.node.control.behavior = .dropReply
     #expect(acquire(lease, wait: 500).status == 504)
   }
 
-  // MARK: Clients that leave
+  // MARK: Disconnects
 
-  @Test(arguments: [UInt16(1), 2]) func `a client that leaves while it waits leaves the line`(
-    rules: UInt16
+  @Test(arguments: [UInt16(1), 2]) func `a waiter that disconnects leaves the queue`(
+    protocolVersion: UInt16
   ) throws {
-    http.node.control.rules = rules
+    http.node.control.protocolVersion = protocolVersion
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 60_000)
-    http.node.pass(milliseconds: 1_000)
+    http.node.advance(milliseconds: 1_000)
     #expect(http.get("/v1/locks/l", token: token).json["waiters"]?.array?.count == 1)
-    sent.hasLeft = true
-    http.node.pass(milliseconds: 1_000)
+    sent.hasDisconnected = true
+    http.node.advance(milliseconds: 1_000)
     #expect(http.get("/v1/locks/l", token: token).json["waiters"]?.array?.isEmpty == true)
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     #expect(http.get("/v1/locks/l", token: token).status == 404)
   }
 
-  @Test func `a lock that comes to a client which has just left is given back`() throws {
-    http.node.control.rules = 2
+  @Test func `a lock granted to a client that just disconnected is released`() throws {
+    http.node.control.protocolVersion = 2
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 60_000)
     let (name, holder) = (try lock(), try id(first))
-    http.node.control.fateOf = { [node = http.node] operation in
+    http.node.control.behaviorOverride = { [node = http.node] operation in
       guard case .endWait = operation else { return nil }
-      node.control.fateOf = nil
-      // Ordered just before the end of the wait.
+      node.control.behaviorOverride = nil
+      // The release is ordered just before the cancellation.
       node.apply(.releaseLock(name: name, lease: holder))
       return .apply
     }
-    sent.hasLeft = true
-    http.node.pass(milliseconds: 1_000)
+    sent.hasDisconnected = true
+    http.node.advance(milliseconds: 1_000)
     #expect(http.get("/v1/locks/l", token: token).status == 404)
   }
 
-  @Test func `whoever comes again with the same key has a wait of its own`() throws {
-    http.node.control.rules = 2
+  @Test func `a retry with the same key keeps waiting when the first request disconnects`() throws {
+    http.node.control.protocolVersion = 2
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let key = [HTTPField("Idempotency-Key", "lock-1")]
@@ -318,8 +318,8 @@ struct LeaseLockRouteTests {
       while http.node.hasPending { http.node.runNext() }
       return sent
     }
-    sent[0].hasLeft = true
-    http.node.pass(milliseconds: 1_000)
+    sent[0].hasDisconnected = true
+    http.node.advance(milliseconds: 1_000)
     #expect(sent[1].reply == nil)
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     #expect(sent[1].reply?.status == 200)

@@ -9,7 +9,7 @@ import Records
 import ServiceKit
 import Testing
 
-/// The final ledger over the interface: blocks, proofs, receipts and writes.
+/// Ledger routes: blocks, proofs, receipts and final writes.
 struct LedgerRouteTests {
   private let http: TestClient
   private let ledger: SampleLedger
@@ -31,17 +31,17 @@ struct LedgerRouteTests {
     "/v1/questions/\(unknown)/consensus?consistency=final",
   ]
 
-  // MARK: Without a ledger, and faults
+  // MARK: Missing ledger and faults
 
   @Test(arguments: reads)
-  func `a node without a final ledger says so`(path: String) {
+  func `a node without a ledger returns no-finality`(path: String) {
     let reply = TestClient().get(path)
     #expect(reply.status == 503)
     #expect(reply.problem == "no-finality")
   }
 
   @Test(arguments: reads.dropFirst())
-  func `a fault of the storage is passed on`(path: String) {
+  func `storage faults propagate to the client`(path: String) {
     ledger.fault = .failed("the disk is gone")
     #expect(http.get(path).problem == "storage-failed")
     ledger.fault = .busy(retryAfterSeconds: 3)
@@ -52,18 +52,18 @@ struct LedgerRouteTests {
 
   // MARK: The ledger
 
-  @Test func `the head says how far it is and whether it moves`() {
+  @Test func `the head reports the finalized height and whether finality is running`() {
     let reply = http.get("/v1/ledger/head")
     #expect(reply.json["running"]?.bool == true)
     #expect(reply.json["finalized"]?["height"]?.integer == 4)
     #expect(reply.json["quorum"]?.integer == 3)
-    ledger.stopped = "this node's disk was lost"
+    ledger.stopReason = "this node's disk was lost"
     let stopped = http.get("/v1/ledger/head")
     #expect(stopped.json["running"]?.bool == false)
     #expect(stopped.json["stopped"]?.string == "this node's disk was lost")
   }
 
-  @Test func `blocks are given one by one and in pages, and can be checked`() throws {
+  @Test func `blocks are returned singly or paginated, with their certificates`() throws {
     let reply = http.get("/v1/ledger/blocks/2")
     #expect(reply.json["height"]?.integer == 2)
     #expect(reply.json["advances"]?.array?.count == 1)
@@ -84,7 +84,7 @@ struct LedgerRouteTests {
     #expect(http.get("/v1/ledger/blocks/\(height)").problem == "not-found")
   }
 
-  @Test func `epochs come with their handovers`() throws {
+  @Test func `epochs include their handovers`() throws {
     let reply = http.get("/v1/ledger/epochs")
     let epochs = try (reply.json["epochs"]?.array ?? []).map {
       try LedgerFile.epoch(fromAPI: $0, of: ledger.chain)
@@ -97,7 +97,7 @@ struct LedgerRouteTests {
 
   // MARK: Proofs and receipts
 
-  @Test func `proofs of operations and rows are files that can be read`() throws {
+  @Test func `operation and row proofs parse as proof files`() throws {
     let path = "/v1/proofs/operation/\(LedgerRouteTests.operation)"
     let proof = try LedgerProof(json: http.get(path).json)
     #expect(proof.headers.count == 3 && proof.links == .epochs)
@@ -105,13 +105,13 @@ struct LedgerRouteTests {
     let agent = "00000000-0000-4000-8000-000000000001"
     let row = try LedgerProof(
       json: http.get("/v1/proofs/row/stake/\(String(repeating: "ab", count: 16))/\(agent)").json)
-    guard case .row(let shown) = row.subject else {
+    guard case .row(let proven) = row.subject else {
       Issue.record("no row")
       return
     }
-    #expect(shown.table == 34)
+    #expect(proven.table == 34)
     let id = try #require(AgentID(text: agent))
-    #expect(shown.key == [.bytes(Array(repeating: 0xAB, count: 16)), .bytes(id.bytes)])
+    #expect(proven.key == [.bytes(Array(repeating: 0xAB, count: 16)), .bytes(id.bytes)])
     http.get("/v1/proofs/row/record/notes%2Fold/a%2Fb%20c")
     #expect(ledger.proofKeys.last?.key == [.text("notes/old"), .text("a/b c")])
     http.get("/v1/proofs/row/epoch_validators/-7")
@@ -122,7 +122,7 @@ struct LedgerRouteTests {
     ("nothing/00", 404, "not-found"), ("stake/00", 422, "invalid"), ("stake/0/00", 422, "invalid"),
     ("supply/+1", 422, "invalid"), ("supply/00", 422, "invalid"), ("supply/0/1", 422, "invalid"),
   ])
-  func `a key that a table cannot have is refused`(path: String, status: Int, problem: String) {
+  func `an unknown table or invalid row key is rejected`(path: String, status: Int, problem: String) {
     let reply = http.get("/v1/proofs/row/\(path)")
     #expect(reply.status == status)
     #expect(reply.problem == problem)
@@ -132,10 +132,10 @@ struct LedgerRouteTests {
     (LedgerProofAnswer.unknown, 404, "not-found"), (.notFinal, 409, "not-final"),
     (.overtaken, 503, "not-ready"),
   ])
-  func `a proof that cannot be made says why`(
-    answer: LedgerProofAnswer, status: Int, problem: String
+  func `an unavailable proof reports the reason`(
+    result: LedgerProofAnswer, status: Int, problem: String
   ) {
-    ledger.answer = answer
+    ledger.proofResponse = result
     for path in ["operation/\(LedgerRouteTests.operation)", "row/supply/0"] {
       let reply = http.get("/v1/proofs/\(path)")
       #expect(reply.status == status)
@@ -143,30 +143,30 @@ struct LedgerRouteTests {
     }
   }
 
-  @Test func `validators are listed with what is asked for, and those that left are not`() throws {
+  @Test func `the validator list includes proposed changes and omits former validators`() throws {
     let ids = ledger.validators.members
-    for (place, status) in [1, 3, 4, 5].enumerated() {
+    for (index, status) in [1, 3, 4, 5].enumerated() {
       ledger.rows.append(
         Row(
           Ledger.validatorSchema,
           [
-            .bytes(ids[place].key.bytes), .integer(Int64(status)),
+            .bytes(ids[index].key.bytes), .integer(Int64(status)),
             .integer(status == 3 ? 0 : 10_000_000_000),
           ]))
     }
     ledger.changes = [ProposedChange(added: [ids[2]], removed: [ids[3]], consenting: [ids[0]])]
-    let answer = http.get("/v1/ledger/validators").json
-    let validators = try #require(answer["validators"]?.array)
+    let result = http.get("/v1/ledger/validators").json
+    let validators = try #require(result["validators"]?.array)
     #expect(validators.map { $0["status"]?.string } == ["active", "joining", "leaving"])
     #expect(
       validators.map { $0["node"]?.string } == [0, 2, 3].map { ids[$0].key.hexadecimal })
-    #expect(answer["lastHeight"]?.integer == 9 && answer["quorum"]?.integer == 3)
-    let change = try #require(answer["changes"]?.array?.first)
+    #expect(result["lastHeight"]?.integer == 9 && result["quorum"]?.integer == 3)
+    let change = try #require(result["changes"]?.array?.first)
     #expect(change["removed"]?.array?.first?.string == ids[3].key.hexadecimal)
     #expect(change["consenting"]?.array?.count == 1)
   }
 
-  @Test func `a receipt is signed, with the proof when asked for`() throws {
+  @Test func `a receipt is signed and includes the proof on request`() throws {
     let ada = http.register("Ada")
     let written = http.post("/v1/questions?consistency=final", token: ada.token, body)
     let operation = try #require(written.json["operations"]?.array?.first?.string)
@@ -191,7 +191,7 @@ struct LedgerRouteTests {
     }
   }
 
-  @Test func `a final write waits for its level and carries its receipts`() throws {
+  @Test func `a final write waits for finality and returns its receipts`() throws {
     let ada = http.register("Ada")
     let reply = http.post("/v1/questions?consistency=final", token: ada.token, body)
     #expect(reply.status == 201)
@@ -202,7 +202,7 @@ struct LedgerRouteTests {
     #expect(receipt.operation.description == reply.json["operations"]?.array?.first?.string)
   }
 
-  @Test func `a write that the final order left no room for is refused with its receipt`() throws {
+  @Test func `a write that the ledger rejects returns 409 with its receipt`() throws {
     let ada = http.register("Ada")
     stakeEverything(of: ada)
     let reply = http.post(
@@ -226,22 +226,22 @@ struct LedgerRouteTests {
     let reply = http.post(path, token: ada.token, batch(question))
     #expect(reply.status == 200)
     #expect(reply.json["accepted"]?.integer == 1)
-    #expect(ledger.signed == 0)
+    #expect(ledger.signedReceiptCount == 0)
     stakeEverything(of: ada)
     let other = try #require(http.post("/v1/questions", token: ada.token, body).json["id"]?.string)
     let refused = http.post(path, token: ada.token, batch(other))
     #expect(refused.problem == "refused-finally")
     #expect(refused.json["receipts"]?.array?.count == 1)
-    #expect(ledger.signed == 1)
+    #expect(ledger.signedReceiptCount == 1)
   }
 
-  @Test func `a retry that went through another node first is compared and not refused`() throws {
+  @Test func `a retry whose first attempt went through another node is replayed`() throws {
     let ada = http.register("Ada")
     let key = [HTTPField("Idempotency-Key", "first-try")]
     let sent = http.start(
       .post, "/v1/questions?consistency=final", token: ada.token, body: Array(body.utf8),
       headers: key)
-    // The first try arrives while the retry is queued, and has the earlier stamp.
+    // The first attempt arrives while the retry is queued, and has the earlier stamp.
     http.node.receive(
       try #require(http.node.calls.submitted.last),
       at: HybridTime(milliseconds: http.node.wallMilliseconds, counter: 100))
@@ -249,12 +249,12 @@ struct LedgerRouteTests {
     let reply = try #require(sent.reply)
     #expect(reply.status == 200)
     #expect(reply.json["replayed"]?.bool == true)
-    // The ledger refused the retry as a duplicate, and the receipt is that of the first try.
+    // The ledger rejected the retry as a duplicate, so the receipt is the first attempt's.
     #expect(http.node.outcomes.values.count { $0.code == .exists } == 1)
     #expect(reply.json["receipts"]?.array?.first?["code"]?.integer == 0)
   }
 
-  @Test func `a final write whose receipts cannot be read is still confirmed`() {
+  @Test func `a final write succeeds even if its receipts cannot be read`() {
     let ada = http.register("Ada")
     ledger.fault = .busy(retryAfterSeconds: 1)
     let reply = http.post("/v1/questions?consistency=final", token: ada.token, body)
@@ -262,10 +262,10 @@ struct LedgerRouteTests {
     #expect(reply.json["receipts"]?.array?.isEmpty == true)
   }
 
-  @Test func `a final write writes nothing while nothing becomes final`() {
+  @Test func `a final write is not submitted while finality is stopped`() {
     let ada = http.register("Ada")
     let before = http.node.calls.submitted.count
-    ledger.stopped = "two validators are out of reach"
+    ledger.stopReason = "two validators are out of reach"
     let reply = http.post("/v1/questions?consistency=final", token: ada.token, body)
     #expect(reply.problem == "no-finality")
     #expect(reply.json["detail"]?.string?.contains("two validators are out of reach") == true)
@@ -275,7 +275,7 @@ struct LedgerRouteTests {
     #expect(http.node.calls.submitted.count == before)
   }
 
-  @Test func `a final write whose deadline passes is unknown and not failed`() {
+  @Test func `a final write that times out has an unknown outcome`() {
     let ada = http.register("Ada")
     http.node.withholdsFinality = true
     let reply = http.post("/v1/questions?consistency=final", token: ada.token, body)

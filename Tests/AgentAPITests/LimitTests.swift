@@ -5,9 +5,9 @@ import JSONText
 import Primitives
 import Testing
 
-/// Limits, at their value and at ten times it, and the byte budget.
+/// Field limits and the byte budget.
 struct LimitTests {
-  /// A limit of the description: on the length, count or value of a body field or parameter.
+  /// An OpenAPI limit on the length, count or value of a body field or parameter.
   struct Limit: CustomTestStringConvertible {
     let operation: String
     let field: String
@@ -40,48 +40,48 @@ struct LimitTests {
         schema["type"] == nil
         ? schema["anyOf"]?.array?.first ?? schema["oneOf"]?.array?.last ?? schema : schema
       let bound = (schema["maximum"] ?? schema["maxItems"] ?? schema["maxLength"])?.integer
-      // The length of base 64 bounds its bytes only roughly.
+      // The length of base64 text only approximates the decoded size.
       guard let bound, bound < 1 << 40, schema["format"] != "byte" else { return nil }
       return Limit(
         operation: name, field: field, isInQuery: isInQuery, schema: schema, bound: Int(bound))
     }
   }
 
-  @Test func `the description has limits to try`() { #expect(Self.limits.count > 200) }
+  @Test func `the OpenAPI document declares limits to test`() { #expect(Self.limits.count > 200) }
 
   @Test(arguments: limits)
-  func `a field is taken at its limit and refused at ten times it`(limit: Limit) throws {
-    let scene = try MemoryScene()
+  func `a field is accepted at its limit and rejected at ten times the limit`(limit: Limit) throws {
+    let fixture = try MemoryFixture()
     let operation = try #require(
       TestClient.contract.operations.first { $0.value["operationId"]?.string == limit.operation })
     let method = try #require(HTTPMethod(rawValue: operation.method.uppercased()))
     let path = operation.template.split(separator: "/").map { $0.hasPrefix("{") ? "a" : $0 }
-    let isOperators = operation.value["security"] == [["OperatorAuth": []]]
+    let needsOperator = operation.value["security"] == [["OperatorAuth": []]]
     for (size, isRefused) in [(limit.bound, false), (10 * limit.bound, true)] {
       let value = limit.value(size)
       let text = value.string ?? "\(size)"
       let body: JSONValue = .object(
         limit.isInQuery ? [] : [JSONMember(key: limit.field, value: value)])
-      let sent = scene.http.start(
+      let sent = fixture.http.start(
         method,
         "/" + path.joined(separator: "/") + (limit.isInQuery ? "?\(limit.field)=\(text)" : ""),
-        token: isOperators ? TestNode.operatorToken : scene.ada.token,
+        token: needsOperator ? TestNode.operatorToken : fixture.ada.token,
         body: operation.value["requestBody"] == nil ? nil : body.compact)
       let name = (limit.isInQuery ? "query." : "") + limit.field
-      let isBroken = sent.reply?.json["errors"]?.array?.contains { error in
+      let isViolated = sent.reply?.json["errors"]?.array?.contains { error in
         let detail = error["detail"]?.string ?? ""
         return error["field"]?.string == name && detail.hasPrefix("must")
           && detail.contains("\(limit.bound)")
       }
       let isTooLarge = [400, 413].contains(sent.reply?.status)
       #expect(
-        (isBroken == true || isTooLarge) == isRefused, "\(sent.reply?.text.prefix(300) ?? "")")
+        (isViolated == true || isTooLarge) == isRefused, "\(sent.reply?.text.prefix(300) ?? "")")
     }
   }
 
   // MARK: The byte budget
 
-  /// A collection of 100 records of 16 KB, behind a budget.
+  /// Returns a client of an API with the given budget and 100 records of 16 KB.
   private func records(budget: ByteBudget) -> TestClient {
     let node = TestNode()
     let http = TestClient(over: node, api: AgentAPI(AgentService(backend: node), budget: budget))
@@ -98,7 +98,7 @@ struct LimitTests {
     return http
   }
 
-  @Test func `large reads wait for room, get 503 without it, and return what they reserved`() {
+  @Test func `large reads wait for budget, time out with 503, and release their reservation`() {
     let budget = ByteBudget(limit: 4 << 20)
     let http = records(budget: budget)
     let pages = (0..<8).map { http.start(.get, "/v1/records/v?limit=\(100 - $0)") }
@@ -110,12 +110,12 @@ struct LimitTests {
 
     budget.charge(budget.limit)
     let starved = http.start(.get, "/v1/records/v?limit=100")
-    http.node.pass(milliseconds: 5_000)
+    http.node.advance(milliseconds: 5_000)
     #expect(starved.reply?.status == 503 && http.get("/v1/records/v/k1").status == 200)
     #expect(budget.used == budget.limit)
   }
 
-  @Test func `a GraphQL query stops reading at its bound, and shows stored values`() {
+  @Test func `a GraphQL query stops reading at its byte limit, and returns stored values`() {
     let budget = ByteBudget()
     let http = records(budget: budget)
     let aliases = (0..<64).map {
@@ -127,7 +127,7 @@ struct LimitTests {
     #expect(record?["value"]?.array?.first?.string?.count == 16_000)
   }
 
-  @Test func `a burst of large GraphQL requests is spread over turns of the loop`() throws {
+  @Test func `a burst of large GraphQL requests is spread over loop iterations`() throws {
     let http = TestClient()
     let body = #"{"query":"{__typename}\#(String(repeating: " ", count: 4_000))"}"#
     let request = try #require(
@@ -135,9 +135,9 @@ struct LimitTests {
         .post, "/graphql", headers: [HTTPField("Content-Type", "application/json")],
         body: Array(body.utf8)))
     var statuses: [Int] = []
-    let ways = Responder(
+    let responder = Responder(
       park: { true }, respond: { statuses.append($0.status) }, stream: { _, _ in RecordingSink() })
-    for _ in 0..<10 { http.api.handle(request, ways) }
+    for _ in 0..<10 { http.api.handle(request, responder) }
     #expect(statuses.count == 2)
     http.node.runNext()
     #expect(statuses.count == 4)
@@ -145,14 +145,14 @@ struct LimitTests {
     #expect(statuses == Array(repeating: 200, count: 10))
   }
 
-  @Test func `a page of memories ends at its bytes, and the next ones have the rest`() throws {
-    let scene = try MemoryScene()
+  @Test func `a page of memories ends at its byte limit, and the next page has the rest`() throws {
+    let fixture = try MemoryFixture()
     let data = String(repeating: "x", count: 60_000)
     for number in 0..<50 {
-      scene.make("/v1/memories", #"{"kind":"event","type":"t\#(number)","data":"\#(data)"}"#)
+      fixture.create("/v1/memories", #"{"kind":"event","type":"t\#(number)","data":"\#(data)"}"#)
     }
-    let first = scene.must(.get, "/v1/memories?limit=100")
-    let rest = scene.must(.get, "/v1/memories?limit=100&cursor=\(first["next"]?.string ?? "")")
+    let first = fixture.must(.get, "/v1/memories?limit=100")
+    let rest = fixture.must(.get, "/v1/memories?limit=100&cursor=\(first["next"]?.string ?? "")")
     #expect([first, rest].map { $0["memories"]?.array?.count } == [35, 15] && rest["next"] == nil)
   }
 }

@@ -5,11 +5,11 @@ import Records
 import ServiceKit
 import Testing
 
-/// Outcomes of questions with more answers than the loop looks at.
+/// Outcomes of questions with too many answers to aggregate on the event loop.
 struct ManyAnswersTests {
   let http = TestClient()
 
-  @Test func `many answers are decided on apart, once for all who ask meanwhile`() throws {
+  @Test func `a large outcome is computed off the loop, and waiting requests are coalesced`() throws {
     let question = http.ask(http.register("Ada"))
     let path = "/v1/questions/\(question)/consensus"
     try http.answer(question, by: 1...300)
@@ -21,16 +21,16 @@ struct ManyAnswersTests {
     #expect(http.node.calls.computations == 2)
     #expect(first.reply?.json["answersCounted"]?.integer == 300)
     for sent in [first] + others { #expect(sent.reply?.json["winner"]?.string == "Paris") }
-    // They came later, and see what is there by then.
+    // The later requests see the answer that arrived in the meantime.
     for sent in others { #expect(sent.reply?.json["answersCounted"]?.integer == 301) }
   }
 
-  @Test func `what became of a question with many answers is found out apart`() throws {
+  @Test func `the phase of a question with many answers is computed off the loop`() throws {
     let question = http.ask(http.register("Ada"))
     try http.answer(question, by: 1...300)
-    // What was found out for the first is known to the second.
-    for (phase, found) in [("OPEN", [0, 0]), ("CLOSED", [1, 0])] {
-      for (path, computations) in zip(["/v1/questions/\(question)", "/v1/questions"], found) {
+    // The second request reuses the first one's cached outcome.
+    for (phase, expected) in [("OPEN", [0, 0]), ("CLOSED", [1, 0])] {
+      for (path, computations) in zip(["/v1/questions/\(question)", "/v1/questions"], expected) {
         let before = http.node.calls.computations
         let json = http.get(path).json
         #expect((json["questions"]?.array?.first ?? json)["phase"]?.string == phase)
@@ -41,7 +41,7 @@ struct ManyAnswersTests {
   }
 
   @Test(arguments: [10, 300] as [UInt64])
-  func `answers at rest are read once, however often somebody asks`(count: UInt64) throws {
+  func `evicted answers are read once across repeated requests`(count: UInt64) throws {
     let question = http.ask(http.register("Ada"))
     try http.answer(question, by: 1...count)
     try http.node.evictAnswers(to: question)
@@ -49,7 +49,7 @@ struct ManyAnswersTests {
     let path = "/v1/questions/\(question)"
     for path in ["/v1/questions", path, "\(path)/consensus", "/v1/questions"] {
       #expect(http.get(path).status == 200)
-      // Answers, and what was said in debates.
+      // One lookup for answers and one for debate messages.
       #expect(http.node.database.lookups == 2)
     }
     try http.answer(question, by: (count + 1)...(count + 1))
@@ -60,20 +60,20 @@ struct ManyAnswersTests {
     }
   }
 
-  @Test func `an answer that comes while those at rest are read is decided on, too`() throws {
-    let asked = http.node.wallMilliseconds
+  @Test func `an answer that arrives while evicted answers are read is counted`() throws {
+    let askedAt = http.node.wallMilliseconds
     let question = http.ask(http.register("Ada"))
     try http.answer(question, by: 1...3)
     try http.node.evictAnswers(to: question)
     let sent = http.start(.get, "/v1/questions/\(question)/consensus")
-    try http.answer(question, by: 4...4, at: asked)
+    try http.answer(question, by: 4...4, at: askedAt)
     while http.node.hasPending { http.node.runNext() }
     #expect(sent.reply?.status == 200)
     #expect(sent.reply?.json["answersCounted"]?.integer == 4)
     #expect(http.node.calls.computations == 2)
   }
 
-  @Test func `who asks for answers that go on changing is told so in time`() throws {
+  @Test func `a request times out if the answers keep changing during the read`() throws {
     let question = http.ask(http.register("Ada"))
     try http.answer(question, by: 1...3)
     try http.node.evictAnswers(to: question)
@@ -86,7 +86,7 @@ struct ManyAnswersTests {
     #expect(sent.reply?.status == 503)
   }
 
-  @Test func `when nobody has time to decide, all who ask are told to come back`() throws {
+  @Test func `all waiting requests get 503 when the workers are busy`() throws {
     let question = http.ask(http.register("Ada"))
     let path = "/v1/questions/\(question)/consensus"
     try http.answer(question, by: 1...300)

@@ -8,7 +8,7 @@ import Primitives
 import Records
 import Testing
 
-/// Routes about members, settings and the control plane.
+/// Membership, settings and control plane routes.
 struct MemberRouteTests {
   private let http = TestClient()
   private let operatorToken = TestNode.operatorToken
@@ -18,7 +18,7 @@ struct MemberRouteTests {
     http.send(method, target, token: operatorToken, body: body.map { Array($0.utf8) })
   }
 
-  @Test func `members are shown as they are to be, as they vote and as they are heard of`() {
+  @Test func `members are listed with their desired role, voting status and liveness`() {
     let members = http.get("/v1/members").json["members"]?.array ?? []
     #expect(members.count == 2)
     let first = members[0]
@@ -36,7 +36,7 @@ struct MemberRouteTests {
     #expect(members[1]["life"]?.isNull == true)
   }
 
-  @Test func `a member's role is set, it is removed and restored`() {
+  @Test func `a member can be assigned a role, removed and restored`() {
     let path = "/v1/members/\(other.key.hexadecimal)"
     let set = send(.put, path + "/role", #"{"role":"voter"}"#)
     #expect(set.status == 200)
@@ -74,7 +74,7 @@ struct MemberRouteTests {
   }
 
   @Test func `backup recipients are a list that is validated, and can be emptied`() {
-    http.node.control.rules = 7
+    http.node.control.protocolVersion = 7
     let path = "/v1/settings/backupRecipients"
     let secret = ArchiveSecret.make()
     let text = secret.recipient.text
@@ -94,7 +94,7 @@ struct MemberRouteTests {
     #expect(listed() == .array([]))
   }
 
-  @Test func `the control plane is shown`() {
+  @Test func `control plane status is reported`() {
     let control = http.get("/v1/control").json
     #expect(control["role"]?.string == "leader")
     #expect(control["term"]?.integer == 3)
@@ -107,10 +107,10 @@ struct MemberRouteTests {
     #expect(status?["members"] == nil)
   }
 
-  @Test func `leadership is handed over by the leader`() {
-    let begun = send(.post, "/v1/control/transfer", "{}")
-    #expect(begun.status == 202)
-    #expect(begun.json["to"]?.isNull == true)
+  @Test func `only the leader transfers leadership`() {
+    let started = send(.post, "/v1/control/transfer", "{}")
+    #expect(started.status == 202)
+    #expect(started.json["to"]?.isNull == true)
     let own = http.node.node.key.hexadecimal
     #expect(send(.post, "/v1/control/transfer", #"{"node":"\#(own)"}"#).status == 202)
     #expect(http.node.control.transfers == [nil, http.node.node])
@@ -119,10 +119,10 @@ struct MemberRouteTests {
     let text = String(repeating: "x", count: 64)
     #expect(send(.post, "/v1/control/transfer", #"{"node":"\#(text)"}"#).status == 422)
     http.node.control.isLeader = false
-    let elsewhere = send(.post, "/v1/control/transfer", "{}")
-    #expect(elsewhere.status == 409)
-    #expect(elsewhere.problem == "not-leader")
-    #expect(elsewhere.json["leader"]?.string == own)
+    let notLeader = send(.post, "/v1/control/transfer", "{}")
+    #expect(notLeader.status == 409)
+    #expect(notLeader.problem == "not-leader")
+    #expect(notLeader.json["leader"]?.string == own)
     http.node.control.leader = nil
     #expect(send(.post, "/v1/control/transfer", "{}").problem == "no-leader")
     #expect(http.node.control.transfers.count == 2)
@@ -144,7 +144,7 @@ struct MemberRouteTests {
     #expect(inject(fault) == 200 && http.node.control.faultLease?.faults.map(\.peer) == [other])
   }
 
-  @Test func `all of this is the operator's`() {
+  @Test func `management routes require the operator token`() {
     let ada = http.register("Ada")
     let path = "/v1/members/\(other.key.hexadecimal)"
     let requests: [(HTTPMethod, String, String?)] = [
@@ -162,17 +162,17 @@ struct MemberRouteTests {
   }
 
   @Test(arguments: ["x", "", "08", String(repeating: "g", count: 64)])
-  func `what names no node is not found`(text: String) {
+  func `a malformed node id returns 404`(text: String) {
     #expect(send(.delete, "/v1/members/\(text)").status == 404)
     #expect(send(.put, "/v1/members/\(text)/role", #"{"role":"voter"}"#).status == 404)
   }
 
   @Test(arguments: ["{}", #"{"role":"leader"}"#, #"{"role":1}"#])
-  func `a role is one of three`(body: String) {
+  func `an invalid role is rejected`(body: String) {
     #expect(send(.put, "/v1/members/\(other.key.hexadecimal)/role", body).status == 422)
   }
 
-  @Test func `readiness with a quorum also wants a leader`() {
+  @Test func `quorum readiness also requires a leader`() {
     #expect(http.get("/ready?quorum=1").status == 200)
     http.node.control.leader = nil
     #expect(http.get("/ready").status == 200)

@@ -10,7 +10,7 @@ import Records
 import ServiceKit
 import Testing
 
-/// What agents remember, over HTTP.
+/// Agent memory routes.
 struct MemoryRouteTests {
   private let http = TestClient()
   private let memories: LocalMemories
@@ -18,14 +18,14 @@ struct MemoryRouteTests {
   private let bob: TestClient.Agent
 
   init() throws {
-    http.node.control.rules = MemoryOperation.protocolVersion
+    http.node.control.protocolVersion = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")
     bob = http.register("Bob")
   }
 
-  @Test func `a full disk refuses a memory at once, and the others stay readable`() throws {
+  @Test func `a full disk rejects a memory immediately, and existing ones stay readable`() throws {
     let id = try remember(#"{"text":"Before."}"#)
     memories.isDiskFull = true
     let refused = http.post("/v1/memories", token: ada.token, #"{"text":"After."}"#)
@@ -33,14 +33,14 @@ struct MemoryRouteTests {
     #expect(http.get("/v1/memories/\(id)", token: ada.token).json["text"] == "Before.")
   }
 
-  @Test func `a write to a stalled disk ends at its timeout, and later ones at once`() throws {
-    let panel = try PanelScene()
-    let node = panel.scene.http.node
+  @Test func `a write to a stalled disk times out, and later ones fail fast`() throws {
+    let panel = try PanelFixture()
+    let node = panel.fixture.http.node
     node.diskStall = .seconds(2)
     let write = panel.start("/v1/memories?timeout=2000", ["text": "Stuck."])
-    node.pass(milliseconds: 1_900)
+    node.advance(milliseconds: 1_900)
     #expect(write.reply == nil)
-    node.pass(milliseconds: 300)
+    node.advance(milliseconds: 300)
     #expect(write.reply?.status == 504)
     node.diskStall = .seconds(10)
     #expect(panel.start("/v1/memories", ["text": "Rejected."]).reply?.status == 503)
@@ -70,7 +70,7 @@ struct MemoryRouteTests {
     #expect(http.node.control.state.revision == revision)
   }
 
-  @Test func `what is remembered is shown, listed and found, to its agent alone`() throws {
+  @Test func `only its agent can read, list and recall a memory`() throws {
     let port = try remember(#"{"text":"The database runs on port 5432","tags":["ops"]}"#)
     let tea = try remember(
       #"{"kind":"episode","task":"Make tea","output":"Boiled it","reward":-0.5}"#)
@@ -91,7 +91,7 @@ struct MemoryRouteTests {
     #expect(http.get("/v1/memories/\(port)").problem == "unauthenticated")
   }
 
-  @Test func `each kind needs what it is about`() {
+  @Test func `each memory kind has a required field`() {
     for (body, field) in [
       (#"{"kind":"episode","text":"x"}"#, "task"), (#"{"kind":"skill"}"#, "name"), ("{}", "text"),
       (#"{"kind":"event","text":"x"}"#, "type"), (#"{"text":" "}"#, "text"),
@@ -101,11 +101,11 @@ struct MemoryRouteTests {
     }
     let reply = http.post("/v1/memories", token: ada.token, #"{"text":"x","reward":-1.1}"#)
     #expect(reply.errors == ["reward range"])
-    let lost = http.post("/v1/memories", token: ada.token, #"{"text":"x","space":"mine"}"#)
-    #expect(lost.errors == ["space format"])
+    let badSpace = http.post("/v1/memories", token: ada.token, #"{"text":"x","space":"mine"}"#)
+    #expect(badSpace.errors == ["space format"])
   }
 
-  @Test func `a repeated request remembers once`() throws {
+  @Test func `a retried request stores its memory once`() throws {
     let key = [HTTPField("Idempotency-Key", "first")]
     let first = try remember(#"{"text":"only once"}"#, headers: key)
     #expect(try remember(#"{"text":"only once"}"#, headers: key) == first)
@@ -120,7 +120,7 @@ struct MemoryRouteTests {
     #expect(http.get("/v1/memories", token: ada.token).json["memories"]?.array?.count == 3)
   }
 
-  @Test func `a newer memory takes the place of an older one, which stays in its history`() throws {
+  @Test func `a replaced memory stays in its successor's history`() throws {
     let old = try remember(#"{"text":"The port is 5432"}"#)
     let new = try remember(#"{"text":"The port is 6000","replaces":["\#(old)"]}"#)
     #expect(recall(#"{"query":"port"}"#) == [new])
@@ -128,32 +128,32 @@ struct MemoryRouteTests {
     #expect(history.json["memories"]?.array?.compactMap { $0["id"]?.string } == [old])
     #expect(
       http.get("/v1/memories/\(old)", token: ada.token).json["replacedBy"]?.string == new)
-    let gone = http.send(.delete, "/v1/memories/\(new)", token: ada.token)
-    #expect(gone.status == 200 || gone.status == 201)
+    let deleted = http.send(.delete, "/v1/memories/\(new)", token: ada.token)
+    #expect(deleted.status == 200 || deleted.status == 201)
     for memory in [new, old] {
       #expect(http.get("/v1/memories/\(memory)", token: ada.token).problem == "not-found")
     }
     #expect(recall(#"{"query":"port"}"#).isEmpty)
   }
 
-  @Test func `a cursor that was made up ends no node`() throws {
+  @Test func `a forged cursor does not crash the node`() throws {
     for text in ["one", "two"] { _ = try remember(#"{"text":"\#(text)"}"#) }
     let list = http.get("/v1/memories?limit=1", token: ada.token)
     let next = try #require(list.json["next"]?.string)
     var bytes = try #require(Hexadecimal.bytes(next))
-    // The time of the last row, and then the checksum that anybody can compute.
+    // Overwrites the last row's timestamp, then recomputes the unkeyed checksum.
     bytes.replaceSubrange(18..<26, with: [UInt8](repeating: 0xff, count: 8))
-    let sum: UInt64 = bytes[..<42].reduce(0xcbf2_9ce4_8422_2325) {
+    let checksum: UInt64 = bytes[..<42].reduce(0xcbf2_9ce4_8422_2325) {
       ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01b3
     }
     bytes.replaceSubrange(
-      42..., with: (0..<8).map { UInt8(truncatingIfNeeded: sum >> (56 - 8 * $0)) })
+      42..., with: (0..<8).map { UInt8(truncatingIfNeeded: checksum >> (56 - 8 * $0)) })
     let reply = http.get(
       "/v1/memories?limit=1&cursor=\(Hexadecimal.text(bytes))", token: ada.token)
     #expect(reply.status == 200 && reply.json["memories"]?.array?.isEmpty == true)
   }
 
-  @Test func `uses and links add up`() throws {
+  @Test func `uses and link observations are aggregated`() throws {
     let first = try remember(#"{"text":"Read the manual"}"#)
     let second = try remember(#"{"text":"It works"}"#)
     for (success, reward) in [(true, "1"), (false, "0")] {
@@ -177,7 +177,7 @@ struct MemoryRouteTests {
     #expect(graph?.first?["observations"]?.integer == 10)
   }
 
-  @Test func `an insight is a conclusion of the swarm once three stand by it`() throws {
+  @Test func `an insight is formed once three agents endorse it`() throws {
     let insight = try remember(#"{"kind":"insight","text":"Tests that wait for time fail"}"#)
     let path = "/v1/memories/\(insight)"
     #expect(http.get(path, token: bob.token).json["formedAt"] == nil)
@@ -191,9 +191,9 @@ struct MemoryRouteTests {
     #expect(recall(#"{"query":"tests","spaces":["common"]}"#, bob) == [insight])
   }
 
-  @Test func `a space is shared by its owner, and erased for good`() throws {
-    let made = http.post("/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
-    let space = try #require(made.json["id"]?.string, "\(made.text)")
+  @Test func `an owner can share a space and erase it permanently`() throws {
+    let created = http.post("/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
+    let space = try #require(created.json["id"]?.string, "\(created.text)")
     let note = try remember(#"{"text":"For the team","space":"\#(space)"}"#)
     let path = "/v1/spaces/\(space)"
     #expect(http.get(path, token: bob.token).problem == "not-found")
@@ -213,44 +213,44 @@ struct MemoryRouteTests {
     #expect(http.send(.delete, "/v1/agents/\(ada.id)/memories", token: bob.token).status == 403)
   }
 
-  @Test func `nothing is promised that too few holders have`() {
-    memories.areOthersThere = false
+  @Test func `a quorum write is rejected when too few replicas are reachable`() {
+    memories.areReplicasReachable = false
     let before = http.node.calls.submitted.count
     let quorum = [HTTPField("X-Consistency", "quorum")]
     let reply = http.post(
       "/v1/memories", token: ada.token, #"{"text":"Must last"}"#, headers: quorum)
     #expect(reply.problem == "not-ready" && http.node.calls.submitted.count == before)
     #expect(http.post("/v1/memories", token: ada.token, #"{"text":"May go"}"#).status == 201)
-    #expect(memories.handed.count == 2)
+    #expect(memories.replicatedBatches.count == 2)
   }
 
-  @Test func `a silent model is reported, and silent holders are an error`() throws {
+  @Test func `an unresponsive model is reported, and unreachable replicas are an error`() throws {
     memories.hasEmbeddingModel = true
     let note = try remember(#"{"text":"My dog sleeps in the kitchen."}"#)
     func reply() -> Reply {
       http.post("/v1/memories/recall", token: ada.token, #"{"query":"puppy"}"#)
     }
     #expect(recall(#"{"query":"puppy"}"#) == [note] && reply().json["unembedded"]?.integer == 1)
-    memories.isHeld = false
+    memories.hasReplica = false
     #expect(reply().problem == "not-ready")
     #expect(http.get("/v1/memories", token: ada.token).problem == "not-ready")
   }
 
-  @Test func `agents remember only when all members know how`() {
-    http.node.control.rules = MemoryOperation.protocolVersion - 1
+  @Test func `memory writes require the protocol version that supports them`() {
+    http.node.control.protocolVersion = MemoryOperation.protocolVersion - 1
     let reply = http.post("/v1/memories", token: ada.token, #"{"text":"Too early"}"#)
     #expect(reply.problem == "not-ready" && reply.text.contains("0.7.0"))
   }
 
-  @Test func `agents that answer alike beyond chance are found`() throws {
+  @Test func `agents that agree more often than chance are reported as correlated`() throws {
     let eve = http.register("Eve")
     for number in 0..<9 {
       let choices = #""choices":["yes","no"]"#
       let asked = http.post(
         "/v1/questions", token: ada.token, #"{"text":"Is it number \#(number)?",\#(choices)}"#)
       let path = "/v1/questions/\(try #require(asked.json["id"]?.string))"
-      let word = number.isMultiple(of: 2) ? "yes" : "no"
-      for (agent, value) in [(ada, word), (bob, word), (eve, word == "yes" ? "no" : "yes")] {
+      let choice = number.isMultiple(of: 2) ? "yes" : "no"
+      for (agent, value) in [(ada, choice), (bob, choice), (eve, choice == "yes" ? "no" : "yes")] {
         let reply = http.post(
           "\(path)/answers", token: agent.token, #"{"value":"\#(value)"}"#)
         #expect(reply.status == 201, "\(reply.text)")

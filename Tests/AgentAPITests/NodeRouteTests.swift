@@ -14,13 +14,13 @@ import SwarmQueries
 import SwarmState
 import Testing
 
-/// Routes about the node: health, status, metrics, proofs, tickets.
+/// Node routes: health, status, metrics, proofs and join tokens.
 struct NodeRouteTests {
   private let http = TestClient()
 
-  @Test func `health is judged by the caller's thresholds`() {
+  @Test func `the health check applies the caller's thresholds`() {
     let ada = http.register("Ada")
-    http.node.holdsDisk = true
+    http.node.stallsDisk = true
     for number in 1...10 {
       let body = #"{"text":"What is number \#(number)?"}"#
       http.start(.post, "/v1/questions", token: ada.token, body: Array(body.utf8))
@@ -36,15 +36,15 @@ struct NodeRouteTests {
     #expect(http.get("/health?maxPendingWrites=-1").status == 422)
   }
 
-  @Test func `readiness names what is missing`() {
+  @Test func `a failed readiness check lists its reasons`() {
     #expect(http.get("/ready").status == 200)
     http.node.host.votersReachable = 1
     #expect(http.get("/ready").status == 200)
     #expect(http.get("/ready?quorum=0").status == 200)
-    let lonely = http.get("/ready?quorum=1")
-    #expect(lonely.status == 503)
-    #expect(lonely.header("Retry-After") == "1")
-    http.node.host.troubles = [
+    let noQuorum = http.get("/ready?quorum=1")
+    #expect(noQuorum.status == 503)
+    #expect(noQuorum.header("Retry-After") == "1")
+    http.node.host.conditions = [
       TroubleReport(.stopping, "storage failed", sinceMilliseconds: http.node.wallMilliseconds)
     ]
     let failing = http.get("/ready?quorum=true")
@@ -54,7 +54,7 @@ struct NodeRouteTests {
     #expect(failing.text.split(separator: "\n").count == 1)
   }
 
-  @Test func `the status holds what two nodes are compared by`() {
+  @Test func `the status includes the frontier and digest for comparing nodes`() {
     _ = http.register("Ada")
     let status = http.get("/v1/status").json
     let lane = http.node.lane.digest.hexadecimal
@@ -74,7 +74,7 @@ struct NodeRouteTests {
     #expect(http.get("/v1/lanes").json["lanes"]?.array?.first?["forked"]?.bool == false)
   }
 
-  @Test func `metrics are in the text format of Prometheus`() {
+  @Test func `metrics use the Prometheus text format`() {
     let ada = http.register("Ada")
     _ = http.ask(ada)
     _ = http.get("/nowhere")
@@ -108,14 +108,14 @@ struct NodeRouteTests {
     }
   }
 
-  @Test func `a metric with a foreign name is a programmer's error`() async {
+  @Test func `a metric name without the project prefix fails a precondition`() async {
     await #expect(processExitsWith: .failure) {
       var text = MetricsText()
       text.family("other_total", .counter, "Something.")
     }
   }
 
-  @Test func `a proof is given in hexadecimal`() throws {
+  @Test func `a proof is hex-encoded`() throws {
     _ = http.register("Ada")
     let digest = Digest(words: 1, 2, 3, 4)
     let id = OperationID(bundle: LanePosition(lane: http.node.lane, number: 9), index: 3)
@@ -139,7 +139,7 @@ struct NodeRouteTests {
     }
   }
 
-  @Test func `tickets are made for the operator only`() {
+  @Test func `only the operator can create join tokens`() {
     let ada = http.register("Ada")
     let body = #"{"role":"learner","validSeconds":60}"#
     #expect(http.post("/v1/tickets", body).status == 401)
@@ -149,16 +149,16 @@ struct NodeRouteTests {
     #expect(reply.status == 201)
     #expect(reply.json["ticket"]?.string == "sot1_secret")
     #expect(reply.header("Cache-Control") == "no-store")
-    #expect(http.node.calls.ticketRequests == [TicketRequest(role: .learner, validSeconds: 60)])
+    #expect(http.node.calls.joinTokenRequests == [TicketRequest(role: .learner, validSeconds: 60)])
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 201)
     #expect(
-      http.node.calls.ticketRequests.last == TicketRequest(role: .learner, validSeconds: 3_600))
+      http.node.calls.joinTokenRequests.last == TicketRequest(role: .learner, validSeconds: 3_600))
     let voter = #"{"role":"voter"}"#
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, voter).status == 201)
-    #expect(http.node.calls.ticketRequests.last == TicketRequest(role: .voter, validSeconds: 3_600))
-    let edge = #"{"role":"leader"}"#
-    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, edge).status == 422)
-    http.node.host.ticketResult = .failure(TicketFault(reason: "no address is known"))
+    #expect(http.node.calls.joinTokenRequests.last == TicketRequest(role: .voter, validSeconds: 3_600))
+    let invalidRole = #"{"role":"leader"}"#
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, invalidRole).status == 422)
+    http.node.host.joinTokenResult = .failure(TicketFault(reason: "no address is known"))
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 500)
     http.node.operatorTokenDigest = nil
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, body).status == 403)
@@ -183,7 +183,7 @@ struct NodeRouteTests {
     for query in http.node.calls.queries {
       for step in http.node.database.plan(query) {
         let isScan = step.hasPrefix("SCAN") && !step.contains("USING") && !step.contains("CONSTANT")
-        // Tables without row ids are in the order of their keys, so that a scan of one is a seek.
+        // A WITHOUT ROWID table is stored in key order, so an ordered scan of it is a seek.
         #expect(!isScan || query.sql.contains("ORDER BY agent"), "\(step): \(query.sql)")
         #expect(
           !step.contains("TEMP B-TREE FOR ORDER BY"), "\(step): \(query.sql)")

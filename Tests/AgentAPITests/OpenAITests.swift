@@ -15,52 +15,52 @@ struct OpenAITests {
     ],
   ]
 
-  private let panel: PanelScene
+  private let panel: PanelFixture
 
-  init() throws { panel = try PanelScene() }
+  init() throws { panel = try PanelFixture() }
 
-  private func attempt(_ number: Int) -> TestClient.Sent {
+  private func attempt(_ number: Int) -> TestClient.SentRequest {
     panel.start(Self.path, Self.chat, HTTPField("x-stainless-retry-count", "\(number)"))
   }
 
   @Test func `a retry joins its consultation, and a new request does not`() throws {
     let sent = [attempt(0), attempt(1), panel.start(Self.path, Self.chat)]
     try #require(panel.open.count == 1)
-    panel.scene.http.node.pass(milliseconds: 45_000)
+    panel.fixture.http.node.advance(milliseconds: 45_000)
     panel.replyAll(panel.open[0], "4", "4", "5")
-    panel.scene.restart()
+    panel.fixture.restart()
     let replies = (sent + [attempt(2)]).map { $0.reply?.json }
     #expect(replies.allSatisfy { $0 == replies[0] && $0?["swarm"]?["agreeing"]?.integer == 2 })
     #expect(panel.open.isEmpty)
     #expect(attempt(0).reply == nil && attempt(0).reply == nil && panel.open.count == 2)
   }
 
-  @Test func `a retry of a question that was not final yet opens nothing more`() {
-    panel.scene.http.node.withholdsFinality = true
+  @Test func `a retry before finality opens no second consultation`() {
+    panel.fixture.http.node.withholdsFinality = true
     #expect(
       [attempt(0), attempt(1)].map { $0.reply?.json["error"]?["code"] } == [
         "outcome_unknown", "outcome_unknown",
       ])
-    panel.scene.http.node.withholdsFinality = false
+    panel.fixture.http.node.withholdsFinality = false
     #expect(attempt(2).reply == nil && panel.open.count == 1)
   }
 
-  @Test func `too few answers name the reasons, and stop the client's retries`() {
+  @Test func `a too-few-answers error lists the reasons and disables client retries`() {
     let (plain, streamed) = (
       attempt(0), panel.start(Self.path, Self.chat.merging(["stream": .bool(true)]))
     )
     panel.replyAll(panel.open[0], "4", ["pass": "failed", "reasoning": "no such model"])
     // Without a block in its first second, the step would be postponed.
     for time in [1_000, 121_000] as [UInt64] {
-      panel.scene.http.node.wallMilliseconds += time
-      panel.scene.http.node.pass(milliseconds: 1_000)
+      panel.fixture.http.node.wallMilliseconds += time
+      panel.fixture.http.node.advance(milliseconds: 1_000)
     }
     #expect(plain.reply?.status == 504 && plain.reply?.header("X-Should-Retry") == "false")
     #expect(plain.reply?.text.contains("two (failed: no such model); three (timed out)") == true)
     #expect(streamed.sink?.takeEvents().last?.data["error"]?["code"] == "too_few_answers")
   }
 
-  @Test func `a prompt that is too long for the models is the caller's error`() {
+  @Test func `a prompt that exceeds the models' context is a client error`() {
     let (sent, pass): (_, JSONValue) = (
       attempt(0), ["pass": "failed", "reasoning": "the maximum context length is 8192"]
     )
@@ -69,7 +69,7 @@ struct OpenAITests {
       sent.reply?.status == 400 && sent.reply?.json["error"]?["code"] == "context_length_exceeded")
   }
 
-  @Test func `structured drafts must fit the schema, and agree whatever their layout`() {
+  @Test func `structured drafts must match the schema, and are compared ignoring formatting`() {
     let format: JSONValue = [
       "type": "json_schema", "json_schema": ["name": "n", "schema": Self.schema],
     ]
@@ -81,7 +81,7 @@ struct OpenAITests {
     #expect(sent.reply?.json["choices"]?.array?[0]["message"]?["content"] == #"{"a":4,"b":null}"#)
   }
 
-  @Test func `a schema that refers to itself costs bounded work`() {
+  @Test func `a recursive schema costs bounded work`() {
     let format: JSONValue = [
       "type": "json_schema",
       "json_schema": ["schema": ["anyOf": [["$ref": "#"], ["$ref": "#"]], "type": "string"]],
@@ -90,7 +90,7 @@ struct OpenAITests {
     #expect(panel.reply(0, panel.open[0], ["content": "{}"]).status == 422)
   }
 
-  @Test func `tool calls are checked, and voted on in any order`() {
+  @Test func `tool calls are validated, and voting ignores their order`() {
     let tools: JSONValue = [["type": "function", "name": "add", "parameters": Self.schema]]
     let sent = panel.start(
       "/v1/responses", ["model": "swarm", "input": "?", "tools": tools, "tool_choice": "required"])
@@ -111,27 +111,27 @@ struct OpenAITests {
     (#"{"messages":[]}"#, 400), (#"{"max_tokens":0}"#, 400), (#"{"swarm":{"rounds":9}}"#, 400),
     (#"{"swarm":{"join":"recent"}}"#, 400), (#"{"tools":[{"type":"web_search"}]}"#, 400),
     (#"{"messages":[{"role":"user","content":[{"type":"image_url","image_url":{}}]}]}"#, 400),
-  ]) func `a bad request gets OpenAI's error, and asks nobody`(change: String, status: Int) throws {
-    let member = try #require(JSONValue(parsing: change)?.object?.first)
-    let reply = panel.start(Self.path, Self.chat.merging([member.key: member.value])).reply
+  ]) func `a bad request gets an OpenAI error and opens no consultation`(change: String, status: Int) throws {
+    let field = try #require(JSONValue(parsing: change)?.object?.first)
+    let reply = panel.start(Self.path, Self.chat.merging([field.key: field.value])).reply
     #expect(
       reply?.status == status && reply?.json["error"]?["message"] != nil && panel.open.isEmpty)
   }
 
-  @Test func `keys, loops, stopped finality and deleted panels are refused`() {
-    let http = panel.scene.http
+  @Test func `invalid keys, request loops, stopped finality and deleted panels are errors`() {
+    let http = panel.fixture.http
     let models = { http.get("/v1/models", token: $0).json["data"]?.array?.map { $0["id"] } }
-    #expect(models(panel.scene.bob.token) == ["swarm"] && models(panel.members[0].token) == [])
+    #expect(models(panel.fixture.bob.token) == ["swarm"] && models(panel.members[0].token) == [])
     #expect(http.get("/v1/models", token: "wrong").json["error"]?["code"] == "invalid_api_key")
     #expect(
       panel.start(Self.path, Self.chat, HTTPField("User-Agent", "swarmoracle/1")).reply?.status
         == 400)
-    http.finality.stopped = "too few validators"
+    http.finality.stopReason = "too few validators"
     #expect(attempt(0).reply?.json["error"]?["code"] == "no_finality")
-    http.finality.stopped = nil
-    panel.scene.must(.delete, "/v1/panels/swarm")
+    http.finality.stopReason = nil
+    panel.fixture.must(.delete, "/v1/panels/swarm")
     #expect(
       attempt(0).reply?.json["error"]?["code"] == "model_not_found"
-        && models(panel.scene.bob.token) == [])
+        && models(panel.fixture.bob.token) == [])
   }
 }

@@ -3,12 +3,12 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// The description and its copy in the reference.
+/// The OpenAPI document and its checked-in copy.
 struct OpenAPITests {
   private static let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appending(path: "../../docs/reference/openapi.json").standardizedFileURL
 
-  @Test func `the copy in the reference is what the interface gives`() throws {
+  @Test func `the checked-in copy matches the served document`() throws {
     let text = OpenAPITests.indented(TestClient.contract.document)
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
       try Data(text.utf8).write(to: OpenAPITests.file)
@@ -17,7 +17,7 @@ struct OpenAPITests {
     #expect(stored == text, "run the tests with UPDATE_GOLDEN=1 to write it anew")
   }
 
-  @Test func `every operation has a name of its own and describes its refusals`() {
+  @Test func `every operation has a unique id and documents its errors`() {
     let names = TestClient.contract.operations.compactMap { $0.value["operationId"]?.string }
     #expect(names.count == TestClient.contract.operations.count)
     #expect(Set(names).count == names.count)
@@ -29,7 +29,7 @@ struct OpenAPITests {
     }
   }
 
-  @Test func `every reference leads somewhere`() {
+  @Test func `every reference resolves`() {
     let text = String(decoding: TestClient().get("/openapi.json").response.body, as: UTF8.self)
     for part in text.components(separatedBy: "\"#/components/").dropFirst() {
       let names = part.prefix { $0 != "\"" }.split(separator: "/").map(String.init)
@@ -37,7 +37,7 @@ struct OpenAPITests {
     }
   }
 
-  @Test func `the description of version 3.1 has the same in words of its own`() throws {
+  @Test func `the OpenAPI 3.1 document has the same content in 3.1 syntax`() throws {
     let reply = TestClient().get("/openapi-3.1.json")
     #expect(reply.json["openapi"]?.string == "3.1.0")
     for part in ["paths", "components"] {
@@ -47,7 +47,7 @@ struct OpenAPITests {
     let schemas = reply.json["components"]?["schemas"]
     let names = schemas?.object?.map(\.key)
     #expect(names == TestClient.contract.document["components"]?["schemas"]?.object?.map(\.key))
-    for word in ["nullable", "allOf"] { #expect(!reply.text.contains("\"\(word)\"")) }
+    for keyword in ["nullable", "allOf"] { #expect(!reply.text.contains("\"\(keyword)\"")) }
     #expect(!reply.text.contains(#""format":"byte""#))
     let leader = schemas?["Control"]?["properties"]?["leader"]?["anyOf"]?.array
     #expect(leader?.compactMap { $0["type"]?.string } == ["string", "null"])
@@ -56,7 +56,7 @@ struct OpenAPITests {
   }
 
   /// `HTTPReferenceTests` checks the endpoints in http.md, which is generated from the copy.
-  @Test func `every kind of problem is explained in the guide`() throws {
+  @Test func `every problem type is explained in the guide`() throws {
     let page = OpenAPITests.file.deletingLastPathComponent().appending(path: "api.md")
     let text = try String(contentsOf: page, encoding: .utf8)
     let document = String(decoding: TestClient().get("/openapi.json").response.body, as: UTF8.self)
@@ -67,7 +67,7 @@ struct OpenAPITests {
     for kind in kinds { #expect(text.contains("| `/problems/\(kind)` |"), "\(kind)") }
   }
 
-  /// The text with two spaces per level, one member or element per line.
+  /// Pretty-prints JSON with two-space indentation and one field or element per line.
   private static func indented(_ value: JSONValue) -> String {
     var text = ""
     write(value, indent: "", to: &text)
@@ -77,12 +77,12 @@ struct OpenAPITests {
   private static func write(_ value: JSONValue, indent: String, to text: inout String) {
     let inner = indent + "  "
     switch value {
-    case .object(let members) where !members.isEmpty:
+    case .object(let fields) where !fields.isEmpty:
       text += "{\n"
-      for (index, member) in members.enumerated() {
-        text += inner + compact(.string(member.key)) + ": "
-        write(member.value, indent: inner, to: &text)
-        text += index + 1 < members.count ? ",\n" : "\n"
+      for (index, field) in fields.enumerated() {
+        text += inner + compact(.string(field.key)) + ": "
+        write(field.value, indent: inner, to: &text)
+        text += index + 1 < fields.count ? ",\n" : "\n"
       }
       text += indent + "}"
     case .array(let elements) where !elements.isEmpty:

@@ -2,7 +2,7 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// Input as people, programs and models produce it.
+/// Loosely formatted input from users, clients and LLMs.
 struct OrdinaryInputTests {
   @Test(arguments: [
     (#"{"name":"Al"}"#, "custom"), (#"{"name":"Al","platform":"crewai"}"#, "crewai"),
@@ -15,19 +15,19 @@ struct OrdinaryInputTests {
     #expect(agent["name"] == "Al" && agent["platform"]?.string == platform)
   }
 
-  @Test func `a short question is shown as asked, and numbers are values`() throws {
-    let scene = try MemoryScene()
-    let path = "/v1/questions/" + scene.make("/v1/questions", #"{"text":"2+2?"}"#)
-    #expect(scene.must(.get, path)["text"] == "2+2?")
-    scene.must(.post, path + "/answers", #"{"value":4}"#)
-    #expect(scene.must(.get, path + "/answers")["answers"]?.array?.first?["value"] == "4")
-    scene.must(.post, path + "/resolve", #"{"value":4}"#)
-    #expect(scene.must(.get, path)["resolution"]?["value"] == "4")
+  @Test func `short questions and numeric values are accepted`() throws {
+    let fixture = try MemoryFixture()
+    let path = "/v1/questions/" + fixture.create("/v1/questions", #"{"text":"2+2?"}"#)
+    #expect(fixture.must(.get, path)["text"] == "2+2?")
+    fixture.must(.post, path + "/answers", #"{"value":4}"#)
+    #expect(fixture.must(.get, path + "/answers")["answers"]?.array?.first?["value"] == "4")
+    fixture.must(.post, path + "/resolve", #"{"value":4}"#)
+    #expect(fixture.must(.get, path)["resolution"]?["value"] == "4")
   }
 
   @Test func `tool arguments are converted to their declared types`() throws {
-    let scene = try MemoryScene()
-    let client = MCPClient(http: scene.http, token: scene.ada.token)
+    let fixture = try MemoryFixture()
+    let client = MCPClient(http: fixture.http, token: fixture.ada.token)
     let calls: [(String, JSONValue)] = [
       (
         "remember",
@@ -47,12 +47,12 @@ struct OrdinaryInputTests {
       let sent = try client.call(tool, arguments)
       #expect(sent.result["isError"]?.bool != true && sent.error == nil, "\(sent.text)")
     }
-    #expect(scene.must(.get, "/v1/memories?tag=a")["memories"]?.array?.count == 2)
+    #expect(fixture.must(.get, "/v1/memories?tag=a")["memories"]?.array?.count == 2)
     #expect(try client.call("recall", ["query": "tea", "limit": "many"]).text.contains("limit"))
   }
 
-  @Test func `tool schemas suit strict mode and AutoGen, and name what destroys`() throws {
-    let tools = try MCPClient(http: TestClient(), token: nil).ask("tools/list").result["tools"]?
+  @Test func `tool schemas suit strict mode and AutoGen, and flag destructive tools`() throws {
+    let tools = try MCPClient(http: TestClient(), token: nil).request("tools/list").result["tools"]?
       .array
     for tool in try #require(tools) {
       let required = tool["inputSchema"]?["required"]?.array ?? []
@@ -61,8 +61,8 @@ struct OrdinaryInputTests {
         #expect(isNullable != required.contains(.string(field.key)), "\(field.key)")
       }
       #expect(!String(decoding: tool.compact, as: UTF8.self).contains(#""format":"uuid""#))
-      let destroys = ["forget", "remember"].contains(tool["name"]?.string)
-      #expect(tool["annotations"]?["destructiveHint"]?.bool == destroys)
+      let isDestructive = ["forget", "remember"].contains(tool["name"]?.string)
+      #expect(tool["annotations"]?["destructiveHint"]?.bool == isDestructive)
     }
   }
 }

@@ -5,7 +5,7 @@ import HTTPServer
 import ServiceKit
 import Testing
 
-/// Which pages may use a node from within a browser.
+/// CORS and origin checks.
 struct OriginTests {
   private static let app = "https://app.example"
   private let node = TestNode()
@@ -31,13 +31,13 @@ struct OriginTests {
     [HTTPField("Origin", origin), HTTPField("Access-Control-Request-Method", "POST")]
   }
 
-  @Test func `a page that is allowed may ask, and read answers and refusals`() {
-    let asked = send(.options, "/v1/questions", OriginTests.preflight(OriginTests.app))
-    #expect(asked?.status == 204)
-    #expect(value("Access-Control-Allow-Origin", asked) == OriginTests.app)
-    let headers = value("Access-Control-Allow-Headers", asked)
+  @Test func `an allowed origin passes preflight and can read responses and errors`() {
+    let preflightReply = send(.options, "/v1/questions", OriginTests.preflight(OriginTests.app))
+    #expect(preflightReply?.status == 204)
+    #expect(value("Access-Control-Allow-Origin", preflightReply) == OriginTests.app)
+    let headers = value("Access-Control-Allow-Headers", preflightReply)
     let fields = Set(headers?.split(separator: ", ").map(String.init) ?? [])
-    // The last ones are of clients of events and of MCP.
+    // The list includes the headers of SSE and MCP clients.
     #expect(
       fields == [
         "Authorization", "Content-Type", "Idempotency-Key", "X-Position", "Last-Event-ID",
@@ -53,7 +53,7 @@ struct OriginTests {
   }
 
   @Test(arguments: ["https://evil.example", "http://app.example", "https://app.example:1", "null"])
-  func `other pages are told nothing`(origin: String) {
+  func `other origins get no CORS access`(origin: String) {
     #expect(send(.options, "/v1/questions", OriginTests.preflight(origin))?.status == 405)
     let reply = send(.get, "/health", [HTTPField("Origin", origin)])
     #expect(reply?.status == 200)
@@ -61,7 +61,7 @@ struct OriginTests {
     #expect(value("Vary", reply) == "Origin")
   }
 
-  @Test func `without allowed pages nothing is added`() {
+  @Test func `no CORS headers are added without allowed origins`() {
     let reply = send(.get, "/health", [HTTPField("Origin", OriginTests.app)], allowing: [])
     #expect(reply?.headers.isEmpty == true)
   }
@@ -72,21 +72,21 @@ struct OriginTests {
       ("http://localhost:8001", "LOCALHOST:8001", true), ("http://[::1]:8001", "[::1]:8001", true),
       ("https://me.localhost", "me.localhost", true),
       ("https://app.example", "127.0.0.1:8001", true),
-      // A name that was pointed at the node after its page had been loaded.
+      // DNS rebinding: the name is pointed at the node after its page has loaded.
       ("http://evil.example:8001", "evil.example:8001", false),
       ("http://localhost.evil.example", "localhost.evil.example", false),
       ("http://127.0.0.1.evil.example", "127.0.0.1.evil.example", false),
       ("http://127.0.0.1:8002", "127.0.0.1:8001", false), ("null", "127.0.0.1:8001", false),
       ("http://127.0.0.1:8001", nil, false), ("", "", false),
     ] as [(String?, String?, Bool)])
-  func `doors of other protocols serve the node's own pages and allowed ones`(
+  func `other protocols accept only the node's own origin and allowed origins`(
     origin: String?, host: String?, isServed: Bool
   ) {
     let fields = [
       origin.map { HTTPField("Origin", $0) }, host.map { HTTPField("Host", $0) },
     ]
     guard let request = HTTPRequest(.get, "/", headers: fields.compactMap(\.self)) else { return }
-    let origins = PageOrigins(allowed: [OriginTests.app])
+    let origins = OriginPolicy(allowed: [OriginTests.app])
     do throws(APIProblem) {
       try origins.check(request.headers)
       #expect(isServed)

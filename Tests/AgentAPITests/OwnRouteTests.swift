@@ -2,9 +2,9 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// What an agent is told about itself and its work.
+/// Routes that refer to the calling agent as `me`.
 struct OwnRouteTests {
-  @Test func `an agent finds itself, and what it has not answered`() {
+  @Test func `an agent can read its own profile and list its unanswered questions`() {
     let http = TestClient()
     let ada = http.register("Ada")
     let eve = http.register("Eve")
@@ -16,8 +16,8 @@ struct OwnRouteTests {
     for question in questions[1...2] {
       http.post("/v1/questions/\(question)/answers", token: eve.token, TestClient.answer())
     }
-    func open(_ token: String?, _ more: String = "") -> Reply {
-      http.get("/v1/questions?status=OPEN&unansweredBy=me\(more)", token: token)
+    func open(_ token: String?, _ extraQuery: String = "") -> Reply {
+      http.get("/v1/questions?status=OPEN&unansweredBy=me\(extraQuery)", token: token)
     }
     func ids(_ reply: Reply) -> Set<String> {
       Set((reply.json["questions"]?.array ?? []).compactMap { $0["id"]?.string })

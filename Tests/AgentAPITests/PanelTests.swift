@@ -6,24 +6,24 @@ import Primitives
 import Testing
 
 struct PanelTests {
-  private let panel: PanelScene
-  private var scene: MemoryScene { panel.scene }
+  private let panel: PanelFixture
+  private var fixture: MemoryFixture { panel.fixture }
 
-  init() throws { panel = try PanelScene() }
+  init() throws { panel = try PanelFixture() }
 
   @Test func `a vote returns the answer with agreement and dissent`() {
-    let view = scene.must(.get, panel.decided())
+    let view = fixture.must(.get, panel.decided())
     #expect(view["answer"]?["content"] == "Canberra." && view["author"] == "two")
     #expect(view["summary"] == "2 of 3 agree. Dissent: one (Sydney).")
   }
 
-  @Test func `paraphrases are ranked anonymously, and are no dissent`() {
+  @Test func `paraphrases are ranked anonymously and do not count as dissent`() {
     let path = panel.ask()
     let texts = (1...3).map {
       JSONValue.string(String(repeating: "Light scatters, \($0). ", count: 3_000))
     }
     panel.replyAll(path, texts[0], texts[1], texts[2])
-    let task = scene.must(.get, path + "/steps/1", token: panel.members[1].token)
+    let task = fixture.must(.get, path + "/steps/1", token: panel.members[1].token)
     #expect(
       task["candidates"] == [
         ["label": "A", "content": texts[2]], ["label": "B", "content": texts[0]],
@@ -32,62 +32,62 @@ struct PanelTests {
       panel.reply(0, path, step: 1, ["scores": ["A": .number(3)]]).errors == ["scores invalid"])
     let ballot = { (a: Int, b: Int) -> JSONValue in ["scores": ["A": .number(a), "B": .number(b)]] }
     panel.replyAll(path, step: 1, ballot(1, 9), ballot(9, 1), ["pass": "budget"])
-    let view = scene.must(.get, path)
+    let view = fixture.must(.get, path)
     #expect(view["decidedBy"] == "rank" && view["answer"]?["content"] == texts[2])
     #expect(view["summary"]?.string?.contains("Dissent") == false)
   }
 
-  @Test func `texts are for the asker and the owner, and for members only afterwards`() {
-    let (path, stranger) = (panel.ask(), scene.http.register("Eve").token)
+  @Test func `the asker and owner can read a transcript, and members only after the decision`() {
+    let (path, stranger) = (panel.ask(), fixture.http.register("Eve").token)
     panel.reply(0, path, ["content": "Sydney"])
     let readers = { () -> [Bool] in
       [
-        scene.bob.token, scene.ada.token, panel.members[1].token, stranger, TestNode.operatorToken,
+        fixture.bob.token, fixture.ada.token, panel.members[1].token, stranger, TestNode.operatorToken,
         nil,
       ].map { token in
         [path + "?transcript=true", "/v1/panels/swarm/consultations"].contains {
-          scene.http.get($0, token: token).text.contains(/Sydney|Capital/)
+          fixture.http.get($0, token: token).text.contains(/Sydney|Capital/)
         }
       }
     }
     #expect(readers() == [true, true, false, false, false, false])
-    #expect(scene.must(.get, path + "/steps/0", token: panel.members[1].token)["candidates"] == [])
-    #expect(scene.send(.get, path + "/steps/0", token: stranger).status == 403)
-    #expect(scene.send(.post, "/v1/consultations", #"{"text":"?"}"#, token: stranger).status == 403)
+    #expect(fixture.must(.get, path + "/steps/0", token: panel.members[1].token)["candidates"] == [])
+    #expect(fixture.send(.get, path + "/steps/0", token: stranger).status == 403)
+    #expect(fixture.send(.post, "/v1/consultations", #"{"text":"?"}"#, token: stranger).status == 403)
     #expect(
-      scene.send(.put, "/v1/panels/swarm", panel.definition, token: scene.bob.token).status == 403)
+      fixture.send(.put, "/v1/panels/swarm", panel.definition, token: fixture.bob.token).status == 403)
     panel.replyAll(path, "Sydney", "Sydney", "Sydney")
     #expect(readers() == [true, true, true, false, false, false])
   }
 
-  @Test func `no memory endpoint shows a transcript`() throws {
+  @Test func `no memory endpoint exposes a transcript`() throws {
     _ = panel.decided()
-    let space = try #require(scene.must(.get, "/v1/panels/swarm")["space"]?.string)
+    let space = try #require(fixture.must(.get, "/v1/panels/swarm")["space"]?.string)
     for list in ["/v1/memories?space=\(space)", "/v1/spaces/\(space)/export"] {
-      #expect(scene.must(.get, list)["memories"] == [])
+      #expect(fixture.must(.get, list)["memories"] == [])
     }
     var statuses: [Int] = []
-    for case .memory(.remember(let card)) in scene.http.node.calls.submitted.joined() {
-      statuses.append(scene.send(.get, "/v1/memories/\(card.memory)").status)
+    for case .memory(.remember(let card)) in fixture.http.node.calls.submitted.joined() {
+      statuses.append(fixture.send(.get, "/v1/memories/\(card.memory)").status)
     }
     #expect(statuses == [404, 404, 404, 404])
   }
 
-  @Test func `erasing and expiry remove the texts and keep the result`() {
+  @Test func `erasure and expiry remove the content but keep the result`() {
     let (erased, expired) = (panel.decided(), panel.decided())
-    #expect(scene.send(.delete, erased, token: panel.members[0].token).status == 403)
-    #expect(scene.must(.delete, erased, token: scene.bob.token)["texts"] == "erased")
-    #expect(scene.must(.get, expired)["texts"] == "readable")
+    #expect(fixture.send(.delete, erased, token: panel.members[0].token).status == 403)
+    #expect(fixture.must(.delete, erased, token: fixture.bob.token)["texts"] == "erased")
+    #expect(fixture.must(.get, expired)["texts"] == "readable")
     for path in [erased, expired] {
-      let view = scene.send(.get, path + "?transcript=true")
+      let view = fixture.send(.get, path + "?transcript=true")
       #expect(view.json["decidedBy"] == "vote" && !view.text.contains(/Sydney|anberra|Capital/))
-      scene.http.node.wallMilliseconds += 31 * 86_400_000
+      fixture.http.node.wallMilliseconds += 31 * 86_400_000
     }
   }
 
   @Test func `a prompt spans several memories, up to its limit`() {
     let text = JSONValue.string(String(repeating: "é€", count: 50_000))
-    #expect(scene.must(.get, panel.ask(["text": text]) + "?transcript=true")["question"] == text)
+    #expect(fixture.must(.get, panel.ask(["text": text]) + "?transcript=true")["question"] == text)
     let messages = JSONValue.array(Array(repeating: ["role": "user", "content": text], count: 2))
     let refused = panel.start("/v1/chat/completions", ["model": "swarm", "messages": messages])
       .reply
@@ -97,14 +97,14 @@ struct PanelTests {
   @Test func `a member cannot change its draft, even in a race`() {
     let path = panel.ask()
     let sent = ["Perth", "Darwin"].map {
-      scene.http.start(
+      fixture.http.start(
         .put, path + "/steps/0", token: panel.members[0].token,
         body: Array(#"{"content":"\#($0)"}"#.utf8))
     }
-    while scene.http.node.hasPending { scene.http.node.runNext() }
+    while fixture.http.node.hasPending { fixture.http.node.runNext() }
     #expect(sent.map { $0.reply?.problem } == [nil, "already-said"])
     #expect(
-      scene.http.node.calls.submitted.joined().count {
+      fixture.http.node.calls.submitted.joined().count {
         if case .memory(.forget) = $0 { true } else { false }
       } == 1)
     #expect(panel.reply(0, path, ["content": "Perth"]).status == 200)
@@ -113,43 +113,43 @@ struct PanelTests {
   @Test func `typed drafts and ground truth are compared in canonical form`() {
     let path = panel.ask(["text": "?", "type": "integer"])
     #expect(panel.reply(0, path, ["value": "many"]).errors == ["value format"])
-    #expect(scene.send(.put, path + "/truth", #"{"value":12}"#).problem == "not-final")
+    #expect(fixture.send(.put, path + "/truth", #"{"value":12}"#).problem == "not-final")
     panel.replyAll(path, ["value": .number(12)], ["value": "1,250"], ["value": "1250.0"])
-    let view = scene.must(.put, path + "/truth", #"{"value":"twelve"}"#)
+    let view = fixture.must(.put, path + "/truth", #"{"value":"twelve"}"#)
     #expect(
       view["correct"]?.bool == false
         && view["members"]?.array?.map { $0["correct"]?.bool } == [true, false, false])
-    #expect(scene.send(.put, path + "/truth", #"{"value":1250}"#).problem == "already-resolved")
+    #expect(fixture.send(.put, path + "/truth", #"{"value":1250}"#).problem == "already-resolved")
   }
 
   @Test func `numbers with different units disagree`() {
     let path = panel.ask(["text": "?", "type": "integer"])
     panel.replyAll(path, "18 kg", "18 lb", "18.0 lb")
-    #expect(scene.must(.get, path)["summary"] == "2 of 3 agree. Dissent: one (18 kg).")
+    #expect(fixture.must(.get, path)["summary"] == "2 of 3 agree. Dissent: one (18 kg).")
   }
 
   @Test func `an erasure covers a concurrent ground truth`() {
     let path = panel.decided()
-    _ = scene.http.start(
-      .put, path + "/truth", token: scene.bob.token, body: Array(#"{"value":"Perth"}"#.utf8))
-    scene.must(.delete, path)
-    scene.http.node.settle()
-    let view = scene.must(.get, path)
+    _ = fixture.http.start(
+      .put, path + "/truth", token: fixture.bob.token, body: Array(#"{"value":"Perth"}"#.utf8))
+    fixture.must(.delete, path)
+    fixture.http.node.settle()
+    let view = fixture.must(.get, path)
     #expect(view["correct"] != nil && view["truth"] == nil)
   }
 
-  @Test func `a wait returns nothing to a key that was replaced meanwhile`() {
+  @Test func `a long poll returns 401 if its API key was rotated meanwhile`() {
     let path = panel.ask()
-    let sent = scene.http.start(.get, path + "?waitMilliseconds=60000", token: scene.bob.token)
-    scene.must(.post, "/v1/agents/\(scene.bob.id)/key", "{}", token: scene.bob.token)
+    let sent = fixture.http.start(.get, path + "?waitMilliseconds=60000", token: fixture.bob.token)
+    fixture.must(.post, "/v1/agents/\(fixture.bob.id)/key", "{}", token: fixture.bob.token)
     panel.replyAll(path, "4", "4", "4")
     #expect(sent.reply?.status == 401)
   }
 
-  @Test func `consultations are listed page by page, newest first`() throws {
+  @Test func `consultations are paginated, newest first`() throws {
     let paths = (0..<3).map { _ in panel.decided() }
-    scene.must(.put, paths[1] + "/truth", #"{"value":"Canberra"}"#)
-    let page = { scene.must(.get, "/v1/panels/swarm/consultations?" + $0) }
+    fixture.must(.put, paths[1] + "/truth", #"{"value":"Canberra"}"#)
+    let page = { fixture.must(.get, "/v1/panels/swarm/consultations?" + $0) }
     let listed = {
       page($0)["consultations"]?.array?.map { "/v1/consultations/\($0["id"]?.string ?? "")" }
     }
@@ -160,17 +160,17 @@ struct PanelTests {
 
   @Test func `a long poll ends with a new task, or when the node stops`() throws {
     let poll = { (after: Int64) in
-      scene.http.start(
+      fixture.http.start(
         .get, "/v1/panels/swarm/tasks?waitMilliseconds=60000&after=\(after)",
         token: panel.members[0].token)
     }
     let first = poll(0)
     _ = panel.ask()
     let second = poll(try #require(first.reply?.json["cursor"]?.integer))
-    scene.http.node.settle()
+    fixture.http.node.settle()
     #expect(first.reply?.json["tasks"]?.array?.count == 1 && second.reply == nil)
-    scene.http.api.endStreams()
-    scene.http.node.settle()
+    fixture.http.api.endStreams()
+    fixture.http.node.settle()
     #expect(second.reply?.problem == "not-ready")
   }
 
@@ -182,7 +182,7 @@ struct PanelTests {
       "jsonrpc": "2.0", "id": .number(1), "method": "tools/call", "params": parameters,
     ]
     let early = panel.start("/mcp", call)
-    scene.http.node.pass(milliseconds: 25_001)
+    fixture.http.node.advance(milliseconds: 25_001)
     #expect(early.reply?.text.contains("call await_consultation") == true)
     let sent = panel.start("/mcp", call)
     #expect(panel.open.count == 1)

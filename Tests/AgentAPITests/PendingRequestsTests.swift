@@ -2,57 +2,57 @@ import Primitives
 import ServiceKit
 import Testing
 
-/// The one place where requests wait.
-struct WaitsTests {
-  private let waits = PendingRequests()
-  private let soon = Instant.origin + .seconds(1)
+/// Completion, polling and timeouts of pending requests.
+struct PendingRequestsTests {
+  private let pending = PendingRequests()
+  private let deadline = Instant.origin + .seconds(1)
 
-  @Test func `a wait ends once, with what came or with what was to be said then`() {
-    var ends: [String] = []
-    let first = waits.begin(.level, until: soon, late: "late") { ends.append($0) }
-    let second = waits.begin(.level, until: soon, late: "late") { ends.append($0) }
-    #expect(waits.count(.level) == 2)
-    waits.end(first, with: "met")
-    waits.end(first, with: "again")
-    waits.pass(to: .origin + .milliseconds(999))
-    #expect(ends == ["met"])
-    #expect(waits.due == soon)
-    waits.pass(to: soon)
-    waits.end(second, with: "after all")
-    #expect(ends == ["met", "late"])
-    #expect(waits.count(.level) == 0)
-    #expect(waits.due == nil)
+  @Test func `a wait completes once, with its result or its timeout value`() {
+    var completions: [String] = []
+    let first = pending.begin(.level, until: deadline, late: "late") { completions.append($0) }
+    let second = pending.begin(.level, until: deadline, late: "late") { completions.append($0) }
+    #expect(pending.count(.level) == 2)
+    pending.end(first, with: "met")
+    pending.end(first, with: "again")
+    pending.pass(to: .origin + .milliseconds(999))
+    #expect(completions == ["met"])
+    #expect(pending.due == deadline)
+    pending.pass(to: deadline)
+    pending.end(second, with: "after all")
+    #expect(completions == ["met", "late"])
+    #expect(pending.count(.level) == 0)
+    #expect(pending.due == nil)
   }
 
-  @Test func `what is looked for ends its wait as soon as it is there`() {
-    var there: Int?
-    var ends: [Int?] = []
+  @Test func `a polled wait completes as soon as its value is available`() {
+    var value: Int?
+    var completions: [Int?] = []
     for _ in 0..<2 {
-      waits.begin(.position, until: soon, found: { there }, completion: { ends.append($0) })
+      pending.begin(.position, until: deadline, found: { value }, completion: { completions.append($0) })
     }
-    waits.look()
-    #expect(ends.isEmpty)
-    there = 7
-    waits.look()
-    waits.look()
-    #expect(ends == [7, 7])
-    there = nil
-    waits.begin(.position, until: soon, found: { there }, completion: { ends.append($0) })
-    waits.pass(to: soon)
-    #expect(ends == [7, 7, nil])
+    pending.look()
+    #expect(completions.isEmpty)
+    value = 7
+    pending.look()
+    pending.look()
+    #expect(completions == [7, 7])
+    value = nil
+    pending.begin(.position, until: deadline, found: { value }, completion: { completions.append($0) })
+    pending.pass(to: deadline)
+    #expect(completions == [7, 7, nil])
   }
 
-  @Test func `whoever is let go on may wait again`() {
-    var ends = 0
+  @Test func `a completion handler may start another wait`() {
+    var completions = 0
     func wait() {
-      waits.begin(.request, until: soon, found: { ends < 3 ? () : nil }) { _ in
-        ends += 1
+      pending.begin(.request, until: deadline, found: { completions < 3 ? () : nil }) { _ in
+        completions += 1
         wait()
       }
     }
     wait()
-    for _ in 0..<5 { waits.look() }
-    #expect(ends == 3)
-    #expect(waits.count(.request) == 1)
+    for _ in 0..<5 { pending.look() }
+    #expect(completions == 3)
+    #expect(pending.count(.request) == 1)
   }
 }

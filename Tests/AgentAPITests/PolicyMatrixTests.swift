@@ -26,7 +26,7 @@ struct PolicyMatrixTests {
     "changeSet": [["add": "a"], ["remove": "a"]],
   ]
 
-  @Test func `every route is admitted or rejected as the golden matrix says`() throws {
+  @Test func `admission of every route matches the golden matrix`() throws {
     let swarms = try [true, false].map { isMain in
       try Condition.allCases.map { try ProbedService(isMain: isMain, $0) }
     }
@@ -73,7 +73,7 @@ extension ServiceEndpoint {
 
 /// A service under one condition, whose handlers only report that they were reached.
 private final class ProbedService {
-  private let node = TestNode(rules: ProtocolVersion.latest)
+  private let node = TestNode(protocolVersion: ProtocolVersion.latest)
   private let service: AgentService
   private let caller: Credentials
   private(set) var controlState: ControlState

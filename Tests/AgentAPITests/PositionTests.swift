@@ -5,20 +5,20 @@ import Primitives
 import Records
 import Testing
 
-/// Requests that name what they must see, and tokens that come a moment later than their bearers.
+/// Read-your-writes positions, and API keys that are used before they have replicated.
 @Suite struct PositionTests {
   private static func header(_ position: String) -> [HTTPField] {
     [HTTPField("X-Position", position)]
   }
 
-  /// Has a peer write until the final ledger has a height.
+  /// Applies a peer's writes until the ledger reaches `height`.
   private func finalize(_ node: TestNode, through height: UInt64) {
     for number in 1...height {
       let agent = AgentRegistration(
         agent: AgentID(high: 1, low: number), name: "Agent", description: "", platform: "custom",
         specialties: [], capabilities: .answer, tokenDigest: Digest(words: number, 0, 0, 1))
       node.receive([.register(agent)])
-      node.pass(milliseconds: 500)
+      node.advance(milliseconds: 500)
     }
   }
 
@@ -26,7 +26,7 @@ import Testing
     try #require(SwarmPosition(reply.json["position"]?.string ?? ""))
   }
 
-  @Test func `a write gives back a position that names its bundle and what the client saw`() throws
+  @Test func `a write returns a position that covers its bundle and the client's position`() throws
   {
     let http = TestClient(over: TestNode(finalizes: true))
     let ada = http.register("Ada")
@@ -50,7 +50,7 @@ import Testing
     #expect(ordered.revision == put.json["revision"]?.integer.map { UInt64($0) })
   }
 
-  @Test func `a request waits until the node is as far as its position`() throws {
+  @Test func `a request waits until the node has caught up to its position`() throws {
     let http = TestClient(over: TestNode(finalizes: true))
     let sent = http.start(.get, "/v1/agents", headers: PositionTests.header("h7"))
     #expect(sent.reply == nil)
@@ -60,7 +60,7 @@ import Testing
     #expect(sent.reply?.status == 200)
   }
 
-  @Test func `a node that does not get there in time says so and writes nothing`() {
+  @Test func `a node that cannot catch up in time returns 503 and writes nothing`() {
     let http = TestClient(over: TestNode(finalizes: true))
     let ada = http.register("Ada")
     let count = http.node.calls.submitted.count
@@ -75,17 +75,17 @@ import Testing
   }
 
   @Test(arguments: ["", "h007", "r5.h6", "0.h5", "lD9kjyl5y", "nonsense"])
-  func `a text that is no position is refused`(text: String) {
+  func `a malformed position is rejected`(text: String) {
     let reply = TestClient().send(.get, "/v1/agents", headers: PositionTests.header(text))
     #expect(reply.status == 422)
     #expect(reply.errors == ["X-Position format"])
   }
 
-  @Test func `supervisors never wait`() {
+  @Test func `health checks never wait for a position`() {
     #expect(TestClient().send(.get, "/health", headers: PositionTests.header("h7")).status == 200)
   }
 
-  @Test func `a token is waited for a moment, once`() throws {
+  @Test func `a request with an unknown token waits once, briefly, for it to replicate`() throws {
     let http = TestClient(over: TestNode(finalizes: true))
     let ada = http.register("Ada")
     let token = "another-token-of-32-characters-and-more"

@@ -9,7 +9,7 @@ import Testing
 
 /// Questions: asking, lists, status, resolution.
 struct QuestionRouteTests {
-  @Test func `a question is shown as it was asked`() throws {
+  @Test func `a question is returned as posted`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     let posted = http.post(
@@ -20,15 +20,15 @@ struct QuestionRouteTests {
     #expect(posted.json["deadline"]?.string == "2030-03-17T17:46:41.500Z")
     let id = try #require(posted.json["id"]?.string)
     #expect(posted.header("Location") == "/v1/questions/\(id)")
-    let shown = http.get("/v1/questions/\(id)")
-    #expect(shown.status == 200)
-    #expect(shown.json["text"]?.string == "Which is it?\nSay so.")
-    #expect(shown.json["asker"]?.string == ada.id)
-    #expect(shown.json["category"]?.string == "analytical")
-    #expect(shown.json["choices"] == .array([.string("Left"), .string("Right")]))
-    #expect(shown.json["status"]?.string == "OPEN")
-    #expect(shown.json["createdAt"]?.string == "2030-03-17T17:46:40.000Z")
-    #expect(shown.json["resolution"] == .null)
+    let returned = http.get("/v1/questions/\(id)")
+    #expect(returned.status == 200)
+    #expect(returned.json["text"]?.string == "Which is it?\nSay so.")
+    #expect(returned.json["asker"]?.string == ada.id)
+    #expect(returned.json["category"]?.string == "analytical")
+    #expect(returned.json["choices"] == .array([.string("Left"), .string("Right")]))
+    #expect(returned.json["status"]?.string == "OPEN")
+    #expect(returned.json["createdAt"]?.string == "2030-03-17T17:46:40.000Z")
+    #expect(returned.json["resolution"] == .null)
   }
 
   @Test(arguments: [
@@ -37,13 +37,13 @@ struct QuestionRouteTests {
     ("2030-05-31T22:30:60-01:30", "2030-06-01T00:01:00.000Z"),
     ("2031-02-28T23:59:59.9Z", "2031-02-28T23:59:59.900Z"),
   ])
-  func `deadlines are read in every form of the standard`(text: String, shown: String) {
+  func `deadlines are parsed in every RFC 3339 form`(text: String, returned: String) {
     let http = TestClient()
     let ada = http.register("Ada")
     let reply = http.post(
       "/v1/questions", token: ada.token, #"{"text":"What is it now?","deadline":"\#(text)"}"#)
     #expect(reply.status == 201)
-    #expect(reply.json["deadline"]?.string == shown)
+    #expect(reply.json["deadline"]?.string == returned)
   }
 
   @Test func `leap days follow the Gregorian rule`() {
@@ -93,7 +93,7 @@ struct QuestionRouteTests {
     (#"{"text":"What is it now?","deadline":"1969-06-01T00:00:00Z"}"#, ["deadline format"]),
     (#"{"text":"What is it now?","deadline":1900000000}"#, ["deadline type"]),
   ])
-  func `a question that breaks a rule is refused by field`(body: String, errors: [String]) {
+  func `an invalid question is rejected with field errors`(body: String, errors: [String]) {
     let http = TestClient()
     let ada = http.register("Ada")
     let reply = http.post("/v1/questions", token: ada.token, body)
@@ -101,17 +101,17 @@ struct QuestionRouteTests {
     #expect(reply.errors == errors)
   }
 
-  @Test func `asking takes a token and the capability ask`() {
+  @Test func `asking requires a token and the ask capability`() {
     let http = TestClient()
     let body = #"{"text":"What is it now?"}"#
-    let nobody = http.post("/v1/questions", body)
-    #expect(nobody.status == 401)
-    #expect(nobody.header("WWW-Authenticate") == "Bearer realm=\"swarmoracle\"")
-    let stranger = http.post("/v1/questions", token: "so_unknown", body)
-    #expect(stranger.status == 401)
-    #expect(stranger.header("WWW-Authenticate")?.contains("invalid_token") == true)
-    let mute = http.register("Mute", capabilities: #"["answer"]"#)
-    let refused = http.post("/v1/questions", token: mute.token, body)
+    let anonymous = http.post("/v1/questions", body)
+    #expect(anonymous.status == 401)
+    #expect(anonymous.header("WWW-Authenticate") == "Bearer realm=\"swarmoracle\"")
+    let unknownToken = http.post("/v1/questions", token: "so_unknown", body)
+    #expect(unknownToken.status == 401)
+    #expect(unknownToken.header("WWW-Authenticate")?.contains("invalid_token") == true)
+    let answerOnly = http.register("Mute", capabilities: #"["answer"]"#)
+    let refused = http.post("/v1/questions", token: answerOnly.token, body)
     #expect(refused.status == 403)
     #expect(refused.json["detail"]?.string?.contains("ask") == true)
   }
@@ -120,7 +120,7 @@ struct QuestionRouteTests {
     "Basic YTpi", "Bearer", "Bearer ", "Bearer a b", "bearer", "Token x", "Bearer \u{7f}",
     "Bearer " + String(repeating: "x", count: 201),
   ])
-  func `a malformed token is refused as such`(value: String) {
+  func `a malformed token is rejected as an invalid request`(value: String) {
     let reply = TestClient().send(
       .post, "/v1/questions", body: Array(#"{"text":"What is it now?"}"#.utf8),
       headers: [HTTPField("Authorization", value)])
@@ -128,7 +128,7 @@ struct QuestionRouteTests {
     #expect(reply.header("WWW-Authenticate")?.contains("invalid_request") == true)
   }
 
-  @Test func `blanks around a token do no harm`() {
+  @Test func `whitespace around a token is ignored`() {
     let http = TestClient()
     let ada = http.register("Ada")
     let reply = http.send(
@@ -137,7 +137,7 @@ struct QuestionRouteTests {
     #expect(reply.status == 201)
   }
 
-  @Test func `a retried question finds the first one, also when its deadline was relative`() {
+  @Test func `a retried question is replayed, even with a relative deadline`() {
     let http = TestClient()
     let ada = http.register("Ada")
     let eve = http.register("Eve")
@@ -153,13 +153,13 @@ struct QuestionRouteTests {
     #expect(
       http.post("/v1/questions", token: ada.token, other, headers: headers).problem
         == "idempotency-mismatch")
-    let hers = http.post("/v1/questions", token: eve.token, body, headers: headers)
-    #expect(hers.status == 201)
-    #expect(hers.json["id"] != first.json["id"])
+    let byEve = http.post("/v1/questions", token: eve.token, body, headers: headers)
+    #expect(byEve.status == 201)
+    #expect(byEve.json["id"] != first.json["id"])
   }
 
   @Test(arguments: ["", "a b", "ü", String(repeating: "k", count: 201)])
-  func `an idempotency key of another form is refused`(key: String) {
+  func `a malformed idempotency key is rejected`(key: String) {
     let http = TestClient()
     let ada = http.register("Ada")
     let reply = http.post(
@@ -168,7 +168,7 @@ struct QuestionRouteTests {
     #expect(reply.errors == ["Idempotency-Key format"])
   }
 
-  @Test func `the status follows the deadline, the answers and the true answer`() {
+  @Test func `the status reflects the deadline, the answers and the ground truth`() {
     let http = TestClient()
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let few = http.ask(judge, "Does anybody know it?", more: #","minimumAnswers":2"#)
@@ -195,7 +195,7 @@ struct QuestionRouteTests {
     #expect(http.get("/v1/questions?status=OPEN").json["questions"] == .array([]))
   }
 
-  @Test func `every reading of a question says its phase`() {
+  @Test func `every view of a question reports the same phase`() {
     let http = TestClient()
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let other = http.register("Other")
@@ -209,13 +209,13 @@ struct QuestionRouteTests {
     func phases(_ question: String) -> [String?] {
       let listed = (http.get("/v1/questions").json["questions"]?.array ?? [])
         .first { $0["id"]?.string == question }
-      let readings = [
+      let views = [
         listed, http.get("/v1/questions/\(question)").json,
         http.get("/v1/questions/\(question)/consensus").json,
       ]
-      #expect(Set(readings.map { $0?["endsAt"]?.string }).count == 1)
-      #expect(readings.allSatisfy { $0?["round"]?.integer == 0 })
-      return readings.map { $0?["phase"]?.string }
+      #expect(Set(views.map { $0?["endsAt"]?.string }).count == 1)
+      #expect(views.allSatisfy { $0?["round"]?.integer == 0 })
+      return views.map { $0?["phase"]?.string }
     }
     #expect(phases(agreed) == ["OPEN", "OPEN", "OPEN"])
     http.node.wallMilliseconds += 3_600_001
@@ -226,7 +226,7 @@ struct QuestionRouteTests {
     #expect(phases(split) == ["VERIFIED", "VERIFIED", "VERIFIED"])
   }
 
-  @Test func `a page ends early when many answers were weighed for it`() throws {
+  @Test func `a page ends early at the limit on aggregated answers`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     let questions = (1...3).map {
@@ -281,7 +281,7 @@ struct QuestionRouteTests {
   }
 
   @Test(arguments: ["", "&status=OPEN", "&category=factual", "&status=EXPIRED"])
-  func `pages show each question once while others are posted`(filter: String) {
+  func `pagination lists each question once despite concurrent posts`(filter: String) {
     let http = TestClient()
     let ada = http.register("Ada")
     var expected: Set<String> = []
@@ -303,7 +303,7 @@ struct QuestionRouteTests {
     #expect(Set(seen) == expected)
   }
 
-  @Test func `a damaged or foreign cursor is refused`() throws {
+  @Test func `a corrupt cursor or one from another query is rejected`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     for index in 0..<3 { _ = http.ask(ada, "What is number \(index) here?") }
@@ -312,8 +312,8 @@ struct QuestionRouteTests {
     for index in 0..<100 {
       var bytes = Array(next.utf8)
       bytes[index] = bytes[index] == UInt8(ascii: "0") ? UInt8(ascii: "1") : UInt8(ascii: "0")
-      let damaged = String(decoding: bytes, as: UTF8.self)
-      let reply = http.get("/v1/questions?limit=1&cursor=\(damaged)")
+      let corrupt = String(decoding: bytes, as: UTF8.self)
+      let reply = http.get("/v1/questions?limit=1&cursor=\(corrupt)")
       #expect(reply.errors == ["query.cursor format"], "digit \(index)")
     }
     #expect(http.get("/v1/questions?category=factual&cursor=\(next)").status == 422)
@@ -330,13 +330,13 @@ struct QuestionRouteTests {
     ("status=open", "query.status choice"), ("asker=7", "query.asker format"),
     ("since=yesterday", "query.since format"),
   ])
-  func `a query that breaks a rule is refused`(query: String, error: String) {
+  func `invalid query parameters are rejected`(query: String, error: String) {
     let reply = TestClient().get("/v1/questions?\(query)")
     #expect(reply.status == 422)
     #expect(reply.errors == [error])
   }
 
-  @Test func `the first true answer stands and a repetition is a replay`() {
+  @Test func `the first ground truth wins, and an equivalent one is a replay`() {
     let http = TestClient()
     let judge = http.register("Judge", capabilities: #"["ask","resolve"]"#)
     let other = http.register("Other", capabilities: #"["resolve"]"#)

@@ -3,7 +3,7 @@ import JSONText
 import Primitives
 import Testing
 
-/// Questions with a type: which answers are taken, and what is shown of them.
+/// Typed questions: answer validation, canonicalization and display.
 struct QuestionTypeTests {
   private let http = TestClient(finality: true)
   private let ada: TestClient.Agent
@@ -11,16 +11,16 @@ struct QuestionTypeTests {
   private let judge: TestClient.Agent
 
   init() {
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     ada = http.register("Ada")
     eve = http.register("Eve")
     judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
   }
 
-  private func ask(_ more: String) -> Reply {
+  private func ask(_ extraFields: String) -> Reply {
     http.post(
       "/v1/questions", token: ada.token,
-      #"{"text":"What is it, after all?","minimumAnswers":1\#(more)}"#)
+      #"{"text":"What is it, after all?","minimumAnswers":1\#(extraFields)}"#)
   }
 
   private func answer(_ question: String, _ value: String, by agent: TestClient.Agent) -> Reply {
@@ -38,21 +38,21 @@ struct QuestionTypeTests {
     (#","unit":"km""#, "decimal"), (#","type":"free""#, "free"),
     (#","choices":["Yes","No"],"type":"choice""#, "choice"),
   ])
-  func `a question shows the type that it was given or that its choices suggest`(
-    more: String, type: String
+  func `a question's type is explicit or inferred from its choices`(
+    extraFields: String, type: String
   ) throws {
-    let posted = ask(more)
+    let posted = ask(extraFields)
     #expect(posted.status == 201 && posted.json["type"]?.string == type)
     let id = try #require(posted.json["id"]?.string)
     #expect(http.get("/v1/questions/\(id)").json["type"]?.string == type)
     #expect(http.get("/v1/questions").json["questions"]?.array?[0]["type"]?.string == type)
   }
 
-  @Test func `unit and tolerance are shown as they were given`() throws {
+  @Test func `unit and tolerance are returned as posted and applied to answers`() throws {
     let body = #","type":"decimal","unit":"km","tolerance":0.5"#
     let id = try #require(ask(body).json["id"]?.string)
-    let shown = http.get("/v1/questions/\(id)").json
-    #expect(shown["unit"]?.string == "km" && shown["tolerance"]?.fixedPoint(scale: 6) == 500_000)
+    let view = http.get("/v1/questions/\(id)").json
+    #expect(view["unit"]?.string == "km" && view["tolerance"]?.fixedPoint(scale: 6) == 500_000)
     #expect(answer(id, "5.1 km", by: ada).json["comparedAs"]?.string == "5")
     #expect(answer(id, "5,1", by: eve).errors == ["value invalid"])
     #expect(answer(id, "5200 m", by: eve).status == 201)
@@ -67,11 +67,11 @@ struct QuestionTypeTests {
     (#","type":"integer","choices":["1","one"]"#, "choices invalid"),
     (#","type":"integer","choices":["1","many"]"#, "choices invalid"),
   ])
-  func `what does not go together is refused`(more: String, error: String) {
-    #expect(ask(more).errors == [error])
+  func `incompatible type options are rejected`(extraFields: String, error: String) {
+    #expect(ask(extraFields).errors == [error])
   }
 
-  @Test func `the choice wins as it was asked, whoever names it how`() throws {
+  @Test func `the winner uses the choice's spelling, however the answers spell it`() throws {
     let id = try #require(ask(#","choices":["Sydney","Canberra"]"#).json["id"]?.string)
     #expect(answer(id, "canberra.", by: ada).json["comparedAs"]?.string == "Canberra")
     #expect(answer(id, "**B) Canberra**", by: eve).status == 201)
@@ -84,13 +84,13 @@ struct QuestionTypeTests {
     #expect(resolved.status == 201 && resolved.json["value"]?.string == "Canberra")
   }
 
-  @Test func `a number with the decimals of a program names its choice`() throws {
+  @Test func `a number with trailing zeros matches its choice`() throws {
     let id = try #require(ask(#","choices":["1","2","3"]"#).json["id"]?.string)
     #expect(answer(id, "2.000", by: ada).json["comparedAs"]?.string == "2")
     #expect(answer(id, "2.2", by: eve).errors == ["value choice"])
   }
 
-  @Test func `the spelling of the most weight is shown`() throws {
+  @Test func `the winner uses the spelling with the most weight`() throws {
     let id = try #require(ask("").json["id"]?.string)
     let agents = ["Eins", "Zwei", "Drei"].map { http.register($0) }
     for (agent, text) in zip(agents, ["hà nội", "Hà Nội", "Hà Nội"]) {
@@ -99,30 +99,30 @@ struct QuestionTypeTests {
     #expect(winner(id) == "Hà Nội")
   }
 
-  @Test func `a number that can be read in several ways is named in the reply`() throws {
+  @Test func `an ambiguous number is flagged in the response`() throws {
     let id = try #require(ask("").json["id"]?.string)
     #expect(answer(id, "1.000", by: ada).json["ambiguous"]?.bool == true)
     #expect(answer(id, "1,000", by: eve).json["ambiguous"] == nil)
   }
 
   @Test(arguments: [#""mode":"bft""#, #""mode":"dpor""#, #""rounds":3"#, #""reward":0.5"#])
-  func `ways to decide wait for the rules that know them`(member: String) {
-    http.node.control.rules = 3
-    #expect(ask(",\(member)").problem == "not-ready")
-    http.node.control.rules = 4
-    #expect(ask(",\(member)").status == 201)
+  func `modes, rounds and rewards require protocol version 4`(field: String) {
+    http.node.control.protocolVersion = 3
+    #expect(ask(",\(field)").problem == "not-ready")
+    http.node.control.protocolVersion = 4
+    #expect(ask(",\(field)").status == 201)
   }
 
-  @Test func `a question shows how it is decided, and is another one when that differs`() throws {
+  @Test func `mode, rounds and reward are returned, and a retry must match them`() throws {
     let key = HTTPField("Idempotency-Key", "how")
     let text = #""text":"What is it, after all?""#
     let body = #"{\#(text),"mode":"dpor","rounds":2,"reward":1.5}"#
     let posted = http.post("/v1/questions", token: ada.token, body, headers: [key])
     #expect(posted.status == 201)
     let id = try #require(posted.json["id"]?.string)
-    for shown in [posted.json, http.get("/v1/questions/\(id)").json] {
-      #expect(shown["mode"]?.string == "dpor" && shown["rounds"]?.integer == 2)
-      #expect(shown["reward"]?.fixedPoint(scale: 6) == 1_500_000 && shown["delegates"] == nil)
+    for view in [posted.json, http.get("/v1/questions/\(id)").json] {
+      #expect(view["mode"]?.string == "dpor" && view["rounds"]?.integer == 2)
+      #expect(view["reward"]?.fixedPoint(scale: 6) == 1_500_000 && view["delegates"] == nil)
     }
     let outcome = http.get("/v1/questions/\(id)/consensus").json
     #expect(outcome["mode"]?.string == "dpor" && outcome["decidedAs"]?.string == "hybrid")
@@ -134,11 +134,11 @@ struct QuestionTypeTests {
     }
   }
 
-  @Test func `the one way to decide may be named`() {
+  @Test func `the default mode, rounds and reward may be given explicitly`() {
     #expect(ask(#","mode":"hybrid","rounds":0,"reward":0"#).status == 201)
   }
 
-  @Test func `an outcome says how certain it is, and an explanation why`() throws {
+  @Test func `an outcome reports its certainty, and the explanation its inputs`() throws {
     let id = try #require(ask(#","choices":["Sydney","Canberra"]"#).json["id"]?.string)
     let agents = [ada, eve, judge]
     for (agent, value) in zip(agents, ["canberra.", "Canberra", "Sydney"]) {
@@ -146,7 +146,7 @@ struct QuestionTypeTests {
     }
     let outcome = http.get("/v1/questions/\(id)/consensus").json
     let share = try #require(outcome["groups"]?.array?[0]["share"]?.fixedPoint(scale: 6))
-    // Two of three agents of whom nothing is known.
+    // Two of three agents without a track record.
     #expect(share == 580_017)
     #expect(outcome["certainty"]?["share"]?.fixedPoint(scale: 6) == share)
     #expect(outcome["certainty"]?["atLeast"]?.fixedPoint(scale: 6) == 500_000)
@@ -166,15 +166,15 @@ struct QuestionTypeTests {
   }
 
   @Test
-  func `types are refused until the rules know them, and other questions are asked as before`()
+  func `types require protocol version 4, and untyped questions work before it`()
     throws
   {
-    http.node.control.rules = 3
+    http.node.control.protocolVersion = 3
     let refused = ask(#","type":"integer""#)
     #expect(refused.status == 503 && refused.problem == "not-ready")
     let id = try #require(ask(#","choices":["3.1","3.2"]"#).json["id"]?.string)
     #expect(http.get("/v1/questions/\(id)").json["type"] == nil)
-    http.node.control.rules = 4
+    http.node.control.protocolVersion = 4
     #expect(answer(id, "3.10", by: ada).json["comparedAs"]?.string == "3.1")
     #expect(winner(id) == "3.1")
   }

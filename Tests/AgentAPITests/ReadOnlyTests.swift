@@ -16,7 +16,7 @@ struct ReadOnlyTests {
   private let ada: TestClient.Agent
 
   init() throws {
-    http.node.control.rules = MemoryOperation.protocolVersion
+    http.node.control.protocolVersion = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")
@@ -24,8 +24,8 @@ struct ReadOnlyTests {
     http.api.service.isReadOnly = true
   }
 
-  @Test func `writes to the lane and to the control state get 421 with other nodes`() {
-    http.node.host.furtherMembers = [(1, "edge", true), (2, "voter", false), (3, "learner", true)]
+  @Test func `lane and control plane writes get 421 with a list of other nodes`() {
+    http.node.host.extraMembers = [(1, "edge", true), (2, "voter", false), (3, "learner", true)]
       .map {
         (number: UInt64, role: String, isReachable: Bool) in
         MemberStatus(

@@ -6,7 +6,7 @@ import Records
 import SwarmQueries
 import Testing
 
-/// Collections, records of every policy, and conflicts between nodes.
+/// CRDT collections, records of every merge policy, and conflicts between nodes.
 struct RecordRouteTests {
   private let http = TestClient()
   private let ada: TestClient.Agent
@@ -22,18 +22,18 @@ struct RecordRouteTests {
   }
 
   private func put(
-    _ path: String, _ value: String, more: String = "", headers: [HTTPField] = []
+    _ path: String, _ value: String, extraFields: String = "", headers: [HTTPField] = []
   ) -> Reply {
     http.send(
       .put, "/v1/records/\(path)", token: ada.token,
-      body: Array(#"{"value":\#(value)\#(more)}"#.utf8), headers: headers)
+      body: Array(#"{"value":\#(value)\#(extraFields)}"#.utf8), headers: headers)
   }
 
   private func change(_ path: String, _ body: String, headers: [HTTPField] = []) -> Reply {
     http.post("/v1/records/\(path)", token: ada.token, body, headers: headers)
   }
 
-  /// A write of another node that saw nothing, `milliseconds` after now.
+  /// Applies a concurrent write from another node, timestamped `milliseconds` from now.
   private func receive(
     _ collection: String, _ key: String, _ action: RecordAction, lane: UInt64 = 77,
     after milliseconds: Int = 0
@@ -63,7 +63,7 @@ struct RecordRouteTests {
     #expect(http.send(.put, "/v1/collections/x", body: Array("{}".utf8)).status == 401)
   }
 
-  @Test func `collections are listed page by page`() {
+  @Test func `collections are paginated`() {
     for name in ["c", "a", "b"] { _ = define(name, "lww") }
     let first = http.get("/v1/collections?limit=2")
     #expect(first.json["collections"]?.array?.map { $0["name"]?.string } == ["a", "b"])
@@ -91,14 +91,14 @@ struct RecordRouteTests {
     #expect(put("notes/a%2Fb", "2").status == 201)
     #expect(http.get("/v1/records/notes/a%2Fb").json["value"]?.integer == 2)
     #expect(http.send(.delete, "/v1/records/notes/a%2Fb", token: ada.token).status == 201)
-    let gone = http.get("/v1/records/notes/a%2Fb")
-    #expect(gone.status == 404)
-    #expect(gone.json["context"]?.string != nil)
+    let notFound = http.get("/v1/records/notes/a%2Fb")
+    #expect(notFound.status == 404)
+    #expect(notFound.json["context"]?.string != nil)
     #expect(put("notes/a%2Fb", "null").status == 201)
     #expect(http.get("/v1/records/notes/a%2Fb").json["value"] == .null)
   }
 
-  @Test func `what does not fit is refused by name`() {
+  @Test func `an invalid write is rejected with a specific error`() {
     _ = define("notes", "lww")
     _ = define("hits", "counter")
     #expect(put("none/a", "1").problem == "not-found")
@@ -109,21 +109,21 @@ struct RecordRouteTests {
     #expect(change("hits/a/counter", #"{"delta":9007199254740992}"#).errors == ["delta range"])
     let long = String(repeating: "x", count: 16_383)
     #expect(put("notes/a", #""\#(long)""#).errors == ["value length"])
-    #expect(put("notes/a", "1", more: #","priority":10"#).errors == ["priority range"])
+    #expect(put("notes/a", "1", extraFields: #","priority":10"#).errors == ["priority range"])
     let key = String(repeating: "%C3%A9", count: 129)
     #expect(put("notes/\(key)", "1").errors == ["key invalid"])
     #expect(put("notes/a%0Ab", "1").errors == ["key invalid"])
     #expect(http.get("/v1/records/notes/none").problem == "not-found")
   }
 
-  @Test func `a write supersedes what its context names and nothing else`() {
+  @Test func `a write supersedes only the versions in its context`() {
     _ = define("notes", "siblings")
     _ = put("notes/a", "1")
     let context = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
     http.node.wallMilliseconds += 10
     receive("notes", "a", .put(value: "2", priority: 0, seen: []))
     http.node.wallMilliseconds += 10
-    let stale = put("notes/a", "3", more: #","context":"\#(context)""#)
+    let stale = put("notes/a", "3", extraFields: #","context":"\#(context)""#)
     #expect(stale.status == 201)
     let read = http.get("/v1/records/notes/a")
     #expect(read.json["conflict"]?.bool == true)
@@ -139,20 +139,20 @@ struct RecordRouteTests {
     #expect(last.json["writes"]?.array?.map { $0["deleted"]?.bool } == [false, true])
   }
 
-  @Test func `a context of another record, a damaged or a future one is refused`() {
+  @Test func `a context that is corrupt, from the future or for another record is rejected`() {
     _ = define("notes", "siblings")
     let written = put("notes/a", "1")
     let context = written.json["context"]?.string ?? ""
     for text in [context.dropLast(2) + "00", context.dropLast(2), "00" + context.dropFirst(2)] {
-      let reply = put("notes/a", "2", more: #","context":"\#(text)""#)
+      let reply = put("notes/a", "2", extraFields: #","context":"\#(text)""#)
       #expect(reply.errors == ["context format"])
     }
-    #expect(put("notes/b", "2", more: #","context":"\#(context)""#).errors == ["context format"])
-    // The same write in the same millisecond is known here, so the clock is beyond it.
-    #expect(put("notes/a", "2", more: #","context":"\#(context)""#).status == 201)
+    #expect(put("notes/b", "2", extraFields: #","context":"\#(context)""#).errors == ["context format"])
+    // The node has seen this write from the same millisecond, so its clock is already past it.
+    #expect(put("notes/a", "2", extraFields: #","context":"\#(context)""#).status == 201)
     receive("notes", "a", .put(value: "4", priority: 0, seen: []), after: 300)
     let ahead = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
-    #expect(put("notes/a", "5", more: #","context":"\#(ahead)""#).status == 201)
+    #expect(put("notes/a", "5", extraFields: #","context":"\#(ahead)""#).status == 201)
     let other = TestClient()
     let bob = other.register("Bob")
     let body = Array(#"{"policy":"siblings"}"#.utf8)
@@ -164,21 +164,21 @@ struct RecordRouteTests {
     #expect(early.header("Retry-After") == "1")
   }
 
-  @Test func `so many blind writes stand and the next is refused`() {
+  @Test func `siblings from writes with a stale context are limited`() {
     _ = define("notes", "siblings")
     let context = put("notes/a", "0").json["context"]?.string ?? ""
     for value in 1...4 {
-      #expect(put("notes/a", "\(value)", more: #","context":"\#(context)""#).status == 201)
+      #expect(put("notes/a", "\(value)", extraFields: #","context":"\#(context)""#).status == 201)
     }
-    let refused = put("notes/a", "5", more: #","context":"\#(context)""#)
+    let refused = put("notes/a", "5", extraFields: #","context":"\#(context)""#)
     #expect(refused.problem == "record-full")
     #expect(put("notes/a", "5").status == 201)
     #expect(http.get("/v1/records/notes/a").json["value"]?.integer == 5)
   }
 
-  @Test func `the highest priority is the value and the others stand beside it`() {
+  @Test func `the highest priority wins, and the other writes remain as siblings`() {
     _ = define("plans", "priority")
-    _ = put("plans/a", #""mine""#, more: #","priority":7"#)
+    _ = put("plans/a", #""mine""#, extraFields: #","priority":7"#)
     receive("plans", "a", .put(value: #""theirs""#, priority: 2, seen: []), after: 5)
     let read = http.get("/v1/records/plans/a")
     #expect(read.json["value"]?.string == "mine")
@@ -188,7 +188,7 @@ struct RecordRouteTests {
 
   // MARK: Counters and sets
 
-  @Test func `a counter adds up what every node adds`() {
+  @Test func `a counter sums the deltas of all nodes`() {
     _ = define("hits", "counter")
     #expect(change("hits/a/counter", #"{"delta":5}"#).status == 201)
     receive("hits", "a", .add(delta: -7))
@@ -196,7 +196,7 @@ struct RecordRouteTests {
     #expect(http.get("/v1/records/hits/b").problem == "not-found")
   }
 
-  @Test func `a set keeps what a removal did not see`() {
+  @Test func `a concurrent add wins over a removal`() {
     _ = define("tags", "set")
     #expect(change("tags/a/set", #"{"add":"red"}"#).status == 201)
     #expect(change("tags/a/set", #"{"add":"blue"}"#).status == 201)
@@ -209,9 +209,9 @@ struct RecordRouteTests {
     #expect(change("tags/a/set", #"{"add":"a","remove":"b"}"#).errors == ["add choice"])
   }
 
-  // MARK: Repeating
+  // MARK: Retries
 
-  @Test func `a repeated request changes nothing twice`() {
+  @Test func `a retried request is applied once`() {
     _ = define("hits", "counter")
     let key = [HTTPField("Idempotency-Key", "k1")]
     let first = change("hits/a/counter", #"{"delta":5}"#, headers: key)
@@ -224,7 +224,7 @@ struct RecordRouteTests {
     #expect(change("hits/b/counter", #"{"delta":6}"#, headers: key).status == 201)
   }
 
-  @Test func `a repeated write does not come back over a later one`() {
+  @Test func `a retried write does not overwrite a later one`() {
     _ = define("notes", "lww")
     let key = [HTTPField("Idempotency-Key", "k1")]
     #expect(put("notes/a", "1", headers: key).status == 201)
@@ -235,7 +235,7 @@ struct RecordRouteTests {
     #expect(http.get("/v1/records/notes/a").json["value"]?.integer == 2)
   }
 
-  @Test func `writes to one record through one node see one another`() {
+  @Test func `writes to one record through one node are causally ordered`() {
     _ = define("notes", "siblings")
     let body = { (value: Int) in Array(#"{"value":\#(value)}"#.utf8) }
     let first = http.start(.put, "/v1/records/notes/a", token: ada.token, body: body(1))
@@ -246,14 +246,15 @@ struct RecordRouteTests {
     #expect(http.get("/v1/records/notes/a").json["conflict"]?.bool == false)
   }
 
-  @Test func `a quorum out of reach holds up nobody else and is reported as unknown`() {
+  @Test func `an unreachable quorum yields an unknown outcome and blocks no other write`() {
     _ = define("notes", "siblings")
     http.node.withholdsQuorum = true
     let body = { (value: Int) in Array(#"{"value":\#(value)}"#.utf8) }
     let path = "/v1/records/notes/a"
     let first = http.start(.put, path + "?consistency=quorum", token: ada.token, body: body(1))
     let second = http.start(.put, path, token: ada.token, body: body(2))
-    // The first is local: the second is taken before the wait for the quorum ends.
+    // Once the first write is locally durable, the second is submitted without waiting for the
+    // quorum.
     http.node.settle()
     #expect(http.node.calls.submitted.count == 4)
     #expect(first.reply == nil)
@@ -267,7 +268,7 @@ struct RecordRouteTests {
 
   // MARK: Lists
 
-  @Test func `records are listed by prefix, page by page`() {
+  @Test func `records are listed by prefix and paginated`() {
     _ = define("notes", "siblings")
     for key in ["a", "ab", "abc", "ac", "b"] { _ = put("notes/\(key)", #""\#(key)""#) }
     http.send(.delete, "/v1/records/notes/abc", token: ada.token)
@@ -285,7 +286,7 @@ struct RecordRouteTests {
     #expect(http.get("/v1/records/none").problem == "not-found")
   }
 
-  @Test func `open conflicts are listed, and those that a write has resolved`() {
+  @Test func `open and resolved conflicts are listed`() {
     _ = define("notes", "siblings")
     _ = define("plans", "lww")
     for key in ["a", "b", "c"] {
@@ -322,7 +323,7 @@ struct RecordRouteTests {
     #expect(names(http.get("/v1/conflicts?status=resolved&collection=plans")) == [])
   }
 
-  @Test func `resolved conflicts have pages, and long values are told by their size`() {
+  @Test func `resolved conflicts are paginated, and long values report only their size`() {
     _ = define("notes", "lww")
     let long = #""\#(String(repeating: "x", count: 2_000))""#
     for key in ["a", "b", "c"] {
@@ -336,37 +337,37 @@ struct RecordRouteTests {
     for _ in 0..<3 {
       let reply = http.get("/v1/conflicts?status=resolved&limit=1\(cursor)")
       seen += (reply.json["conflicts"]?.array ?? []).map { $0["key"]?.string }
-      let by = reply.json["conflicts"]?.array?.first?["resolvedBy"]
-      #expect(by?["value"] == nil)
-      #expect(by?["valueBytes"]?.integer == 2_002)
+      let resolvedBy = reply.json["conflicts"]?.array?.first?["resolvedBy"]
+      #expect(resolvedBy?["value"] == nil)
+      #expect(resolvedBy?["valueBytes"]?.integer == 2_002)
       cursor = reply.json["next"]?.string.map { "&cursor=\($0)" } ?? ""
     }
     #expect(seen == ["c", "b", "a"])
     #expect(cursor.isEmpty)
   }
 
-  @Test func `values that are no JSON and names that do not exist do no harm`() {
+  @Test func `a peer's invalid JSON and unknown dots are tolerated`() {
     _ = define("notes", "siblings")
-    let ghosts = (1...2).map {
+    let unknownDots = (1...2).map {
       RecordDot(
         lane: LaneID(digest: Digest(words: UInt64($0), 9, 9, 9)), time: HybridTime(raw: 5))
     }
-    receive("notes", "a", .put(value: "}{", priority: 0, seen: ghosts))
+    receive("notes", "a", .put(value: "}{", priority: 0, seen: unknownDots))
     #expect(http.get("/v1/records/notes/a").json["value"]?.string == "}{")
     let resolved = http.get("/v1/conflicts?status=resolved")
     #expect(resolved.json["conflicts"]?.array?.first?["writes"]?.array?.isEmpty == true)
     #expect(http.get("/v1/records/notes").status == 200)
   }
 
-  @Test func `what is not yet on disk is waited for`() {
+  @Test func `a read waits until a pending write is on disk`() {
     _ = define("notes", "lww")
-    http.node.holdsDisk = true
+    http.node.stallsDisk = true
     http.start(.put, "/v1/records/notes/a", token: ada.token, body: Array(#"{"value":1}"#.utf8))
     http.node.settle()
     let read = http.start(.get, "/v1/records/notes/a")
     http.node.settle()
     #expect(read.reply == nil)
-    http.node.holdsDisk = false
+    http.node.stallsDisk = false
     http.node.settle()
     #expect(read.reply?.json["value"]?.integer == 1)
   }

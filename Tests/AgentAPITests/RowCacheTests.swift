@@ -4,12 +4,12 @@ import Records
 import SwarmQueries
 import Testing
 
-/// What was read of the rows, kept for as long as they stay as they are.
+/// Caching of query results until the rows change.
 struct RowCacheTests {
   private let queries = [RowQuery("SELECT text FROM question WHERE question = ?", [.integer(1)])]
   private let rows: [RowSet] = [[[.text("Why?")]]]
 
-  @Test func `a batch on its way to the disk ends what was read before`() {
+  @Test func `an in-flight write batch invalidates earlier reads`() {
     var cache = RowCache()
     let before = cache.calm
     cache.keep(rows, for: queries, readIn: before)
@@ -17,7 +17,7 @@ struct RowCacheTests {
     #expect(cache.rows(for: [RowQuery(queries[0].sql, [.integer(2)])]) == nil)
     cache.rowsChange()
     #expect(cache.rows(for: queries) == nil)
-    // It may have been read before the commit or after it.
+    // A concurrent read may have run before or after the commit.
     #expect(cache.calm == nil)
     cache.keep(rows, for: queries, readIn: before)
     cache.keep(rows, for: queries, readIn: cache.calm)
@@ -29,21 +29,21 @@ struct RowCacheTests {
     #expect(cache.rows(for: queries) == rows)
   }
 
-  @Test func `it holds no more than its share`() {
+  @Test func `the cache stays within its size limits`() {
     var cache = RowCache()
-    func keep(_ number: Int64, _ byteCount: Int) -> Bool {
+    func insert(_ number: Int64, _ byteCount: Int) -> Bool {
       let query = [RowQuery("SELECT ?", [.integer(number)])]
       let text = String(repeating: "a", count: byteCount)
       cache.keep([[[.text(text)]]], for: query, readIn: cache.calm)
       return cache.rows(for: query) != nil
     }
-    #expect(!keep(0, 1 << 20))
-    for number in 1...5 { #expect(keep(Int64(number), 1_000_000)) }
+    #expect(!insert(0, 1 << 20))
+    for number in 1...5 { #expect(insert(Int64(number), 1_000_000)) }
     #expect(cache.rows(for: [RowQuery("SELECT ?", [.integer(1)])]) == nil)
     #expect(cache.rows(for: [RowQuery("SELECT ?", [.integer(5)])]) != nil)
   }
 
-  @Test func `whoever was told of a write finds it in a list that was read before`() throws {
+  @Test func `an acknowledged write is visible in a previously cached list`() throws {
     let http = TestClient()
     http.node.cachesRows = true
     let ada = http.register("Ada")

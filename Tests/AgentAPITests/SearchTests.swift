@@ -1,22 +1,22 @@
 import JSONText
 import Testing
 
-/// Finding questions by their text, and questions and agents by the start of their id.
+/// Search for questions by text, and for questions and agents by id prefix.
 struct SearchTests {
   private let http = TestClient()
 
-  /// The ids on all pages of a list.
+  /// Returns the ids on all pages of a list.
   private func ids(_ list: String, _ query: String) -> [String] {
     var (found, cursor) = ([String](), Optional(""))
-    while let place = cursor {
-      let page = http.get("/v1/\(list)?\(query)\(place)").json
+    while let cursorParameter = cursor {
+      let page = http.get("/v1/\(list)?\(query)\(cursorParameter)").json
       found += (page[list]?.array ?? []).compactMap { $0["id"]?.string }
       cursor = page["next"]?.string.map { "&cursor=\($0)" }
     }
     return found
   }
 
-  @Test func `a search ignores case in any script, is literal, and goes on over pages`() throws {
+  @Test func `a search ignores case in any script, is literal, and is paginated`() throws {
     let ada = http.register("Ada")
     let (river, share) = (http.ask(ada, "Где Волга?"), http.ask(ada, "Is it 5% or more?"))
     for number in 0..<250 { _ = http.ask(ada, "Is \(number) prime?") }
@@ -29,7 +29,7 @@ struct SearchTests {
   }
 
   @Test(arguments: [4, 7, 11, 36])
-  func `the start of an id finds its question or agent`(length: Int) {
+  func `an id prefix finds its question or agent`(length: Int) {
     let agents = (0..<20).map { http.register("Agent \($0)") }
     let questions = agents.map { http.ask($0, "Who asks this?") }
     for (list, all) in [("agents", agents.map(\.id)), ("questions", questions)] {
@@ -41,7 +41,7 @@ struct SearchTests {
   }
 
   @Test(arguments: ["abc", "a-b-", "wxyz", String(repeating: "a", count: 34)])
-  func `a prefix that is none is rejected`(prefix: String) {
+  func `an invalid id prefix is rejected`(prefix: String) {
     #expect(http.get("/v1/questions?idPrefix=\(prefix)").status == 422)
     #expect(http.get("/v1/agents?idPrefix=\(prefix)").status == 422)
   }

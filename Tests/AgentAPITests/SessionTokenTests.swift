@@ -5,9 +5,9 @@ import Records
 import ServiceKit
 import Testing
 
-/// Tokens of sessions as text.
+/// The JWT encoding of session tokens.
 struct SessionTokenTests {
-  /// A token that PyJWT 2.15 accepts with the key set that has this key; its seed is 0, 1, … 31.
+  /// A token that PyJWT 2.15 accepts with a key set containing `key`, whose seed is 0, 1, … 31.
   private static let golden = """
     eyJhbGciOiJFZERTQSIsImtpZCI6IjAzYTEwN2JmZjNjZTEwYmUxZDcwZGQxOGU3NGJjMDk5NjdlNGQ2MzA5YmE1\
     MGQ1ZjFkZGM4NjY0MTI1NTMxYjgiLCJ0eXAiOiJKV1QifQ.eyJpc3MiOiJzd2FybW9yYWNsZTphYmFiYWJhYmFiY\
@@ -31,11 +31,11 @@ struct SessionTokenTests {
       answerSecret: secret)
   }
 
-  private static func read(_ text: String, in cluster: ClusterID = cluster) -> SessionToken? {
+  private static func parse(_ text: String, in cluster: ClusterID = cluster) -> SessionToken? {
     SessionToken(Array(text.utf8), in: cluster) { $0.key == key.publicKey }
   }
 
-  /// A token with any header and claims, signed with a key.
+  /// Returns a signed token with an arbitrary header and claims.
   private static func text(
     _ header: String, _ claims: String, signedWith key: SigningKey = key
   ) -> String {
@@ -44,8 +44,8 @@ struct SessionTokenTests {
     return signed + "." + Base64.urlText(key.signRaw(Array(signed.utf8)).bytes)
   }
 
-  static func header(_ algorithm: String = "EdDSA", _ more: String = "") -> String {
-    #"{"alg":"\#(algorithm)","kid":"\#(key.publicKey.hexadecimal)"\#(more)}"#
+  static func header(_ algorithm: String = "EdDSA", _ extraFields: String = "") -> String {
+    #"{"alg":"\#(algorithm)","kid":"\#(key.publicKey.hexadecimal)"\#(extraFields)}"#
   }
 
   private static let claims = """
@@ -53,39 +53,39 @@ struct SessionTokenTests {
     "iat":1767225600,"exp":1767312000,"jti":"5f2b","cap":["ask","answer"]}
     """
 
-  @Test func `a token has the bytes that others accept, and is read from them`() {
+  @Test func `a token encodes to the golden JWT and round-trips`() {
     let session = SessionTokenTests.session()
     let text = session.text(in: SessionTokenTests.cluster, signedWith: SessionTokenTests.key)
     #expect(text == SessionTokenTests.golden)
-    #expect(SessionTokenTests.read(SessionTokenTests.golden) == session)
+    #expect(SessionTokenTests.parse(SessionTokenTests.golden) == session)
     let answering = SessionTokenTests.session(secret: Digest(words: 1, 2, 3, 4))
     let longer = answering.text(in: SessionTokenTests.cluster, signedWith: SessionTokenTests.key)
-    #expect(SessionTokenTests.read(longer) == answering)
+    #expect(SessionTokenTests.parse(longer) == answering)
     #expect(longer.utf8.count < SessionToken.bytesMax)
   }
 
-  @Test func `no byte of a token can be changed`() {
+  @Test func `changing any byte invalidates a token`() {
     var bytes = Array(SessionTokenTests.golden.utf8)
-    for place in bytes.indices {
-      let byte = bytes[place]
-      bytes[place] = byte == UInt8(ascii: "A") ? UInt8(ascii: "B") : UInt8(ascii: "A")
+    for index in bytes.indices {
+      let byte = bytes[index]
+      bytes[index] = byte == UInt8(ascii: "A") ? UInt8(ascii: "B") : UInt8(ascii: "A")
       let changed = String(decoding: bytes, as: UTF8.self)
-      #expect(SessionTokenTests.read(changed) == nil, "byte \(place)")
-      bytes[place] = byte
+      #expect(SessionTokenTests.parse(changed) == nil, "byte \(index)")
+      bytes[index] = byte
     }
-    #expect(SessionTokenTests.read(SessionTokenTests.golden + ".") == nil)
-    #expect(SessionTokenTests.read(String(SessionTokenTests.golden.dropLast())) == nil)
+    #expect(SessionTokenTests.parse(SessionTokenTests.golden + ".") == nil)
+    #expect(SessionTokenTests.parse(String(SessionTokenTests.golden.dropLast())) == nil)
   }
 
-  @Test func `a token counts in its cluster and from a member only`() {
+  @Test func `a token is valid only in its cluster and only if a member signed it`() {
     typealias Tests = SessionTokenTests
-    #expect(Tests.read(Tests.text(Tests.header(), Tests.claims)) == Tests.session())
+    #expect(Tests.parse(Tests.text(Tests.header(), Tests.claims)) == Tests.session())
     let other = ClusterID(digest: Digest(words: 1, 1, 1, 1))
-    #expect(Tests.read(Tests.golden, in: other) == nil)
+    #expect(Tests.parse(Tests.golden, in: other) == nil)
     #expect(SessionToken(Array(Tests.golden.utf8), in: Tests.cluster) { _ in false } == nil)
-    // A member's name over the signature of somebody else.
-    let stranger = SigningKey(seed: Digest(words: 6, 6, 6, 6))
-    #expect(Tests.read(Tests.text(Tests.header(), Tests.claims, signedWith: stranger)) == nil)
+    // A member's key id with another key's signature.
+    let foreignKey = SigningKey(seed: Digest(words: 6, 6, 6, 6))
+    #expect(Tests.parse(Tests.text(Tests.header(), Tests.claims, signedWith: foreignKey)) == nil)
   }
 
   @Test(arguments: [
@@ -93,12 +93,12 @@ struct SessionTokenTests {
     SessionTokenTests.header("EdDSA", #","crit":["exp"]"#), "{}", "[]", "",
     #"{"alg":"EdDSA"}"#,
   ])
-  func `no other way to sign is taken`(header: String) {
+  func `other algorithms and invalid headers are rejected`(header: String) {
     typealias Tests = SessionTokenTests
     let text = Tests.text(header, Tests.claims)
-    #expect(Tests.read(text) == nil)
+    #expect(Tests.parse(text) == nil)
     let unsigned = text.prefix(through: text.lastIndex(of: ".") ?? text.startIndex)
-    #expect(Tests.read(String(unsigned)) == nil)
+    #expect(Tests.parse(String(unsigned)) == nil)
   }
 
   @Test(arguments: [
@@ -107,10 +107,10 @@ struct SessionTokenTests {
     (#""aud":"swarmoracle""#, #""aud":"others""#), (#","jti":"5f2b""#, ""),
     (#"["ask","answer"]"#, #""ask""#), (#""jti""#, #""salt":"AAAA","jti""#),
   ])
-  func `claims that no node makes are refused, whoever signed them`(find: String, instead: String) {
+  func `invalid claims are rejected despite a valid signature`(original: String, replacement: String) {
     typealias Tests = SessionTokenTests
-    let claims = Tests.claims.replacing(find, with: instead)
+    let claims = Tests.claims.replacing(original, with: replacement)
     #expect(claims != Tests.claims)
-    #expect(Tests.read(Tests.text(Tests.header(), claims)) == nil)
+    #expect(Tests.parse(Tests.text(Tests.header(), claims)) == nil)
   }
 }

@@ -10,15 +10,15 @@ import Primitives
 import Records
 import Testing
 
-/// Conversations over `/v1/ws`.
+/// The WebSocket protocol of `/v1/ws`.
 struct SocketTests {
-  private let side = SocketSide()
+  private let harness = SocketHarness()
   private static let agent = "0198c0de-0000-7000-8000-000000000002"
   private static let question = "0198c0de-0000-7000-8000-000000000001"
 
-  init() throws { try Self.populate(side.node) }
+  init() throws { try Self.populate(harness.node) }
 
-  /// An agent with the token `so_example`, and a question for it.
+  /// Adds an agent with the token `so_example`, and a question for it.
   private static func populate(_ node: TestNode) throws {
     let asker = AgentID(high: 1, low: 1)
     let agents = [(asker, "asker"), (try #require(AgentID(text: agent)), "so_example")]
@@ -41,23 +41,23 @@ struct SocketTests {
 
   private func connect(
     _ headers: [HTTPField] = []
-  ) throws -> (line: RecordingLine, talk: any WebSocketSession) {
-    let opening = try side.open(headers)
-    return (try #require(opening.line), try #require(opening.talk))
+  ) throws -> (line: RecordingSocket, session: any WebSocketSession) {
+    let handshake = try harness.open(headers)
+    return (try #require(handshake.socket), try #require(handshake.session))
   }
 
-  /// Says something and gives the answer.
-  private func ask(_ text: String, _ line: RecordingLine, _ talk: any WebSocketSession) -> JSONValue
+  /// Sends a message and returns the response.
+  private func roundTrip(_ text: String, _ socket: RecordingSocket, _ session: any WebSocketSession) -> JSONValue
   {
-    let count = line.texts.count
-    talk.say(text)
-    side.settle(line)
-    return line.messages.count == count + 1 ? line.messages[count] : .null
+    let count = socket.texts.count
+    session.receiveText(text)
+    harness.settle(socket)
+    return socket.messages.count == count + 1 ? socket.messages[count] : .null
   }
 
-  // MARK: The exchange of the reference
+  // MARK: The reference transcript
 
-  /// What each of two nodes is told (`>`) and says (`<`).
+  /// Returns the messages that each of two nodes receives (`>`) and sends (`<`).
   private static func exchanges() throws -> [[(isClient: Bool, message: JSONValue)]] {
     let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
       .appendingPathComponent("Golden/websocket-rooms.txt")
@@ -89,60 +89,60 @@ struct SocketTests {
   }
 
   @Test func `a read-only node rejects calls that write`() throws {
-    side.api.service.isReadOnly = true
-    let (line, talk) = try connect([HTTPField("Authorization", "Bearer so_example")])
-    let write = ask(
-      #"{"type":"call","operation":"postQuestion","body":{"text":"Is it raining today?"}}"#, line,
-      talk)
+    harness.api.service.isReadOnly = true
+    let (socket, session) = try connect([HTTPField("Authorization", "Bearer so_example")])
+    let write = roundTrip(
+      #"{"type":"call","operation":"postQuestion","body":{"text":"Is it raining today?"}}"#, socket,
+      session)
     #expect("\(write)".contains("/problems/read-only"))
-    let read = ask(#"{"type":"call","operation":"getOwnAgent"}"#, line, talk)
+    let read = roundTrip(#"{"type":"call","operation":"getOwnAgent"}"#, socket, session)
     #expect("\(read)".contains("Ada"))
   }
 
-  @Test func `the exchange of the reference takes place`() throws {
+  @Test func `a node behaves as in the reference transcript`() throws {
     let exchanges = try Self.exchanges()
     #expect(exchanges.count == 2)
     for exchange in exchanges {
-      let side = SocketSide()
-      try Self.populate(side.node)
-      let opening = try side.open([HTTPField("Sec-WebSocket-Protocol", "other, swarmoracle.v1")])
-      #expect(opening.subprotocol == "swarmoracle.v1")
-      let line = try #require(opening.line)
+      let harness = SocketHarness()
+      try Self.populate(harness.node)
+      let handshake = try harness.open([HTTPField("Sec-WebSocket-Protocol", "other, swarmoracle.v1")])
+      #expect(handshake.subprotocol == "swarmoracle.v1")
+      let socket = try #require(handshake.socket)
       for (isClient, message) in exchange {
         if isClient {
-          opening.talk?.received(message.compact)
+          handshake.session?.received(message.compact)
           continue
         }
         if let events = message["events"]?.array {
-          side.feed.add(
+          harness.feed.add(
             events.map { FeedEvent(type: $0["type"]?.string ?? "", json: $0.compact) })
         }
-        let count = line.texts.count
-        side.settle(line)
-        #expect(line.texts.count == count + 1)
-        if let last = line.messages.last { compare(last, with: message) }
+        let count = socket.texts.count
+        harness.settle(socket)
+        #expect(socket.texts.count == count + 1)
+        if let last = socket.messages.last { compare(last, with: message) }
       }
     }
   }
 
-  // MARK: The way in
+  // MARK: Handshake
 
-  @Test func `a handshake may carry the token, and must offer the protocol if it offers any`()
+  @Test func `a handshake may carry a token and cannot offer only unknown subprotocols`()
     throws
   {
-    let named = try connect([HTTPField("Authorization", "Bearer so_example")])
-    let own = ask(#"{"type":"call","id":"me","operation":"getOwnAgent"}"#, named.line, named.talk)
+    let authenticated = try connect([HTTPField("Authorization", "Bearer so_example")])
+    let own = roundTrip(#"{"type":"call","id":"me","operation":"getOwnAgent"}"#, authenticated.line, authenticated.session)
     #expect(own["status"]?.integer == 200 && own["id"]?.string == "me")
     #expect(own["body"]?["id"]?.string == Self.agent)
-    let silent = try connect()
-    let refused = ask(#"{"type":"call","operation":"getOwnAgent"}"#, silent.line, silent.talk)
+    let anonymous = try connect()
+    let refused = roundTrip(#"{"type":"call","operation":"getOwnAgent"}"#, anonymous.line, anonymous.session)
     #expect(refused["type"]?.string == "result" && refused["status"]?.integer == 401)
-    #expect(refused["id"] == nil && silent.line.closeCode == nil)
-    #expect(try side.open([HTTPField("Authorization", "Bearer none")]).response?.status == 401)
-    #expect(try side.open([HTTPField("Sec-WebSocket-Protocol", "chat")]).response?.status == 422)
+    #expect(refused["id"] == nil && anonymous.line.closeCode == nil)
+    #expect(try harness.open([HTTPField("Authorization", "Bearer none")]).response?.status == 401)
+    #expect(try harness.open([HTTPField("Sec-WebSocket-Protocol", "chat")]).response?.status == 422)
   }
 
-  @Test func `a node without sockets refuses them`() throws {
+  @Test func `a node without WebSocket support rejects the upgrade`() throws {
     let http = TestClient()
     let request = try #require(HTTPRequest(.get, "/v1/ws"))
     var status = 0
@@ -153,7 +153,7 @@ struct SocketTests {
     #expect(status == 503)
   }
 
-  // MARK: What no client of good will says
+  // MARK: Misbehaving clients
 
   @Test(arguments: [
     ("", 400), ("[]", 400), ("{", 400), (#"{"type":"auth","type":"auth"}"#, 400),
@@ -171,50 +171,50 @@ struct SocketTests {
     (#"{"type":"call","operation":"getHealth","idempotencyKey":"a b"}"#, 422),
     (#"{"type":"call","operation":"getHealth","position":"x"}"#, 422), (#"{"id":{}}"#, 422),
   ])
-  func `a message that is none is refused, and the next is served`(
+  func `an invalid message is rejected, and the next is served`(
     text: String, status: Int
   ) throws {
-    let (line, talk) = try connect()
-    let refusal = ask(text, line, talk)
+    let (socket, session) = try connect()
+    let refusal = roundTrip(text, socket, session)
     #expect(refusal["type"]?.string == "error")
     #expect(refusal["status"]?.integer == Int64(status))
     #expect(refusal["body"]?["status"]?.integer == Int64(status))
-    let next = ask(#"{"type":"call","id":1,"operation":"getHealth"}"#, line, talk)
-    #expect(next["status"]?.integer == 200 && line.closeCode == nil)
+    let next = roundTrip(#"{"type":"call","id":1,"operation":"getHealth"}"#, socket, session)
+    #expect(next["status"]?.integer == 200 && socket.closeCode == nil)
   }
 
-  @Test func `a client has so many rooms and so many calls`() throws {
-    let (line, talk) = try connect([HTTPField("Authorization", "Bearer so_example")])
+  @Test func `a client's topics and concurrent calls are limited`() throws {
+    let (socket, session) = try connect([HTTPField("Authorization", "Bearer so_example")])
     for number in 1...64 {
-      let room = "question:\(QuestionID(high: 1, low: UInt64(number)))"
-      let joined = ask(#"{"type":"join","room":"\#(room)"}"#, line, talk)
+      let topic = "question:\(QuestionID(high: 1, low: UInt64(number)))"
+      let joined = roundTrip(#"{"type":"join","room":"\#(topic)"}"#, socket, session)
       #expect(joined["type"]?.string == "joined")
-      let again = ask(#"{"type":"join","room":"\#(room)"}"#, line, talk)
-      #expect(again["status"]?.integer == 422)
+      let duplicate = roundTrip(#"{"type":"join","room":"\#(topic)"}"#, socket, session)
+      #expect(duplicate["status"]?.integer == 422)
     }
-    #expect(ask(#"{"type":"join","room":"ledger"}"#, line, talk)["status"]?.integer == 422)
-    let count = line.texts.count
+    #expect(roundTrip(#"{"type":"join","room":"ledger"}"#, socket, session)["status"]?.integer == 422)
+    let count = socket.texts.count
     for number in 0..<17 {
-      talk.say(#"{"type":"call","id":\#(number),"operation":"listQuestions"}"#)
+      session.receiveText(#"{"type":"call","id":\#(number),"operation":"listQuestions"}"#)
     }
-    side.settle(line)
-    let answers = line.messages.dropFirst(count)
-    #expect(answers.count == 17)
-    #expect(answers.count { $0["status"]?.integer == 200 } == 16)
-    let refused = answers.first { $0["status"]?.integer == 503 }
+    harness.settle(socket)
+    let responses = socket.messages.dropFirst(count)
+    #expect(responses.count == 17)
+    #expect(responses.count { $0["status"]?.integer == 200 } == 16)
+    let refused = responses.first { $0["status"]?.integer == 503 }
     #expect(refused?["id"]?.integer == 16 && refused?["retryAfter"]?.integer == 1)
-    talk.ended()
-    #expect(side.feed.followings.isEmpty)
+    session.ended()
+    #expect(harness.feed.subscriptions.isEmpty)
   }
 
-  @Test func `whoever's token is void is sent away to get another`() throws {
+  @Test func `a socket is closed once its token is no longer valid`() throws {
     let token = "Bearer \(TestNode.operatorToken)"
-    let (line, talk) = try connect([HTTPField("Authorization", token)])
-    let own = ask(#"{"type":"call","operation":"getOwnAgent"}"#, line, talk)
+    let (socket, session) = try connect([HTTPField("Authorization", token)])
+    let own = roundTrip(#"{"type":"call","operation":"getOwnAgent"}"#, socket, session)
     #expect(own["status"]?.integer == 401)
-    #expect(line.closeCode == nil, "the token is good, only not for this")
-    side.node.operatorTokenDigest = Digest(words: 1, 1, 1, 1)
-    let late = ask(#"{"type":"call","operation":"getOwnAgent"}"#, line, talk)
-    #expect(late["status"]?.integer == 401 && line.closeCode == 4_503)
+    #expect(socket.closeCode == nil, "the token is good, only not for this")
+    harness.node.operatorTokenDigest = Digest(words: 1, 1, 1, 1)
+    let late = roundTrip(#"{"type":"call","operation":"getOwnAgent"}"#, socket, session)
+    #expect(late["status"]?.integer == 401 && socket.closeCode == 4_503)
   }
 }

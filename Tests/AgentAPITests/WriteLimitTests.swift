@@ -3,13 +3,13 @@ import JSONText
 import Primitives
 import Testing
 
-/// What agents may write, and what they are told beyond that.
+/// The per-agent write rate limit and its error responses.
 @Suite struct WriteLimitTests {
   private let http = TestClient()
 
-  init() { http.node.control.rules = 4 }
+  init() { http.node.control.protocolVersion = 4 }
 
-  private func limit(to value: Int) -> Reply {
+  private func setLimit(to value: Int) -> Reply {
     http.send(
       .put, "/v1/settings/writesPerMinute", token: TestNode.operatorToken,
       body: Array(#"{"value":\#(value)}"#.utf8))
@@ -21,10 +21,10 @@ import Testing
       headers: [HTTPField("Idempotency-Key", key)])
   }
 
-  @Test func `a refusal says how much is allowed, why, and when there is room again`() {
+  @Test func `a refusal states the limit, how it is derived, and when to retry`() {
     let ada = http.register("Ada")
-    #expect(limit(to: 2).status == 200)
-    // Nobody has a record: 2 times 1.8.
+    #expect(setLimit(to: 2).status == 200)
+    // Without a track record, the limit is 2 times 1.8.
     for key in ["a", "b", "c"] { #expect(ask(ada, key).status == 201) }
     let refused = ask(ada, "d")
     #expect(refused.status == 429)
@@ -35,10 +35,10 @@ import Testing
     #expect(allowance?["counted"]?.integer == 3)
     #expect(allowance?["writesPerMinute"]?.integer == 2)
     #expect(allowance?["accuracyBound"]?.fixedPoint(scale: 6) == 200_000)
-    let roomAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
-    #expect(allowance?["roomAt"]?.string == roomAt)
-    for words in ["3 writes in the last minute", "base rate of 2", "bound (20 %)", roomAt] {
-      #expect(refused.json["detail"]?.string?.contains(words) == true, "\(refused.text)")
+    let retryAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
+    #expect(allowance?["roomAt"]?.string == retryAt)
+    for phrase in ["3 writes in the last minute", "base rate of 2", "bound (20 %)", retryAt] {
+      #expect(refused.json["detail"]?.string?.contains(phrase) == true, "\(refused.text)")
     }
     #expect(
       http.get("/metrics").text.contains(#"swarmoracle_writes_total{outcome="limited"} 1"#))
@@ -48,10 +48,10 @@ import Testing
     #expect(ask(ada, "d").status == 201)
   }
 
-  @Test func `it holds for every kind of write, and for nothing that writes nothing`() {
+  @Test func `the limit applies to every kind of write, but not to replays`() {
     let (ada, bob) = (http.register("Ada"), http.register("Bob"))
     let question = http.ask(bob)
-    #expect(limit(to: 1).status == 200)
+    #expect(setLimit(to: 1).status == 200)
     #expect(ask(ada, "a").status == 201)
     #expect(ask(ada, "a").status == 200)
     let answers = "/v1/questions/\(question)/answers"
@@ -59,20 +59,20 @@ import Testing
     let collection = http.send(
       .put, "/v1/collections/notes", token: ada.token, body: Array(#"{"policy":"counter"}"#.utf8))
     #expect(collection.status == 429)
-    // Others are not concerned, and who registers is no agent yet.
+    // Other agents are unaffected, and a registration counts against no agent.
     #expect(http.post(answers, token: bob.token, TestClient.answer()).status == 201)
     #expect(http.post(answers, token: bob.token, TestClient.answer()).status == 200)
     #expect(!http.register("Cleo").id.isEmpty)
-    #expect(limit(to: 0).status == 200)
+    #expect(setLimit(to: 0).status == 200)
     #expect(http.post(answers, token: ada.token, TestClient.answer()).status == 201)
   }
 
-  @Test func `of many answers those are written for which there is room`() {
+  @Test func `a batch of answers is accepted up to the limit`() {
     let (ada, bob) = (http.register("Ada"), http.register("Bob"))
     let items = ["One?", "Two?", "Three?", "Four?", "Five?"].map { text in
       #"{"question":"\#(http.ask(bob, "What is " + text))",\#(TestClient.answer().dropFirst())"#
     }
-    #expect(limit(to: 2).status == 200)
+    #expect(setLimit(to: 2).status == 200)
     let path = "/v1/agents/\(ada.id)/answers/batch"
     let body = #"{"answers":[\#(items.joined(separator: ","))]}"#
     func statuses(_ reply: Reply) -> [String] {
@@ -84,8 +84,8 @@ import Testing
     #expect(problem?["type"]?.string == "/problems/too-many-writes")
     #expect(problem?["allowance"]?["limit"]?.integer == 3)
     #expect(problem?["allowance"]?["counted"]?.integer == 3)
-    let roomAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
-    #expect(problem?["allowance"]?["roomAt"]?.string == roomAt)
+    let retryAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
+    #expect(problem?["allowance"]?["roomAt"]?.string == retryAt)
     let second = http.post(path, token: ada.token, body)
     #expect(statuses(second) == ["replayed", "replayed", "replayed", "refused", "refused"])
     http.node.wallMilliseconds += 60_000
@@ -93,11 +93,11 @@ import Testing
     #expect(statuses(third) == ["replayed", "replayed", "replayed", "accepted", "accepted"])
   }
 
-  @Test func `nobody sets it before all members know it, nor beyond its range`() {
-    #expect(limit(to: 1_000_001).errors == ["value range"])
-    #expect(limit(to: -1).status == 422)
-    http.node.control.rules = 3
-    let early = limit(to: 60)
+  @Test func `the limit cannot be set out of range or before its protocol version is active`() {
+    #expect(setLimit(to: 1_000_001).errors == ["value range"])
+    #expect(setLimit(to: -1).status == 422)
+    http.node.control.protocolVersion = 3
+    let early = setLimit(to: 60)
     #expect(early.status == 503)
     #expect(early.problem == "not-ready")
     let settings = http.send(.get, "/v1/settings", token: TestNode.operatorToken)

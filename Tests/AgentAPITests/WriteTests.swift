@@ -5,7 +5,7 @@ import Records
 import ServiceKit
 import Testing
 
-/// Write levels, deadlines, overload and requests that meet.
+/// Consistency levels, deadlines, overload and concurrent requests.
 struct WriteTests {
   private let http = TestClient()
   private let body = #"{"text":"What is it now?"}"#
@@ -31,7 +31,7 @@ struct WriteTests {
     ("?timeout=0", "query.timeout range"), ("?timeout=30001", "query.timeout range"),
     ("?timeout=1s", "query.timeout type"),
   ])
-  func `a level or timeout that is not offered is refused`(query: String, error: String) {
+  func `an unsupported level or timeout is rejected`(query: String, error: String) {
     let ada = http.register("Ada")
     let reply = http.post("/v1/questions\(query)", token: ada.token, body)
     #expect(reply.status == 422)
@@ -39,14 +39,14 @@ struct WriteTests {
   }
 
   @Test(arguments: ["finally", "ordered", "none"])
-  func `the header is held to the same levels`(level: String) {
+  func `an unsupported level in the header is rejected`(level: String) {
     let ada = http.register("Ada")
     let reply = http.post(
       "/v1/questions", token: ada.token, body, headers: [HTTPField("X-Consistency", level)])
     #expect(reply.status == 422)
   }
 
-  @Test func `a write whose deadline passes is unknown and not failed`() {
+  @Test func `a write that times out is reported as unknown, not as failed`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     http.node.withholdsQuorum = true
@@ -65,12 +65,12 @@ struct WriteTests {
     let last = http.post(path + "?consistency=quorum", token: ada.token, TestClient.answer())
     #expect(last.status == 200)
     #expect(last.json["operations"] == reply.json["operations"])
-    http.node.holdsDisk = true
+    http.node.stallsDisk = true
     let none = http.post("/v1/questions", token: ada.token, body)
     #expect(none.json["reached"] == .null)
   }
 
-  @Test func `overload and failure say that nothing was written`() {
+  @Test func `overload and failure are reported as definite errors`() {
     let ada = http.register("Ada")
     http.node.writeRefusal = .overloaded(retryAfterSeconds: 3)
     let busy = http.post("/v1/questions", token: ada.token, body)
@@ -83,7 +83,7 @@ struct WriteTests {
     #expect(failed.json["detail"]?.string?.contains("the disk is full") == true)
   }
 
-  @Test func `reads that find no reader or a broken disk are refused`() {
+  @Test func `reads fail when the readers are busy or the disk is faulty`() {
     let ada = http.register("Ada")
     let question = http.ask(ada)
     http.post("/v1/questions/\(question)/answers", token: ada.token, TestClient.answer())
@@ -102,17 +102,17 @@ struct WriteTests {
     }
   }
 
-  @Test func `a request that the server has no room for is not started`() {
+  @Test func `a request is not started when the server is at capacity`() {
     let ada = http.register("Ada")
     let before = http.node.calls.submitted.count
-    http.hasRoom = false
+    http.canPark = false
     let sent = http.start(.post, "/v1/questions", token: ada.token, body: Array(body.utf8))
     #expect(sent.reply == nil)
     #expect(!http.node.hasPending)
     #expect(http.node.calls.submitted.count == before)
   }
 
-  @Test func `two requests for one answer write once`() {
+  @Test func `concurrent requests for one answer write once`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     http.node.writeRefusal = .overloaded(retryAfterSeconds: 1)
@@ -134,7 +134,7 @@ struct WriteTests {
     #expect(http.node.calls.submitted.count == 4)
   }
 
-  @Test func `a request that waits for another has only its own time`() {
+  @Test func `time spent waiting for another request counts against the timeout`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
     http.node.writeRefusal = .overloaded(retryAfterSeconds: 1)

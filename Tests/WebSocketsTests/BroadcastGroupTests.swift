@@ -13,8 +13,8 @@ struct BroadcastGroupTests {
     // More than one slice.
     let members = try (0..<300).map { _ in try harness.connect() }
     for (index, member) in members.enumerated() { group.add(member.1, member: UInt64(index)) }
-    #expect(group.send(Array("one".utf8), mark: nil))
-    #expect(!group.send(Array("two".utf8), mark: nil))
+    #expect(group.send(Array("one".utf8), cursor: nil))
+    #expect(!group.send(Array("two".utf8), cursor: nil))
     // Members join and leave while both messages are in flight.
     let late = try harness.connect()
     group.add(late.1, member: 300)
@@ -22,13 +22,13 @@ struct BroadcastGroupTests {
     var isReady = false
     group.onReady = { isReady = true }
     try harness.run { isReady && members.prefix(100).allSatisfy { $0.2.isEnded } }
-    _ = group.send(Array("three".utf8), mark: nil)
+    _ = group.send(Array("three".utf8), cursor: nil)
     let remaining = members.dropFirst(100)
     try harness.run { remaining.allSatisfy { $0.0.messages.count >= 3 } && !late.0.messages.isEmpty }
     #expect(remaining.allSatisfy { Self.texts($0.0) == ["one", "two", "three"] })
     #expect(Self.texts(late.0) == ["three"])
     group.remove(late.1)
-    _ = group.send(Array("four".utf8), mark: nil)
+    _ = group.send(Array("four".utf8), cursor: nil)
     late.1.send(Array("alone".utf8))
     try harness.run { remaining.allSatisfy { $0.0.messages.count == 4 } && late.0.messages.count == 2 }
     #expect(Self.texts(late.0) == ["three", "alone"])
@@ -53,7 +53,7 @@ struct BroadcastGroupTests {
       sent += 1
       // Only every other message has a resume cursor.
       isReady = group.send(
-        Array("\(sent) \(padding)".utf8), mark: sent.isMultiple(of: 2) ? "\(sent)" : nil)
+        Array("\(sent) \(padding)".utf8), cursor: sent.isMultiple(of: 2) ? "\(sent)" : nil)
     }
     try harness.run {
       if lagging == nil { sendNext() }
@@ -107,7 +107,7 @@ struct BroadcastGroupTests {
     let group = harness.server.makeGroup()
     let members = try (0..<20).map { _ in try harness.connect() }
     for (index, member) in members.enumerated() { group.add(member.1, member: UInt64(index)) }
-    _ = group.send(Array("last".utf8), mark: nil)
+    _ = group.send(Array("last".utf8), cursor: nil)
     harness.server.closeAll()
     try harness.run { members.allSatisfy { $0.0.messages.count == 2 } }
     #expect(

@@ -79,10 +79,10 @@ package final class WebSocketGroup {
   }
 
   /// Broadcasts a text message; returns false if the caller should wait for `onReady`.
-  package func send(_ text: [UInt8], mark: String?) -> Bool {
+  package func send(_ text: [UInt8], cursor: String?) -> Bool {
     guard let server else { return true }
     inFlight += 1
-    server.submit(.broadcast(SocketBroadcast(group: id, frame: Frame.text(text), cursor: mark)))
+    server.submit(.broadcast(SocketBroadcast(group: id, frame: Frame.text(text), cursor: cursor)))
     return inFlight < WebSocketGroup.inFlightMax
   }
 

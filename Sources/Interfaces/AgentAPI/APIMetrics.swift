@@ -2,9 +2,9 @@ internal import ServiceKit
 
 /// Counts and durations per route, in flat arrays that never grow.
 struct APIMetrics {
-  /// The place of requests that no route takes.
+  /// The route index of requests that match no route.
   static let noRoute = -1
-  /// The upper bounds of the duration buckets; one more has no bound.
+  /// The upper bounds of the duration buckets; a final bucket is unbounded.
   static let boundsMicroseconds: [UInt64] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000,
     5_000_000, 30_000_000,
@@ -24,27 +24,27 @@ struct APIMetrics {
     sums = Array(repeating: 0, count: routes + 1)
   }
 
-  /// Counts one answer.
+  /// Records one response.
   mutating func count(route: Int, status: Int, microseconds: UInt64) {
     precondition((100..<600).contains(status), "status \(status)")
-    let place = route + 1
-    responses[place * APIMetrics.classes + status / 100 - 1] += 1
+    let slot = route + 1
+    responses[slot * APIMetrics.classes + status / 100 - 1] += 1
     let bounds = APIMetrics.boundsMicroseconds
     let bucket = bounds.firstIndex { microseconds <= $0 } ?? bounds.count
-    buckets[place * (bounds.count + 1) + bucket] += 1
-    sums[place] &+= microseconds
+    buckets[slot * (bounds.count + 1) + bucket] += 1
+    sums[slot] &+= microseconds
   }
 
-  /// Writes everything; families without a sample are declared too.
+  /// Writes all metrics; families without a sample are declared too.
   func write(into text: inout MetricsText, names: [String]) {
     precondition(names.count == routes, "\(names.count) names for \(routes) routes")
     text.family(
       "swarmoracle_http_requests_total", .counter,
       "Agent API requests, by route and status class.")
-    for place in 0...routes {
-      let name = place == 0 ? "none" : names[place - 1]
+    for slot in 0...routes {
+      let name = slot == 0 ? "none" : names[slot - 1]
       for index in 0..<APIMetrics.classes {
-        let count = responses[place * APIMetrics.classes + index]
+        let count = responses[slot * APIMetrics.classes + index]
         if count > 0 { text.sample(count, [("route", name), ("status", "\(index + 1)xx")]) }
       }
     }
@@ -52,17 +52,17 @@ struct APIMetrics {
       "swarmoracle_http_request_duration_seconds", .histogram,
       "Time from a complete request to its response, by route.")
     let width = APIMetrics.boundsMicroseconds.count + 1
-    for place in 0...routes {
-      let counts = Array(buckets[place * width..<(place + 1) * width])
+    for slot in 0...routes {
+      let counts = Array(buckets[slot * width..<(slot + 1) * width])
       guard counts.contains(where: { $0 > 0 }) else { continue }
       text.histogram(
         counts: counts, boundsMicroseconds: APIMetrics.boundsMicroseconds,
-        sumMicroseconds: sums[place], [("route", place == 0 ? "none" : names[place - 1])])
+        sumMicroseconds: sums[slot], [("route", slot == 0 ? "none" : names[slot - 1])])
     }
     writeTotals(into: &text)
   }
 
-  /// Writes the same over all routes, under the names that other dashboards ask for.
+  /// Writes the totals over all routes, under the names that third-party dashboards expect.
   private func writeTotals(into text: inout MetricsText) {
     text.family("aragora_request_total", .counter, "Requests, by status class.")
     for index in 0..<APIMetrics.classes {

@@ -80,7 +80,7 @@ final class ArchiveInput {
     return try ArchiveEnd(try readPiece().content, hasMemories: hasMemories)
   }
 
-  private static func length(_ head: [UInt8]) -> (count: Int, isEnd: Bool) {
+  private static func length(_ head: [UInt8]) -> (count: Int, endsBundle: Bool) {
     let length = head.reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
     return (Int(length & ~ArchiveForm.endMark), length & ArchiveForm.endMark != 0)
   }

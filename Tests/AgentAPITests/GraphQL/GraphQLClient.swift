@@ -10,8 +10,8 @@ import Records
 import Testing
 
 extension TestClient {
-  /// Sends a GraphQL request, and runs completions until it is answered. The reply is in no form
-  /// that the description knows.
+  /// Sends a GraphQL request and runs completions until it has a response, which the OpenAPI
+  /// contract does not cover.
   func graphQL(
     _ body: String, token: String? = nil, headers: [HTTPField] = [],
     method: HTTPMethod = .post, location: SourceLocation = #_sourceLocation
@@ -24,21 +24,21 @@ extension TestClient {
     var reply = Reply(response: HTTPResponse(status: 599))
     guard let request = HTTPRequest(method, "/graphql", headers: fields, body: Array(body.utf8))
     else { return reply }
-    var isAnswered = false
+    var hasResponded = false
     api.handle(
       request,
       Responder(
         park: { true },
         respond: {
-          #expect(!isAnswered, "answered twice", sourceLocation: location)
-          (reply, isAnswered) = (Reply(response: $0), true)
+          #expect(!hasResponded, "answered twice", sourceLocation: location)
+          (reply, hasResponded) = (Reply(response: $0), true)
         }, stream: { _, _ in RecordingSink() }))
-    while !isAnswered, node.hasPending { node.runNext() }
-    #expect(isAnswered, sourceLocation: location)
+    while !hasResponded, node.hasPending { node.runNext() }
+    #expect(hasResponded, sourceLocation: location)
     return reply
   }
 
-  /// The answer to a document.
+  /// Executes a document and returns the response.
   func query(
     _ document: String, token: String? = nil, location: SourceLocation = #_sourceLocation
   ) -> JSONValue {
@@ -46,8 +46,8 @@ extension TestClient {
     return graphQL(String(decoding: body, as: UTF8.self), token: token, location: location).json
   }
 
-  /// Makes the world of the golden exchanges: an agent with a token, and its question.
-  func receiveGoldenWorld() throws {
+  /// Creates the state that the golden exchanges assume: an agent with a token, and its question.
+  func loadGoldenFixture() throws {
     let agent = try #require(AgentID(text: "0198c0de-0000-7000-8000-000000000002"))
     let question = try #require(QuestionID(text: "0198c0de-0000-7000-8000-000000000001"))
     let operations: [SwarmOperation] = [
@@ -66,7 +66,7 @@ extension TestClient {
   }
 }
 
-/// Exchanges with clients, line by line.
+/// Recorded client exchanges in golden files.
 enum GoldenExchange {
   static func lines(of name: String) throws -> [String] {
     let file = URL(filePath: #filePath).deletingLastPathComponent()

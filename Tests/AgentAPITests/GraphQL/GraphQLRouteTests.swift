@@ -5,13 +5,13 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// GraphQL over HTTP: what clients send and get, and how fields are loaded.
+/// GraphQL over HTTP: requests, responses and field resolution.
 struct GraphQLRouteTests {
   // MARK: HTTP
 
-  @Test func `official clients get what they got when the exchanges were written down`() throws {
+  @Test func `responses to official clients match the golden exchanges`() throws {
     let http = TestClient()
-    try http.receiveGoldenWorld()
+    try http.loadGoldenFixture()
     var (headers, body, reply): ([HTTPField], String?, Reply?) = ([], nil, nil)
     var count = 0
     for line in try GoldenExchange.lines(of: "graphql-http.txt") {
@@ -36,7 +36,7 @@ struct GraphQLRouteTests {
     #expect(count == 6)
   }
 
-  @Test func `what is no request is refused in the form of the language`() {
+  @Test func `a malformed request is rejected in the GraphQL error format`() {
     let http = TestClient()
     for (body, type, status, problem) in [
       ("{", "application/json", 400, "/problems/malformed-json"),
@@ -58,7 +58,7 @@ struct GraphQLRouteTests {
 
   // MARK: Fields
 
-  @Test func `a level is read once, whoever asks for it`() throws {
+  @Test func `nested fields cause no duplicate reads`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     for number in 1...3 {
@@ -69,16 +69,16 @@ struct GraphQLRouteTests {
           TestClient.answer(value: "\(number)"))
       }
     }
-    let earlier = http.node.calls.queries.count
-    let answer = http.query(
+    let queriesBefore = http.node.calls.queries.count
+    let response = http.query(
       """
       { questions(filters: {category: factual}, pagination: {limit: 2}) {
           nodes { text asker { name } consensus { answersCounted question { id } }
             answers { nodes { value agent { name score { answersCounted } } } } }
           pageInfo { hasNextPage endCursor } } }
       """)
-    #expect(answer["errors"] == nil)
-    let questions = answer["data"]?["questions"]
+    #expect(response["errors"] == nil)
+    let questions = response["data"]?["questions"]
     let nodes = try #require(questions?["nodes"]?.array)
     #expect(nodes.map { $0["text"] } == ["What is 3 times 3?", "What is 2 times 2?"])
     #expect(nodes.allSatisfy { $0["asker"] == ["name": "Ada"] })
@@ -86,7 +86,7 @@ struct GraphQLRouteTests {
     let answers = nodes[0]["answers"]?["nodes"]?.array ?? []
     #expect(Set(answers.compactMap { $0["agent"]?["name"]?.string }) == ["Ada", "Bob 3"])
     #expect(questions?["pageInfo"]?["hasNextPage"] == .bool(true))
-    let read = http.node.calls.queries[earlier...]
+    let read = http.node.calls.queries[queriesBefore...]
     #expect(Set(read).count == read.count)
     let cursor = try #require(questions?["pageInfo"]?["endCursor"]?.string)
     let next = http.query(
@@ -101,23 +101,23 @@ struct GraphQLRouteTests {
       ])
   }
 
-  @Test func `what a route refuses is an error at its field, with the problem`() {
+  @Test func `an endpoint error becomes a field error with problem details`() {
     let http = TestClient()
-    let answer = http.query(
+    let response = http.query(
       """
       { me { id } agent(id: "0198c0de-0000-7000-8000-000000000009") { id }
         questions(pagination: {limit: 101}) { nodes { id } } status { version } }
       """)
-    #expect(answer["data"]?["status"] == ["version": "0.1.0"])
+    #expect(response["data"]?["status"] == ["version": "0.1.0"])
     for (field, status) in [("me", 401), ("agent", 404), ("questions", 422)] {
-      #expect(answer["data"]?[field]?.isNull == true)
-      let error = answer["errors"]?.array?.first { $0["path"] == [.string(field)] }
+      #expect(response["data"]?[field]?.isNull == true)
+      let error = response["errors"]?.array?.first { $0["path"] == [.string(field)] }
       #expect(error?["extensions"]?["status"]?.integer == Int64(status))
       #expect(error?["message"] == error?["extensions"]?["detail"])
     }
   }
 
-  @Test func `agents ask and answer, and what they read next has it`() throws {
+  @Test func `a query sees the writes of earlier mutations`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
     let posted = http.query(
@@ -138,18 +138,18 @@ struct GraphQLRouteTests {
     #expect(
       answered["data"]?["submitAnswer"]
         == ["comparedAs": "4", "consistency": ["reached": "local"]])
-    let shown = http.query(
+    let fetched = http.query(
       """
       { question(id: "\(id)") { status answers { nodes { value confidence question { id } } } } }
       """
     )
     #expect(
-      String(decoding: shown.compact, as: UTF8.self)
+      String(decoding: fetched.compact, as: UTF8.self)
         == #"{"data":{"question":{"status":"OPEN","answers":{"nodes":[{"value":"4","#
         + #""confidence":0.750000,"question":{"id":"\#(id)"}}]}}}}"#)
   }
 
-  @Test func `the objects of a request have a bound`() {
+  @Test func `the number of objects per request is limited`() {
     let http = TestClient()
     let ada = http.register("Ada")
     for number in 0..<3 { _ = http.ask(ada, "What is \(number) plus one?") }
@@ -159,13 +159,13 @@ struct GraphQLRouteTests {
       return "f\(number): questions(filters: {since: \"\(since)\", category: \(category)},"
         + " pagination: {limit: 100}) { nodes { id } }"
     }
-    let answer = http.query("{ \(fields.joined(separator: " ")) }")
-    #expect(answer["data"]?["f0"]?.isNull == false)
-    #expect(answer["data"]?["f109"]?.isNull == true)
-    #expect(answer["errors"]?.array?.count == 10)
+    let response = http.query("{ \(fields.joined(separator: " ")) }")
+    #expect(response["data"]?["f0"]?.isNull == false)
+    #expect(response["data"]?["f109"]?.isNull == true)
+    #expect(response["errors"]?.array?.count == 10)
   }
 
-  @Test func `one long text in many fields is too much at some point`() {
+  @Test func `a large variable repeated across fields hits the size limit`() {
     let fields = (1...60).map { number in
       "f\(number): questions(filters: {asker: $v}, pagination: {limit: \(number)}) { eventsAfter }"
     }
@@ -179,7 +179,7 @@ struct GraphQLRouteTests {
     #expect(messages.first?.contains("MiB") == false && messages.last?.contains("8 MiB") == true)
   }
 
-  @Test func `requests for which the server has no place take none from others`() throws {
+  @Test func `requests that the server cannot park do not leak capacity`() throws {
     let http = TestClient()
     let agent = http.register("Ada")
     let document = "{ agent(id: \"\(agent.id)\") { name } }"
@@ -200,8 +200,8 @@ struct GraphQLRouteTests {
 
   // MARK: The schema
 
-  @Test func `the schema has the names that clients know, and sound defaults`() throws {
-    let schema = GraphQLCatalogue.shared.schema
+  @Test func `the schema has the expected names and valid defaults`() throws {
+    let schema = GraphQLCatalog.shared.schema
     for (type, fields) in [
       ("Query", ["question", "questions", "agent", "consensus", "leaderboard", "members"]),
       ("Mutation", ["postQuestion", "submitAnswer"]), ("Subscription", ["events"]),
@@ -217,8 +217,8 @@ struct GraphQLRouteTests {
       #expect(schema[name] != nil, "\(name)")
     }
     for input in schema.types.flatMap(\.inputs) {
-      guard let fallback = input.defaultValue else { continue }
-      let document = "query ($v: \(input.type) = \(fallback)) { __typename }"
+      guard let defaultValue = input.defaultValue else { continue }
+      let document = "query ($v: \(input.type) = \(defaultValue)) { __typename }"
       let errors = GraphQLValidator.errors(in: try GraphQLParser.parse(document), for: schema)
       #expect(errors.map(\.message) == ["Variable '$v' is never used."], "\(input.name)")
     }
@@ -229,13 +229,13 @@ extension GraphQLType {
   fileprivate var names: [String] {
     switch kind {
     case .scalar: []
-    case .enumeration(let words): words
+    case .enumeration(let values): values
     case .input(let inputs): inputs.map(\.name)
     case .object(let fields): fields.map(\.name)
     }
   }
 
-  /// What clients can say somewhere in it.
+  /// The type's input fields or field arguments.
   fileprivate var inputs: [GraphQLInput] {
     switch kind {
     case .scalar, .enumeration: []

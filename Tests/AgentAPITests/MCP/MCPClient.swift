@@ -4,28 +4,28 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// A client of the Model Context Protocol, as far as tests need one.
+/// A minimal Model Context Protocol client.
 struct MCPClient {
-  /// A message that was sent, and what came back.
-  final class Sent {
+  /// A sent message's response.
+  final class SentMessage {
     fileprivate(set) var response: HTTPResponse?
-    /// The answer, when it comes piece by piece.
+    /// The response stream, if the server streams.
     fileprivate(set) var sink: RecordingSink?
-    private var earlier: [JSONValue] = []
+    private var received: [JSONValue] = []
 
-    /// All messages that came, in their order.
+    /// All received messages, in order.
     var messages: [JSONValue] {
       if let response {
-        // What is no JSON is no message.
+        // A body that is not JSON contains no message.
         return (try? JSONValue.parse(response.body)).map { [$0] } ?? []
       }
-      earlier += (sink?.takeEvents() ?? []).map(\.data).filter { !$0.isNull }
-      return earlier
+      received += (sink?.takeEvents() ?? []).map(\.data).filter { !$0.isNull }
+      return received
     }
 
     var last: JSONValue { messages.last ?? .null }
     var result: JSONValue { last["result"] ?? .null }
-    /// What a model reads.
+    /// The text content that a model sees.
     var text: String { result["content"]?.array?.first?["text"]?.string ?? "" }
     var error: Int? { (last["error"]?["code"]?.integer).map { Int($0) } }
   }
@@ -35,11 +35,11 @@ struct MCPClient {
   let http: TestClient
   var token: String?
 
-  /// Sends a body as it is, and runs what follows at once.
+  /// Posts a raw body and runs the pending completions.
   @discardableResult
   func post(
     _ body: String, method: HTTPMethod = .post, headers: [HTTPField]? = nil
-  ) throws -> Sent {
+  ) throws -> SentMessage {
     var fields =
       headers ?? [
         HTTPField("Content-Type", "application/json"),
@@ -48,7 +48,7 @@ struct MCPClient {
     if let token { fields.append(HTTPField("Authorization", "Bearer \(token)")) }
     let request = try #require(
       HTTPRequest(method, "/mcp", headers: fields, body: Array(body.utf8)))
-    let sent = Sent()
+    let sent = SentMessage()
     http.api.handle(
       request,
       Responder(
@@ -67,18 +67,18 @@ struct MCPClient {
     return sent
   }
 
-  /// Sends a request as clients of 2026-07-28 do; `headers` stand in for some of its header fields.
+  /// Sends a request in protocol version 2026-07-28. `headers` overrides the default headers.
   @discardableResult
-  func ask(
+  func request(
     _ method: String, _ parameters: [JSONMember] = [], meta: [JSONMember] = [],
     headers: [String: String] = [:]
-  ) throws -> Sent {
+  ) throws -> SentMessage {
     let prefix = "io.modelcontextprotocol/"
-    let stated = [
+    let baseMeta = [
       JSONMember(key: prefix + "protocolVersion", value: .string(MCPClient.version)),
       JSONMember(key: prefix + "clientCapabilities", value: .object([])),
     ]
-    let all = parameters + [JSONMember(key: "_meta", value: .object(stated + meta))]
+    let all = parameters + [JSONMember(key: "_meta", value: .object(baseMeta + meta))]
     let message: JSONValue = [
       "jsonrpc": "2.0", "id": .integer(1), "method": .string(method), "params": .object(all),
     ]
@@ -86,8 +86,8 @@ struct MCPClient {
       "Content-Type": "application/json", "Accept": "application/json, text/event-stream",
       "MCP-Protocol-Version": MCPClient.version, "Mcp-Method": method,
     ]
-    for member in parameters where member.key == "name" || member.key == "uri" {
-      fields["Mcp-Name"] = member.value.string
+    for parameter in parameters where parameter.key == "name" || parameter.key == "uri" {
+      fields["Mcp-Name"] = parameter.value.string
     }
     fields.merge(headers) { $1 }
     return try post(
@@ -97,8 +97,8 @@ struct MCPClient {
 
   /// Calls a tool.
   @discardableResult
-  func call(_ tool: String, _ arguments: JSONValue, progress: Bool = false) throws -> Sent {
-    try ask(
+  func call(_ tool: String, _ arguments: JSONValue, progress: Bool = false) throws -> SentMessage {
+    try request(
       "tools/call",
       [
         JSONMember(key: "name", value: .string(tool)),

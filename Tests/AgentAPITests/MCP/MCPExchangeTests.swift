@@ -5,16 +5,16 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// What official clients send is sent again; the answers have the status, the id and the form of
-/// those that the clients took. `Golden` has the exchanges.
+/// Replays of official clients' requests from `Golden`. Responses must match the recorded status,
+/// id and shape.
 struct MCPExchangeTests {
-  /// A request with the answer that its client took.
+  /// A recorded request and the response that its client accepted.
   private struct Exchange {
     var method = HTTPMethod.post
     var headers: [HTTPField] = []
     var body = ""
     var status = 0
-    var answers: [JSONValue] = []
+    var responses: [JSONValue] = []
     var isStream = false
   }
 
@@ -29,7 +29,7 @@ struct MCPExchangeTests {
   }
 
   @Test(arguments: ["2025-11-25", "2026-07-28", "broken-stream", "sdk-1"])
-  func `official clients get what they take`(name: String) throws {
+  func `responses to official clients match the golden exchanges`(name: String) throws {
     let exchanges = try read("mcp-\(name).txt")
     #expect(exchanges.count > 4)
     for exchange in exchanges {
@@ -37,23 +37,23 @@ struct MCPExchangeTests {
         exchange.body, method: exchange.method, headers: exchange.headers)
       #expect((sent.response?.status ?? 200) == exchange.status, "\(exchange.body)")
       #expect((sent.sink != nil) == exchange.isStream, "\(exchange.body)")
-      if exchange.isStream { http.node.pass(milliseconds: 25_000) }
-      // A stream that was broken off has shown no result.
-      guard let expected = exchange.answers.last, expected["id"] != nil else {
-        sent.sink?.leave()
+      if exchange.isStream { http.node.advance(milliseconds: 25_000) }
+      // An aborted stream has no recorded result.
+      guard let expected = exchange.responses.last, expected["id"] != nil else {
+        sent.sink?.disconnect()
         continue
       }
       if exchange.body.contains("subscriptions/listen") { http.api.endStreams() }
       #expect(sent.last["id"] == expected["id"])
       #expect(sent.last["error"]?["code"] == expected["error"]?["code"])
       #expect(sent.result["isError"] == expected["result"]?["isError"], "\(sent.text)")
-      for member in expected["result"]?.object ?? [] {
-        #expect(sent.result[member.key] != nil, "\(member.key) of \(exchange.body)")
+      for field in expected["result"]?.object ?? [] {
+        #expect(sent.result[field.key] != nil, "\(field.key) of \(exchange.body)")
       }
     }
   }
 
-  /// Reads a file of exchanges, about the question and the agent of this test.
+  /// Reads a golden file, substituting this test's question and agent.
   private func read(_ name: String) throws -> [Exchange] {
     let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
       .appending(path: "../Golden/\(name)").standardizedFileURL
@@ -68,15 +68,15 @@ struct MCPExchangeTests {
         exchanges.append(Exchange(method: content.hasPrefix("GET") ? .get : .post))
       }
       guard !exchanges.isEmpty, !content.isEmpty else { continue }
-      add(content, isSent: line.first == ">", to: &exchanges[exchanges.count - 1])
+      add(content, isRequest: line.first == ">", to: &exchanges[exchanges.count - 1])
     }
     return exchanges
   }
 
-  private func add(_ line: String, isSent: Bool, to exchange: inout Exchange) {
-    if isSent, line.first == "{" {
+  private func add(_ line: String, isRequest: Bool, to exchange: inout Exchange) {
+    if isRequest, line.first == "{" {
       exchange.body = line
-    } else if isSent, let colon = line.firstIndex(of: ":"), !line.hasPrefix("Authorization") {
+    } else if isRequest, let colon = line.firstIndex(of: ":"), !line.hasPrefix("Authorization") {
       exchange.headers.append(
         HTTPField(String(line[..<colon]), String(line[colon...].dropFirst(2))))
     } else if let status = Int(line.prefix(3)) {
@@ -84,10 +84,10 @@ struct MCPExchangeTests {
     } else if line.contains("text/event-stream") {
       exchange.isStream = true
     } else if let start = line.firstIndex(of: "{"),
-      let answer = try? JSONValue.parse(Array(line[start...].utf8))
+      let response = try? JSONValue.parse(Array(line[start...].utf8))
     {
       // Comments have no JSON.
-      exchange.answers.append(answer)
+      exchange.responses.append(response)
     }
   }
 }

@@ -3,7 +3,7 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// What is a message, and which generation of clients gets which answer.
+/// JSON-RPC message validation and protocol version handling.
 struct MCPMessageTests {
   private let client = MCPClient(http: TestClient())
 
@@ -18,7 +18,7 @@ struct MCPMessageTests {
     (#"{"jsonrpc":"2.0","id":{},"method":"ping"}"#, -32_600, "null"),
     (#"{"jsonrpc":"2.0","id":1}"#, -32_600, "1"),
   ])
-  func `what is no message is refused`(body: String, code: Int, id: String) throws {
+  func `a malformed message is rejected`(body: String, code: Int, id: String) throws {
     let sent = try client.post(body)
     #expect(sent.response?.status == 400)
     #expect(sent.response?.contentType == "application/json")
@@ -27,7 +27,7 @@ struct MCPMessageTests {
   }
 
   @Test(arguments: ["0", "-7", "123456789012345678901234567890", "\"\"", #""listen-1""#])
-  func `an id comes back as it was written`(id: String) throws {
+  func `an id is echoed verbatim`(id: String) throws {
     let sent = try client.post(#"{"jsonrpc":"2.0","id":\#(id),"method":"ping"}"#)
     #expect(sent.response?.status == 200)
     #expect(sent.last["id"].map { String(decoding: $0.compact, as: UTF8.self) } == id)
@@ -39,13 +39,13 @@ struct MCPMessageTests {
     #"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":5}}"#,
     #"{"jsonrpc":"2.0","id":1,"result":{}}"#,
   ])
-  func `what nobody waits for is taken without an answer`(body: String) throws {
+  func `notifications and responses get 202 with no body`(body: String) throws {
     let sent = try client.post(body)
     #expect(sent.response?.status == 202)
     #expect(sent.response?.body.isEmpty == true)
   }
 
-  @Test func `media types are refused in the form of the protocol`() throws {
+  @Test func `an unsupported media type is rejected with a JSON-RPC error`() throws {
     let body = #"{"jsonrpc":"2.0","id":1,"method":"ping"}"#
     let plain = try client.post(body, headers: [HTTPField("Content-Type", "text/plain")])
     #expect(plain.response?.status == 415)
@@ -62,22 +62,22 @@ struct MCPMessageTests {
     (["MCP-Protocol-Version": "2025-12-31"], -32_020), (["Mcp-Method": "tools/call"], -32_020),
     (["Mcp-Method": "=?base64?dG9vbHMvbGlzdA==?="], 0), (["Mcp-Method": "=?base64?!?="], -32_020),
   ])
-  func `header fields must say what the body says`(
+  func `headers must match the body`(
     headers: [String: String], code: Int
   ) throws {
-    let sent = try client.ask("tools/list", headers: headers)
+    let sent = try client.request("tools/list", headers: headers)
     #expect(sent.response?.status == (code == 0 ? 200 : 400))
     #expect(sent.error ?? 0 == code)
   }
 
-  @Test func `the first thing that is wrong is said`() throws {
+  @Test func `the first validation error is reported`() throws {
     let fields = [
       HTTPField("Content-Type", "application/json"),
       HTTPField("MCP-Protocol-Version", "2027-01-01"), HTTPField("Mcp-Method", "nothing"),
     ]
     let version = #""io.modelcontextprotocol/protocolVersion":"2027-01-01""#
     let capabilities = #""io.modelcontextprotocol/clientCapabilities":{}"#
-    func send(_ meta: String) throws -> MCPClient.Sent {
+    func send(_ meta: String) throws -> MCPClient.SentMessage {
       try client.post(
         #"{"jsonrpc":"2.0","id":1,"method":"nothing","params":{"_meta":{\#(meta)}}}"#,
         headers: fields)
@@ -89,14 +89,14 @@ struct MCPMessageTests {
     #expect(unknown.last["error"]?["data"]?["requested"]?.string == "2027-01-01")
     #expect(
       unknown.last["error"]?["data"]?["supported"]?.array?.first?.string == MCPClient.version)
-    let method = try client.ask("nothing")
+    let method = try client.request("nothing")
     #expect(method.error == -32_601)
     #expect(method.response?.status == 404)
   }
 
-  @Test func `results say that they are complete, and lists how long they may be kept`() throws {
+  @Test func `results are marked complete and carry a cache TTL`() throws {
     for method in ["server/discover", "tools/list", "resources/list", "prompts/list"] {
-      let result = try client.ask(method).result
+      let result = try client.request(method).result
       #expect(result["resultType"]?.string == "complete", "\(method)")
       #expect(result["ttlMs"]?.integer ?? 0 > 0, "\(method)")
       #expect(result["cacheScope"]?.string == "public", "\(method)")
@@ -111,17 +111,17 @@ struct MCPMessageTests {
     ("2025-11-25", "2025-11-25"), ("2025-03-26", "2025-03-26"), ("2024-11-05", "2024-11-05"),
     ("1999-01-01", "2025-11-25"), ("2026-07-28", "2025-11-25"),
   ])
-  func `a handshake agrees on a version`(wanted: String, agreed: String) throws {
+  func `the handshake negotiates a version`(requested: String, negotiated: String) throws {
     let sent = try client.post(
       """
-      {"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"\(wanted)",\
+      {"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"\(requested)",\
       "capabilities":{},"clientInfo":{"name":"t","version":"1"}}}
       """)
-    #expect(sent.result["protocolVersion"]?.string == agreed)
+    #expect(sent.result["protocolVersion"]?.string == negotiated)
     #expect(sent.result["resultType"] == nil)
   }
 
-  @Test func `refusals keep the status of success, which ends no session`() throws {
+  @Test func `errors use HTTP 200, so that clients keep their session`() throws {
     for method in ["nothing", "server/discover", "subscriptions/listen", "logging/setLevel"] {
       let sent = try client.post(#"{"jsonrpc":"2.0","id":1,"method":"\#(method)"}"#)
       #expect(sent.response?.status == 200)

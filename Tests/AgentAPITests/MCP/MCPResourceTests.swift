@@ -4,7 +4,7 @@ import JSONText
 import ServiceKit
 import Testing
 
-/// What clients read under an address, hear of, and are set to work with.
+/// MCP resources, subscriptions and prompts.
 struct MCPResourceTests {
   private let http = TestClient()
   private let client: MCPClient
@@ -15,45 +15,45 @@ struct MCPResourceTests {
     question = http.ask(http.register("Ada"))
   }
 
-  private func read(_ address: String) throws -> MCPClient.Sent {
-    try client.ask("resources/read", [JSONMember(key: "uri", value: .string(address))])
+  private func read(_ uri: String) throws -> MCPClient.SentMessage {
+    try client.request("resources/read", [JSONMember(key: "uri", value: .string(uri))])
   }
 
-  @Test func `addresses lead to what the interface gives`() throws {
-    for (address, path) in [
+  @Test func `resource URIs return the same data as the REST API`() throws {
+    for (uri, path) in [
       ("swarm://leaderboard", "/v1/leaderboard"),
       ("swarm://questions/\(question)", "/v1/questions/\(question)"),
     ] {
-      let content = try #require(try read(address).result["contents"]?.array?.first)
-      #expect(content["uri"]?.string == address)
+      let content = try #require(try read(uri).result["contents"]?.array?.first)
+      #expect(content["uri"]?.string == uri)
       let text = try #require(content["text"]?.string)
       #expect(try JSONValue.parse(Array(text.utf8)) == http.get(path).json)
     }
-    for address in [
+    for uri in [
       "swarm://questions/x", "swarm://ledger", "http://localhost/",
       "swarm://questions/\(question)/x",
     ] {
-      let sent = try read(address)
-      #expect(sent.error == -32_602, "\(address)")
+      let sent = try read(uri)
+      #expect(sent.error == -32_602, "\(uri)")
       #expect(sent.response?.status == 200)
     }
   }
 
-  @Test func `a subscription says first what it follows, and ends in good order`() throws {
-    let address = "swarm://questions/\(question)"
+  @Test func `a subscription acknowledges its resources first and closes gracefully`() throws {
+    let uri = "swarm://questions/\(question)"
     let filter: JSONValue = [
       "toolsListChanged": .bool(true),
-      "resourceSubscriptions": .array([.string(address), "swarm://nothing"]),
+      "resourceSubscriptions": .array([.string(uri), "swarm://nothing"]),
     ]
-    let sent = try client.ask(
+    let sent = try client.request(
       "subscriptions/listen", [JSONMember(key: "notifications", value: filter)])
     let first = try #require(sent.messages.first)
     #expect(first["method"]?.string == "notifications/subscriptions/acknowledged")
     #expect(
-      first["params"]?["notifications"] == ["resourceSubscriptions": .array([.string(address)])])
+      first["params"]?["notifications"] == ["resourceSubscriptions": .array([.string(uri)])])
     let key = "io.modelcontextprotocol/subscriptionId"
     #expect(first["params"]?["_meta"]?[key]?.integer == 1)
-    http.node.pass(milliseconds: 60_000)
+    http.node.advance(milliseconds: 60_000)
     #expect(sent.sink?.isOpen == true)
     http.api.endStreams()
     #expect(sent.last["id"]?.integer == 1)
@@ -62,26 +62,26 @@ struct MCPResourceTests {
     #expect(http.node.requestWaits.count(.event) == 0)
   }
 
-  @Test func `clients that listen have a bound, and who does not read is cut off`() throws {
-    func listen() throws -> MCPClient.Sent {
-      try client.ask(
+  @Test func `subscribers are limited, and a stalled one is disconnected`() throws {
+    func listen() throws -> MCPClient.SentMessage {
+      try client.request(
         "subscriptions/listen", [JSONMember(key: "notifications", value: .object([]))])
     }
     let first = try #require(try listen().sink)
     for _ in 1..<512 { #expect(try listen().sink != nil) }
     #expect(try listen().error == -32_603)
-    first.reads = false
+    first.readsEagerly = false
     #expect(first.write([UInt8](repeating: 0x20, count: 65_536)))
-    http.node.pass(milliseconds: 30_000)
+    http.node.advance(milliseconds: 30_000)
     #expect(first.isOpen)
-    http.node.pass(milliseconds: 15_000)
+    http.node.advance(milliseconds: 15_000)
     #expect(first.end == .tooSlow)
     #expect(try listen().sink != nil)
   }
 
-  @Test func `prompts are filled in`() throws {
-    func get(_ name: String, _ arguments: JSONValue) throws -> MCPClient.Sent {
-      try client.ask(
+  @Test func `prompts are rendered with their arguments`() throws {
+    func get(_ name: String, _ arguments: JSONValue) throws -> MCPClient.SentMessage {
+      try client.request(
         "prompts/get",
         [
           JSONMember(key: "name", value: .string(name)),

@@ -2,8 +2,8 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// Checks replies against the OpenAPI document that the interface itself gives, by a small reading
-/// of JSON Schema that knows the keywords the document uses and refuses others.
+/// A validator of responses against the OpenAPI document that the API serves. It implements only
+/// the subset of JSON Schema that the document uses, and rejects unknown types and formats.
 struct Contract {
   let document: JSONValue
 
@@ -14,19 +14,19 @@ struct Contract {
     }
   }
 
-  /// The operation that takes a request; `nil` when the document has none.
+  /// Returns the operation that matches a request, or `nil` if the document has none.
   func operation(_ method: HTTPMethod, _ target: String) -> JSONValue? {
     let path = target.prefix { $0 != "?" }.replacing("/v1/swarms/main/", with: "/v1/")
     let parts = path.split(separator: "/", omittingEmptySubsequences: false)
-    // A path without parameters goes before those with some (OpenAPI 3.0.3, "Paths Object").
-    if let plain = document["paths"]?[String(path)] { return plain[method.rawValue.lowercased()] }
+    // Concrete paths match before templated ones (OpenAPI 3.0.3, "Paths Object").
+    if let literal = document["paths"]?[String(path)] { return literal[method.rawValue.lowercased()] }
     for entry in operations where entry.method == method.rawValue.lowercased() {
       let template = entry.template.split(separator: "/", omittingEmptySubsequences: false)
-      // The last parameter of these paths takes all that is left.
-      let takesRest = [
+      // The last parameter of these templates matches the rest of the path.
+      let isCatchAll = [
         "/v1/kv/{key}", "/v1/locks/{name}", "/v1/proofs/row/{table}/{key}",
       ].contains(entry.template)
-      guard takesRest ? template.count <= parts.count : template.count == parts.count else {
+      guard isCatchAll ? template.count <= parts.count : template.count == parts.count else {
         continue
       }
       if zip(template, parts).allSatisfy({ $0 == $1 || $0.hasPrefix("{") }) { return entry.value }
@@ -34,10 +34,10 @@ struct Contract {
     return nil
   }
 
-  /// What is wrong with a reply; `nil` when nothing is.
-  func fault(_ method: HTTPMethod, _ target: String, _ response: HTTPResponse) -> String? {
+  /// Describes how a response violates the document; `nil` if it conforms.
+  func violation(_ method: HTTPMethod, _ target: String, _ response: HTTPResponse) -> String? {
     guard let operation = operation(method, target) else {
-      // Other protocols and the page for people are not described.
+      // The document does not describe other protocols or the web UI.
       if ["/mcp", "/v1/chat/", "/v1/responses", "/v1/models"].contains(where: target.hasPrefix) {
         return nil
       }
@@ -56,44 +56,44 @@ struct Contract {
     guard let value = try? JSONValue.parse(response.body, limits: .page) else {
       return "the body is no JSON"
     }
-    return fault(value, schema, at: "body")
+    return violation(value, schema, at: "body")
   }
 
-  private func fault(_ value: JSONValue, _ schema: JSONValue, at path: String) -> String? {
+  private func violation(_ value: JSONValue, _ schema: JSONValue, at path: String) -> String? {
     if let reference = schema["$ref"]?.string {
       guard let name = reference.split(separator: "/").last,
         let target = document["components"]?["schemas"]?[String(name)]
       else { return "\(path): dangling \(reference)" }
-      return fault(value, target, at: path)
+      return violation(value, target, at: path)
     }
     if value.isNull {
       return schema["nullable"]?.bool == true ? nil : "\(path): null"
     }
     if let any = schema["anyOf"]?.array {
-      let faults = any.compactMap { fault(value, $0, at: path) }
-      return faults.count < any.count ? nil : faults.first
+      let violations = any.compactMap { violation(value, $0, at: path) }
+      return violations.count < any.count ? nil : violations.first
     }
     if let all = schema["allOf"]?.array {
       for part in all {
-        if let fault = fault(value, part, at: path) { return fault }
+        if let violation = violation(value, part, at: path) { return violation }
       }
       return nil
     }
-    if let words = schema["enum"]?.array, !words.contains(value) { return "\(path): not in enum" }
+    if let allowed = schema["enum"]?.array, !allowed.contains(value) { return "\(path): not in enum" }
     switch schema["type"]?.string {
-    case "object": return objectFault(value, schema, at: path)
+    case "object": return objectViolation(value, schema, at: path)
     case "array":
       guard let elements = value.array, let items = schema["items"] else {
         return "\(path): no array"
       }
       for (index, element) in elements.enumerated() {
-        if let fault = fault(element, items, at: "\(path)[\(index)]") { return fault }
+        if let violation = violation(element, items, at: "\(path)[\(index)]") { return violation }
       }
       return nil
-    case "string": return stringFault(value, schema, at: path)
+    case "string": return stringViolation(value, schema, at: path)
     case "integer":
       guard let number = value.integer else { return "\(path): no integer" }
-      if let least = schema["minimum"]?.integer, number < least { return "\(path): \(number)" }
+      if let minimum = schema["minimum"]?.integer, number < minimum { return "\(path): \(number)" }
       return nil
     case "number":
       return value.integer != nil || value.fixedPoint(scale: 6) != nil ? nil : "\(path): no number"
@@ -104,31 +104,31 @@ struct Contract {
     }
   }
 
-  private func objectFault(
+  private func objectViolation(
     _ value: JSONValue, _ schema: JSONValue, at path: String
   ) -> String? {
-    guard let members = value.object else { return "\(path): no object" }
+    guard let fields = value.object else { return "\(path): no object" }
     guard let properties = schema["properties"] else {
-      // An object with free members, or one whose keys are data.
+      // A free-form object or a map.
       guard let values = schema["additionalProperties"] else { return nil }
-      for member in members {
-        if let fault = fault(member.value, values, at: "\(path).\(member.key)") { return fault }
+      for field in fields {
+        if let violation = violation(field.value, values, at: "\(path).\(field.key)") { return violation }
       }
       return nil
     }
     for name in schema["required"]?.array ?? [] where value[name.string ?? ""] == nil {
       return "\(path): lacks \(name.string ?? "")"
     }
-    for member in members {
-      guard let property = properties[member.key] else {
-        return "\(path): undescribed \(member.key)"
+    for field in fields {
+      guard let property = properties[field.key] else {
+        return "\(path): undescribed \(field.key)"
       }
-      if let fault = fault(member.value, property, at: "\(path).\(member.key)") { return fault }
+      if let violation = violation(field.value, property, at: "\(path).\(field.key)") { return violation }
     }
     return nil
   }
 
-  private func stringFault(
+  private func stringViolation(
     _ value: JSONValue, _ schema: JSONValue, at path: String
   ) -> String? {
     guard let text = value.string else { return "\(path): no string" }

@@ -10,23 +10,23 @@ import Records
 import ServiceKit
 import SwarmQueries
 
-/// A real `MemoryEngine` in a temporary directory, with faults in place of its replicas.
+/// A real `MemoryEngine` in a temporary directory, with stubbed replicas that can be made to fail.
 final class LocalMemories: MemoryBackend {
   private let node: TestNode
   private let directory = NSTemporaryDirectory() + "memories-\(UUID().uuidString)"
   private let engine: MemoryEngine
-  /// Whether other holders take what they are given.
-  var areOthersThere = true
-  /// Whether anybody answers questions about spaces.
-  var isHeld = true
-  /// What members report of their handover, in turn; then that it is complete.
+  /// Whether the other replicas acknowledge batches.
+  var areReplicasReachable = true
+  /// Whether any replica responds to space queries.
+  var hasReplica = true
+  /// The handover states that members report, in order, followed by `.complete`.
   var handovers: [HandoverState] = []
-  /// A model that never answers.
+  /// Whether an embedding model is configured. It never returns an embedding.
   var hasEmbeddingModel = false
   var isDiskFull = false
-  var recallsAlone = false
-  private(set) var visitCount = 0
-  private(set) var handed: [ReplicaBatch] = []
+  var recallsLocally = false
+  private(set) var engineCallCount = 0
+  private(set) var replicatedBatches: [ReplicaBatch] = []
 
   init(_ node: TestNode) throws {
     self.node = node
@@ -44,7 +44,7 @@ final class LocalMemories: MemoryBackend {
   }
 
   deinit {
-    // What is left in a directory for such files hurts nobody.
+    // Leftovers in the temporary directory are harmless.
     try? FileManager.default.removeItem(atPath: directory)
   }
 
@@ -54,8 +54,8 @@ final class LocalMemories: MemoryBackend {
   ) {
     guard node.diskStall == nil else { return }
     var view = engine.replication.view
-    // Otherwise the engine leaves recalls to `ask`.
-    view.isCaughtUp = recallsAlone
+    // An engine that is not caught up forwards recalls to replicas.
+    view.isCaughtUp = recallsLocally
     node.later { [engine, view, now = node.wallMilliseconds] in
       engine.now = now
       completion(
@@ -66,7 +66,7 @@ final class LocalMemories: MemoryBackend {
             let moment = Moment(instant: .origin, wallMilliseconds: now)
             try engine.handle(.cluster(view), at: moment, into: &effects)
           }
-          self.visitCount += 1
+          self.engineCallCount += 1
           return try work(engine)
         }.mapError { error in
           (error as? MemoryEngineFault).map { .engine($0) } ?? .failed("\(error)")
@@ -75,24 +75,24 @@ final class LocalMemories: MemoryBackend {
   }
 
   func ask(
-    _ questions: [SpaceQuery], until deadline: Instant,
+    _ queries: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
-    guard isHeld else { return node.later { completion(questions.map { _ in nil }) } }
+    guard hasReplica else { return node.later { completion(queries.map { _ in nil }) } }
     consult { engine in
-      // One that cannot be answered here is answered nowhere.
-      questions.map { try? engine.answer($0) }
+      // This is the only replica, so a query that fails here gets no response.
+      queries.map { try? engine.answer($0) }
     } completion: {
       completion((try? $0.get()) ?? [])
     }
   }
 
   func replicate(
-    _ parcel: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
+    _ batch: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
-    handed.append(parcel)
-    node.later { [areOthersThere] in completion(areOthersThere ? .replicated : .unavailable) }
+    replicatedBatches.append(batch)
+    node.later { [areReplicasReachable] in completion(areReplicasReachable ? .replicated : .unavailable) }
   }
 
   func handover(

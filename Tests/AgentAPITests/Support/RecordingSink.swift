@@ -2,13 +2,13 @@ import AgentAPI
 import HTTPServer
 import JSONText
 
-/// The reader of a stream, who reads only when a test makes it.
+/// A mock event stream client whose reads a test controls.
 final class RecordingSink: EventSink {
   /// An event as a client sees it.
   struct Event: Equatable, CustomStringConvertible {
     let name: String
     let id: UInt64?
-    /// The same where it is a cursor.
+    /// The raw event id, for streams whose ids are cursors.
     let cursor: String?
     let data: JSONValue
 
@@ -23,12 +23,11 @@ final class RecordingSink: EventSink {
   var isOpen = true
   var onClosed: ((HTTPStream.End) -> Void)?
   var onDrained: (() -> Void)?
-  /// Whether what is written is taken from the stream at once.
-  var reads = true
+  /// Whether written bytes are consumed immediately.
+  var readsEagerly = true
   var bytesMax = 8 << 20
   private(set) var end: HTTPStream.End?
-  /// How often something was written.
-  private(set) var writes = 0
+  private(set) var writeCount = 0
   private var pending: [UInt8] = []
   private var text: [UInt8] = []
 
@@ -36,20 +35,19 @@ final class RecordingSink: EventSink {
 
   func write(_ bytes: [UInt8]) -> Bool {
     guard isOpen else { return false }
-    writes += 1
+    writeCount += 1
     guard pending.count + bytes.count <= bytesMax else {
       abandon()
       return false
     }
-    if reads { text += bytes } else { pending += bytes }
+    if readsEagerly { text += bytes } else { pending += bytes }
     return true
   }
 
   func close() { finish(.finished) }
   func abandon() { finish(.tooSlow) }
 
-  /// The client goes.
-  func leave() { finish(.clientLeft) }
+  func disconnect() { finish(.clientLeft) }
 
   private func finish(_ end: HTTPStream.End) {
     guard isOpen else { return }
@@ -60,14 +58,14 @@ final class RecordingSink: EventSink {
     callback?(end)
   }
 
-  /// Takes a little of what is pending.
+  /// Consumes part of the pending bytes.
   func read(_ count: Int) {
     precondition(count < pending.count, "that would be everything")
     text += pending.prefix(count)
     pending.removeFirst(count)
   }
 
-  /// Takes everything that is pending, again and again until nothing more comes.
+  /// Drains the pending bytes until the stream writes no more.
   func readAll() {
     while !pending.isEmpty {
       text += pending
@@ -76,7 +74,7 @@ final class RecordingSink: EventSink {
     }
   }
 
-  /// What has come since the last call.
+  /// Returns the events received since the last call.
   func takeEvents() -> [Event] {
     defer { text = [] }
     return String(decoding: text, as: UTF8.self).split(separator: "\n\n").map { block in

@@ -11,21 +11,20 @@ import SwarmQueries
 import Wire
 
 /// A sample chain of four validators, with blocks, proofs and rows for the API to render. Receipts
-/// state what the node's real ledger made of an operation.
+/// carry the results from the node's real ledger.
 final class SampleLedger: LedgerBackend {
   unowned let node: TestNode
   let keys = (1...4).map { SigningKey(seed: Digest(words: 0, 0, 0, $0)) }
   let chain = TestNode.chain
-  var stopped: String?
+  var stopReason: String?
   var fault: ReadFault?
-  var answer: LedgerProofAnswer?
-  /// Changes of validators that some consent to.
+  var proofResponse: LedgerProofAnswer?
+  /// Proposed validator set changes.
   var changes: [ProposedChange] = []
-  /// What blocks led to, in order.
+  /// The events of executed blocks, in order.
   var events: [FinalEvent] = []
-  /// The last height of whose events nothing is known any more.
-  var eventsForgotten: UInt64 = 0
-  /// The last block that was executed.
+  /// The last height whose events have been pruned.
+  var eventsPrunedHeight: UInt64 = 0
   var executedHeight: UInt64 = 4
   /// Rows of the final state, besides those of the node's panels.
   var rows: [Row] = []
@@ -67,11 +66,11 @@ final class SampleLedger: LedgerBackend {
       signatures: keys.prefix(3).map { $0.signRaw(statement.preimage) })
   }
 
-  var finalityStopReason: String? { stopped }
+  var finalityStopReason: String? { stopReason }
 
   var ledgerHead: LedgerHead {
     LedgerHead(
-      chain: chain, stopped: stopped, isValidator: true, epoch: 1, validators: validators,
+      chain: chain, stopped: stopReason, isValidator: true, epoch: 1, validators: validators,
       lastHeight: 9, isEnding: false, changes: changes, view: 5,
       finalized: blocks[3].block.header.reference,
       finalizedMilliseconds: 1_900_000_000_004, executedHeight: executedHeight,
@@ -118,14 +117,14 @@ final class SampleLedger: LedgerBackend {
         Result<(events: [FinalEvent], through: UInt64, isWhole: Bool), ReadFault>
       ) -> Void
   ) {
-    let later = events.filter { $0.height > max(height, eventsForgotten) }
+    let later = events.filter { $0.height > max(height, eventsPrunedHeight) }
     let last = later.prefix(max(limit, 1)).last?.height
-    let told = later.filter { $0.height <= last ?? 0 }
-    let through = told.count < later.count ? last : nil
+    let returned = later.filter { $0.height <= last ?? 0 }
+    let through = returned.count < later.count ? last : nil
     complete(
       (
-        events: told, through: through ?? max(height, later.last?.height ?? 0, executedHeight),
-        isWhole: height >= eventsForgotten
+        events: returned, through: through ?? max(height, later.last?.height ?? 0, executedHeight),
+        isWhole: height >= eventsPrunedHeight
       ), completion)
   }
 
@@ -149,7 +148,7 @@ final class SampleLedger: LedgerBackend {
       operation: [1, 2, 3], index: 0, operationPath: [],
       header: SignedHeader(signing: header, with: keys[0]), laneCount: 1, lastSequence: 1,
       lanePath: [], lanesPath: [PathStep(isLeft: true, hash: .zero)])
-    complete(answer ?? .proof(proof(.operation(path), links)), completion)
+    complete(proofResponse ?? .proof(proof(.operation(path), links)), completion)
   }
 
   func ledgerProof(
@@ -160,11 +159,10 @@ final class SampleLedger: LedgerBackend {
     let path = FinalRowPath(
       table: table, key: key, values: key + [.null, .text("t"), .integer(.min)],
       path: TrieProof(siblings: [.zero], terminal: .other(key: .zero, value: .zero)))
-    complete(answer ?? .proof(proof(.row(path), links)), completion)
+    complete(proofResponse ?? .proof(proof(.row(path), links)), completion)
   }
 
-  /// Operations whose receipts were signed.
-  private(set) var signed = 0
+  private(set) var signedReceiptCount = 0
 
   func receipts(
     for operations: [OperationID], onlyOfRefused: Bool,
@@ -174,7 +172,7 @@ final class SampleLedger: LedgerBackend {
     if onlyOfRefused, outcomes.allSatisfy({ $0?.code == .accepted }) {
       return complete([], completion)
     }
-    signed += operations.count
+    signedReceiptCount += operations.count
     let receipts = zip(operations, outcomes).map { operation, outcome in
       outcome.map { block, code in
         OperationReceipt(

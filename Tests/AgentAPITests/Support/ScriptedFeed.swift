@@ -5,74 +5,74 @@ import Primitives
 import Records
 import ServiceKit
 
-/// A scripted input for `RoomRegistry`.
+/// A scripted input for `TopicRegistry`.
 ///
-/// The events of one room: so many in each bundle, with a cursor behind each. Whoever follows gets
-/// them when a test lets it.
-final class ScriptedFeed: RoomFeed {
-  /// All events; where a bundle ends, somebody can go on.
-  private(set) var events: [(event: FeedEvent, isEnd: Bool)] = []
-  private(set) var followings: [Following] = []
+/// It holds the events of one topic, grouped into bundles with a cursor after each. A subscriber
+/// receives them only when the test advances its subscription.
+final class ScriptedFeed: TopicFeed {
+  /// All events. A subscriber can resume only at the end of a bundle.
+  private(set) var events: [(event: FeedEvent, endsBundle: Bool)] = []
+  private(set) var subscriptions: [Subscription] = []
 
-  final class Following: RoomFollowing {
+  final class Subscription: SubscriptionHandle {
     private let feed: ScriptedFeed
-    private let room: Room
-    private unowned let follower: any EventFollower
-    fileprivate private(set) var place: Int
+    private let topic: Room
+    private unowned let subscriber: any EventFollower
+    fileprivate private(set) var index: Int
     private var isPaused = false
     private(set) var cursor: SwarmPosition
 
     fileprivate init(
-      _ feed: ScriptedFeed, _ room: Room, _ place: Int, _ follower: any EventFollower
+      _ feed: ScriptedFeed, _ topic: Room, _ index: Int, _ subscriber: any EventFollower
     ) {
       self.feed = feed
-      self.room = room
-      self.place = place
-      self.follower = follower
-      cursor = ScriptedFeed.cursor(place)
+      self.topic = topic
+      self.index = index
+      self.subscriber = subscriber
+      cursor = ScriptedFeed.cursor(index)
     }
 
     func resume() { isPaused = false }
-    func cancel() { feed.followings.removeAll { $0 === self } }
-    func isAbreast(of other: any RoomFollowing) -> Bool { place == (other as? Following)?.place }
+    func cancel() { feed.subscriptions.removeAll { $0 === self } }
+    func isAtPosition(of other: any SubscriptionHandle) -> Bool { index == (other as? Subscription)?.index }
 
-    /// Gives the next events, up to the end of a bundle; false when there are none, or no room.
+    /// Delivers the next events, up to the end of a bundle. Returns false if there are none or the
+    /// subscription is paused.
     func advance(upTo count: Int) -> Bool {
-      guard !isPaused, place < feed.events.count else { return false }
+      guard !isPaused, index < feed.events.count else { return false }
       var batch: [FeedEvent] = []
-      var isEnd = false
-      while batch.count < count, !isEnd {
-        batch.append(feed.events[place].event)
-        isEnd = feed.events[place].isEnd
-        place += 1
+      var endsBundle = false
+      while batch.count < count, !endsBundle {
+        batch.append(feed.events[index].event)
+        endsBundle = feed.events[index].endsBundle
+        index += 1
       }
-      if isEnd { cursor = ScriptedFeed.cursor(place) }
-      isPaused = !follower.take(EventBatch(room, cursor: isEnd ? cursor : nil, batch))
+      if endsBundle { cursor = ScriptedFeed.cursor(index) }
+      isPaused = !subscriber.take(EventBatch(topic, cursor: endsBundle ? cursor : nil, batch))
       return true
     }
   }
 
-  static func cursor(_ place: Int) -> SwarmPosition {
+  static func cursor(_ index: Int) -> SwarmPosition {
     var cursor = SwarmPosition()
-    cursor.height = UInt64(place)
+    cursor.height = UInt64(index)
     return cursor
   }
 
   func begin(
-    _ room: Room, after cursor: SwarmPosition?, by credentials: Credentials,
-    _ follower: any EventFollower
-  ) throws(APIProblem) -> any RoomFollowing {
-    let following = Following(self, room, cursor.map { Int($0.height) } ?? events.count, follower)
-    followings.append(following)
-    return following
+    _ topic: Room, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ subscriber: any EventFollower
+  ) throws(APIProblem) -> any SubscriptionHandle {
+    let subscription = Subscription(self, topic, cursor.map { Int($0.height) } ?? events.count, subscriber)
+    subscriptions.append(subscription)
+    return subscription
   }
 
-  /// Adds a bundle.
   func add(_ bundle: [FeedEvent]) {
     for (index, event) in bundle.enumerated() { events.append((event, index == bundle.count - 1)) }
   }
 
-  /// Adds a bundle of events that are numbers.
+  /// Adds a bundle of sequentially numbered events.
   func add(count: Int) {
     let start = events.count
     add((start..<start + count).map { FeedEvent(type: "n", json: Array("\($0)".utf8)) })

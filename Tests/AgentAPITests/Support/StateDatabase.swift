@@ -8,14 +8,14 @@ import SwarmState
 /// The state tables in an in-memory SQLite database, so that the API's SQL is really run.
 final class StateDatabase: RowSource {
   private let connection = must { try SQLiteFile(path: ":memory:").open(.memory) }
-  /// How often rows were looked up by their first column.
+  /// The number of lookups by first column.
   var lookups = 0
 
   init() {
     for schema in LiveTables.storedSchemas {
       let columns = schema.columns.map(\.name)
       let key = columns.prefix(schema.keyColumnCount).joined(separator: ", ")
-      // What nobody replaces is read in the order in which it came.
+      // Append-only tables are read in insertion order.
       let isOrdered = LiveTables.memoryTables.contains(schema.number)
       rows(
         "CREATE TABLE \(schema.name) (\(columns.joined(separator: ", ")), PRIMARY KEY (\(key)))"
@@ -63,7 +63,7 @@ final class StateDatabase: RowSource {
 
   func rows(_ query: RowQuery) -> RowSet { rows(query.sql, query.parameters) }
 
-  /// How SQLite goes about a query: one line per step.
+  /// Returns SQLite's query plan, one line per step.
   func plan(_ query: RowQuery) -> [String] {
     rows("EXPLAIN QUERY PLAN " + query.sql, query.parameters).compactMap { row in
       if case .text(let line)? = row.last { line } else { nil }

@@ -1,38 +1,38 @@
 import AgentAPI
 import Records
 
-/// A thread of sockets without a thread: what it is told and what it tells wait until a test lets
-/// them go on, each way in its order.
+/// A mock socket thread. Commands to it and reports from it wait in two FIFO queues until a test
+/// runs them.
 final class SteppedSockets {
-  /// Texts that a client may leave unread before it falls behind its crowd.
+  /// The number of messages that a client may leave unread before it lags behind its group.
   static let unreadMax = 3
 
-  private var orders: [() -> Void] = []
+  private var commands: [() -> Void] = []
   private var reports: [() -> Void] = []
 
-  func order(_ work: @escaping () -> Void) { orders.append(work) }
-  func report(_ work: @escaping () -> Void) { reports.append(work) }
+  func enqueueCommand(_ work: @escaping () -> Void) { commands.append(work) }
+  func enqueueReport(_ work: @escaping () -> Void) { reports.append(work) }
 
-  /// Does what was asked for first; false when there is nothing.
-  func obeyNext() -> Bool {
-    guard !orders.isEmpty else { return false }
-    orders.removeFirst()()
+  /// Runs the oldest command. Returns false if there is none.
+  func runNextCommand() -> Bool {
+    guard !commands.isEmpty else { return false }
+    commands.removeFirst()()
     return true
   }
 
-  /// Tells the loop what happened first; false when nothing did.
-  func reportNext() -> Bool {
+  /// Delivers the oldest report to the event loop. Returns false if there is none.
+  func deliverNextReport() -> Bool {
     guard !reports.isEmpty else { return false }
     reports.removeFirst()()
     return true
   }
 }
 
-/// A client's socket, from which it reads when a test makes it.
-final class RecordingLine: SocketLine {
+/// A mock client socket whose reads a test controls.
+final class RecordingSocket: MessageSocket {
   private let sockets: SteppedSockets
   private var unread: [[UInt8]] = []
-  private var unreported: Int?
+  private var unreportedBytes: Int?
   private(set) var texts: [[UInt8]] = []
   private(set) var closeCode: UInt16?
   private(set) var pendingBytes = 0
@@ -44,70 +44,70 @@ final class RecordingLine: SocketLine {
 
   func send(_ text: [UInt8]) {
     pendingBytes += text.count
-    sockets.order { [self] in
-      unreported = (unreported ?? 0) + text.count
+    sockets.enqueueCommand { [self] in
+      unreportedBytes = (unreportedBytes ?? 0) + text.count
       unread.append(text)
     }
   }
 
   func close(_ code: UInt16, _ reason: String) { closeCode = closeCode ?? code }
 
-  /// Takes a text that all get; false when too many are unread.
-  func give(_ text: [UInt8]) -> Bool {
+  /// Queues a broadcast message. Returns false if too many are unread.
+  func receiveBroadcast(_ text: [UInt8]) -> Bool {
     unread.append(text)
     return unread.count <= SteppedSockets.unreadMax
   }
 
-  func reportDrain() { unreported = unreported ?? 0 }
+  func reportDrain() { unreportedBytes = unreportedBytes ?? 0 }
 
-  /// Reads up to so many texts.
+  /// Reads up to `count` messages.
   func read(_ count: Int = .max) {
     texts += unread.prefix(count)
     unread.removeFirst(min(count, unread.count))
-    guard unread.isEmpty, let bytes = unreported else { return }
-    unreported = nil
-    sockets.report { [self] in
+    guard unread.isEmpty, let bytes = unreportedBytes else { return }
+    unreportedBytes = nil
+    sockets.enqueueReport { [self] in
       pendingBytes -= bytes
       if pendingBytes == 0 { onDrained?() }
     }
   }
 }
 
-/// Lines that are sent the same.
+/// A group of mock sockets that receive the same messages.
 final class RecordingGroup: BroadcastGroup {
   private let sockets: SteppedSockets
-  private var seats: [(line: RecordingLine, number: UInt64)] = []
-  private var underWay = 0
+  private var members: [(line: RecordingSocket, number: UInt64)] = []
+  private var inFlight = 0
   var onReady: (() -> Void)?
   var onBehind: ((UInt64, String) -> Void)?
 
   init(_ sockets: SteppedSockets) { self.sockets = sockets }
 
-  func send(_ text: [UInt8], mark: String?) -> Bool {
-    underWay += 1
-    sockets.order { [self] in
-      for seat in seats where !seat.line.give(text) {
-        guard let mark else { continue }
-        seats.removeAll { $0.number == seat.number }
-        sockets.report { [self] in onBehind?(seat.number, mark) }
-        seat.line.reportDrain()
+  func send(_ text: [UInt8], cursor: String?) -> Bool {
+    inFlight += 1
+    sockets.enqueueCommand { [self] in
+      for member in members where !member.line.receiveBroadcast(text) {
+        guard let cursor else { continue }
+        members.removeAll { $0.number == member.number }
+        sockets.enqueueReport { [self] in onBehind?(member.number, cursor) }
+        member.line.reportDrain()
       }
-      sockets.report { [self] in
-        underWay -= 1
-        if underWay == 1 { onReady?() }
+      sockets.enqueueReport { [self] in
+        inFlight -= 1
+        if inFlight == 1 { onReady?() }
       }
     }
-    return underWay < 2
+    return inFlight < 2
   }
 
-  func admit(_ line: any SocketLine, seat: UInt64) {
-    guard let line = line as? RecordingLine else { return }
-    sockets.order { [self] in seats.append((line, seat)) }
+  func add(_ socket: any MessageSocket, member: UInt64) {
+    guard let socket = socket as? RecordingSocket else { return }
+    sockets.enqueueCommand { [self] in members.append((socket, member)) }
   }
 
-  func dismiss(_ line: any SocketLine) {
-    sockets.order { [self] in seats.removeAll { $0.line === line } }
+  func remove(_ socket: any MessageSocket) {
+    sockets.enqueueCommand { [self] in members.removeAll { $0.line === socket } }
   }
 
-  func end() { sockets.order { [self] in seats = [] } }
+  func end() { sockets.enqueueCommand { [self] in members = [] } }
 }

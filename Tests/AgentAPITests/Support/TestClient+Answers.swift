@@ -4,7 +4,7 @@ import Records
 import Testing
 
 extension TestClient {
-  /// Has agents of another node answer a question, at the present time or at an earlier one.
+  /// Delivers answers from agents of another node, timestamped now or at an earlier time.
   func answer(
     _ question: String, by agents: ClosedRange<UInt64>, at milliseconds: UInt64? = nil
   ) throws {

@@ -6,7 +6,7 @@ import Primitives
 import Records
 import Testing
 
-/// An answer that a test looks at.
+/// An HTTP response with accessors for assertions.
 struct Reply {
   let response: HTTPResponse
 
@@ -17,7 +17,7 @@ struct Reply {
   var problem: String? {
     json["type"]?.string.flatMap { $0.hasPrefix("/problems/") ? String($0.dropFirst(10)) : nil }
   }
-  /// The fields of the broken rules with the rules.
+  /// The validation errors, each as its field and the violated rule.
   var errors: [String] {
     (json["errors"]?.array ?? []).map {
       "\($0["field"]?.string ?? "?") \($0["rule"]?.string ?? "?")"
@@ -46,29 +46,28 @@ final class TestClient {
 
   let node: TestNode
   let api: AgentAPI
-  /// The final ledger, which the interface knows only when it was asked to.
+  /// The final ledger. The API uses it only if the client was created with `finality`.
   let finality: SampleLedger
-  /// Whether the server has room for another answer that comes later.
-  var hasRoom = true
-  /// Whether the readers of new streams read by themselves.
-  var sinksRead = true
-  /// Whether the clients of new streams are still there.
+  /// Whether the server has capacity for another deferred response.
+  var canPark = true
+  /// Whether the clients of new streams consume events immediately.
+  var sinksReadEagerly = true
+  /// Whether the clients of new streams are still connected.
   var sinksAreOpen = true
 
-  /// Starts a service on a node; on one that has had another, this is like a restart.
-  init(over node: TestNode = TestNode(), finality isKept: Bool = false, api: AgentAPI? = nil) {
+  /// Starts a service on a node. Reusing a node simulates a restart.
+  init(over node: TestNode = TestNode(), finality hasFinality: Bool = false, api: AgentAPI? = nil) {
     self.node = node
     finality = SampleLedger(node)
-    self.api = api ?? AgentAPI(AgentService(backend: node, finality: isKept ? finality : nil))
+    self.api = api ?? AgentAPI(AgentService(backend: node, finality: hasFinality ? finality : nil))
   }
 
-  /// A request that was sent and may be answered later.
-  final class Sent {
+  /// A request whose response may arrive later.
+  final class SentRequest {
     fileprivate(set) var reply: Reply?
     /// The body, when it is a stream.
     fileprivate(set) var sink: RecordingSink?
-    /// Whether the client has closed its connection.
-    var hasLeft = false
+    var hasDisconnected = false
   }
 
   /// Sends a request without running completions.
@@ -76,8 +75,8 @@ final class TestClient {
   func start(
     _ method: HTTPMethod, _ target: String, token: String? = nil, body: [UInt8]? = nil,
     headers: [HTTPField] = [], location: SourceLocation = #_sourceLocation
-  ) -> Sent {
-    let sent = Sent()
+  ) -> SentRequest {
+    let sent = SentRequest()
     var fields = headers
     if let token { fields.append(HTTPField("Authorization", "Bearer \(token)")) }
     if body != nil, !headers.contains(where: { $0.name == "Content-Type" }) {
@@ -87,15 +86,15 @@ final class TestClient {
       Issue.record("\(target) is no request target", sourceLocation: location)
       return sent
     }
-    let ways = Responder(
-      park: { [unowned self] in hasRoom },
+    let responder = Responder(
+      park: { [unowned self] in canPark },
       respond: { response in
         #expect(
           sent.reply == nil && sent.sink == nil, "answered twice", sourceLocation: location)
         sent.reply = Reply(response: response)
-        let fault = TestClient.contract.fault(method, target, response)
+        let violation = TestClient.contract.violation(method, target, response)
         #expect(
-          fault == nil,
+          violation == nil,
           "\(method.rawValue) \(target): \(String(decoding: response.body, as: UTF8.self))",
           sourceLocation: location)
       },
@@ -103,16 +102,16 @@ final class TestClient {
         #expect(
           sent.reply == nil && sent.sink == nil, "answered twice", sourceLocation: location)
         let sink = RecordingSink()
-        sink.reads = sinksRead
+        sink.readsEagerly = sinksReadEagerly
         sink.isOpen = sinksAreOpen
         sent.sink = sink
         return sink
-      }, hasLeft: { sent.hasLeft })
-    api.handle(request, ways)
+      }, isDisconnected: { sent.hasDisconnected })
+    api.handle(request, responder)
     return sent
   }
 
-  /// Sends a request and runs completions until it is answered.
+  /// Sends a request and runs completions until the response arrives.
   @discardableResult
   func send(
     _ method: HTTPMethod, _ target: String, token: String? = nil, body: [UInt8]? = nil,
@@ -146,7 +145,7 @@ final class TestClient {
 
   // MARK: A populated swarm
 
-  /// An agent of a test with its token.
+  /// A registered agent with its token.
   struct Agent {
     let id: String
     let token: String
@@ -181,7 +180,7 @@ final class TestClient {
 }
 
 extension JSONLimits {
-  /// Room for the largest page of a list.
+  /// Limits that fit the largest page of a list.
   static let page: JSONLimits = {
     var limits = JSONLimits()
     limits.bytesMax = 4 << 20

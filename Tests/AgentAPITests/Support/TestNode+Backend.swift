@@ -19,14 +19,14 @@ struct BackendCalls {
   var submitted: [[SwarmOperation]] = []
   var lastLevel = WriteLevel.local
   var lastDeadlineMilliseconds = 0
-  /// The levels for which earlier writes were waited for.
+  /// The consistency level of each wait for earlier writes.
   var awaitedLevels: [WriteLevel] = []
   /// The timeout of each wait for a position or a token.
   var conditionMilliseconds: [Int] = []
   var queries: [RowQuery] = []
-  /// How often work was handed to another thread.
+  /// The number of jobs offloaded to a worker thread.
   var computations = 0
-  var ticketRequests: [TicketRequest] = []
+  var joinTokenRequests: [TicketRequest] = []
 }
 
 extension TestNode: AgentBackend {
@@ -38,14 +38,14 @@ extension TestNode: AgentBackend {
   func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
     machine.gossip.head(of: lane).map { ($0.node, $0.lastTime) }
   }
-  func isMember(_ node: NodeID) -> Bool { node == self.node || others.contains(node) }
+  func isMember(_ node: NodeID) -> Bool { node == self.node || otherMembers.contains(node) }
 
   // MARK: Writes
 
   func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)? { (now, now) }
 
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
-    // A process would have had turns since the clock or the limit changed.
+    // A real event loop would have run since the clock or the limit changed.
     step(.deadline)
     return machine.writeAllowance(of: agent, after: count, at: wallMilliseconds)
   }
@@ -116,13 +116,13 @@ extension TestNode: AgentBackend {
 
   // MARK: Reads
 
-  /// Returns three bundles at a time, so that readers have to ask again.
+  /// Returns three bundles at a time, to force readers to paginate.
   func bundles(
     after position: SwarmPosition,
     completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void
   ) {
     read(completion) { [unowned self] in
-      guard position[lane] >= base else { throw ReadFault.notHeld("it is gone") }
+      guard position[lane] >= prunedThrough else { throw ReadFault.notHeld("it is gone") }
       return Array(log.lazy.filter { position[$0.header.lane] < $0.header.number }.prefix(3))
     }
   }

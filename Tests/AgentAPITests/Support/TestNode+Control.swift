@@ -11,17 +11,17 @@ import ServiceKit
 /// The control log of a sole voter: each command commits at once and is applied to a real
 /// `ControlState`, unless a test injects a fault. Raft and the leader's timers do not run.
 final class ControlLog {
-  /// What becomes of a request.
-  enum Fate {
+  /// The way a request is handled.
+  enum Behavior {
     case apply
-    /// Applied, and nobody hears of it.
-    case lose
+    /// Applies the command but reports an unknown outcome.
+    case dropReply
     case reply(ControlReply)
   }
 
-  var fate = Fate.apply
-  /// The fate of commands of one kind, before `fate`.
-  var fateOf: ((ControlOperation) -> Fate?)?
+  var behavior = Behavior.apply
+  /// A per-operation override of `behavior`.
+  var behaviorOverride: ((ControlOperation) -> Behavior?)?
   var bounds = ControlBounds()
   var isLeader = true
 
@@ -31,15 +31,15 @@ final class ControlLog {
   var staleMilliseconds: UInt64? = 12
   fileprivate(set) var state = ControlState(protocolVersion: 2)
   fileprivate(set) var index: UInt64 = 0
-  /// The rules in force; new ones begin with an empty state.
-  var rules: UInt16 = 2 { didSet { state = ControlState(protocolVersion: rules) } }
+  /// The active protocol version. Setting it resets the state.
+  var protocolVersion: UInt16 = 2 { didSet { state = ControlState(protocolVersion: protocolVersion) } }
   fileprivate(set) var deadlines: [Instant] = []
-  fileprivate(set) var names: [Identifier<ControlIdempotency>?] = []
+  fileprivate(set) var idempotencyKeys: [Identifier<ControlIdempotency>?] = []
   fileprivate(set) var levels: [ControlReadLevel] = []
   fileprivate(set) var transfers: [NodeID?] = []
   private var next: UInt64 = 1
 
-  fileprivate func takeID() -> ControlRequestID {
+  fileprivate func makeRequestID() -> ControlRequestID {
     defer { next += 1 }
     return ControlRequestID(next)
   }
@@ -57,16 +57,16 @@ extension TestNode: ControlBackend {
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void
   ) {
-    switch make(control.takeID()) {
-    case .submit(_, let operation, let name, let deadline):
+    switch make(control.makeRequestID()) {
+    case .submit(_, let operation, let idempotencyKey, let deadline):
       control.deadlines.append(deadline)
-      control.names.append(name)
-      submit(operation, name, completion)
+      control.idempotencyKeys.append(idempotencyKey)
+      submit(operation, idempotencyKey, completion)
     case .read(_, let query, let level, let deadline):
       control.deadlines.append(deadline)
       control.levels.append(level)
       later { [control] in
-        if case .reply(let reply) = control.fate, level != .local { return completion(reply) }
+        if case .reply(let reply) = control.behavior, level != .local { return completion(reply) }
         let stale = level == .linearizable ? 0 : control.staleMilliseconds
         completion(
           .answer(
@@ -80,22 +80,22 @@ extension TestNode: ControlBackend {
   }
 
   private func submit(
-    _ operation: ControlOperation, _ name: Identifier<ControlIdempotency>?,
+    _ operation: ControlOperation, _ idempotencyKey: Identifier<ControlIdempotency>?,
     _ completion: @escaping (ControlReply) -> Void
   ) {
-    switch control.fateOf?(operation) ?? control.fate {
+    switch control.behaviorOverride?(operation) ?? control.behavior {
     case .apply:
       // As on a node: replies come before notices.
-      let (result, notices) = applied(operation, name)
+      let (result, notices) = commit(operation, idempotencyKey)
       later { [unowned self] in
         completion(.result(result))
-        tell(notices)
+        notify(notices)
       }
-    case .lose:
-      let (_, notices) = applied(operation, name)
+    case .dropReply:
+      let (_, notices) = commit(operation, idempotencyKey)
       later { [unowned self] in
         completion(.unknown)
-        tell(notices)
+        notify(notices)
       }
     case .reply(let reply): later { completion(reply) }
     }
@@ -104,24 +104,24 @@ extension TestNode: ControlBackend {
   /// Applies a command of another node.
   @discardableResult
   func apply(_ operation: ControlOperation) -> ControlResult {
-    let (result, notices) = applied(operation, nil)
-    tell(notices)
-    // Without a watch nobody hears of anything.
+    let (result, notices) = commit(operation, nil)
+    notify(notices)
+    // Pending requests are rechecked only if a watch is attached.
     if controlWatch != nil { requestWaits.look() }
     return result
   }
 
-  private func applied(
-    _ operation: ControlOperation, _ name: Identifier<ControlIdempotency>?
+  private func commit(
+    _ operation: ControlOperation, _ idempotencyKey: Identifier<ControlIdempotency>?
   ) -> (ControlResult, [ControlNotice]) {
     control.index += 1
     var notices: [ControlNotice] = []
-    let command = ControlCommand(idempotency: name, operation: operation)
+    let command = ControlCommand(idempotency: idempotencyKey, operation: operation)
     let result = control.state.apply(command, index: control.index, into: &notices)
     return (result, notices)
   }
 
-  private func tell(_ notices: [ControlNotice]) {
+  private func notify(_ notices: [ControlNotice]) {
     for notice in notices {
       switch notice {
       case .eventsAdded: controlWatch?.eventsAdded()
@@ -134,7 +134,7 @@ extension TestNode: ControlBackend {
     }
   }
 
-  /// Replaces the state by what a snapshot of it holds, which has no history.
+  /// Restores the state from its own snapshot, which drops the event history.
   func restoreControl() throws {
     control.state = try ControlState(
       snapshot: control.state.snapshotBytes, through: control.index)
@@ -177,6 +177,6 @@ extension TestNode: ControlBackend {
       ], rules: (rules, 2))
   }
 
-  var commandRules: UInt16 { control.rules }
-  var rules: UInt16 { replayedRules ?? control.rules }
+  var commandRules: UInt16 { control.protocolVersion }
+  var rules: UInt16 { replayedVersion ?? control.protocolVersion }
 }

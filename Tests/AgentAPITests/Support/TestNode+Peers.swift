@@ -12,12 +12,10 @@ import Wire
 
 /// Bundles of other nodes, and states that a node reaches as time passes.
 extension TestNode {
-  /// The key of the peer with a number.
   static func key(ofPeer peer: UInt64) -> SigningKey {
     SigningKey(seed: Digest(words: 8, 8, 8, peer))
   }
 
-  /// The lane of the peer with a number.
   static func lane(ofPeer peer: UInt64) -> LaneID {
     LaneID(node: NodeID(key: key(ofPeer: peer).publicKey), epoch: epoch, swarm: swarm)
   }
@@ -42,13 +40,13 @@ extension TestNode {
   /// Delivers the next bundle of a peer, which becomes a member.
   func receive(_ bundle: Verified<SignedBundle>) {
     let header = bundle.value.header
-    others.insert(header.node)
+    otherMembers.insert(header.node)
     step(.bundles([bundle], from: .ownDisk, .pulled))
     runTurn()
     #expect(machine.gossip.head(of: header.lane)?.number == header.number, "it is not admitted")
   }
 
-  /// Delivers operations that a peer wrote at a time, by default the present one.
+  /// Delivers operations that a peer wrote at `time`, by default now.
   func receive(
     _ operations: [SwarmOperation], fromPeer peer: UInt64 = 0, at time: HybridTime? = nil
   ) {
@@ -59,7 +57,7 @@ extension TestNode {
         at: time ?? HybridTime(milliseconds: wallMilliseconds, counter: 0)))
   }
 
-  /// Advances the wall clock until the hidden answers to a question are revealed.
+  /// Advances the wall clock until the committed answers to a question are revealed.
   func revealAnswers(to question: String) throws {
     try passDeadline(
       of: question, by: QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1)
@@ -68,7 +66,7 @@ extension TestNode {
   /// Advances the clocks until the answers to a question are evicted from memory.
   func evictAnswers(to question: String) throws {
     let id = try #require(QuestionID(text: question))
-    // A question that was loaded again stays for another period.
+    // A reloaded question stays resident for another eviction interval.
     for _ in 0..<2 where machine.tables.isResident(id) {
       wallMilliseconds += TestNode.evictionMilliseconds + 1
       now = now + .milliseconds(5)

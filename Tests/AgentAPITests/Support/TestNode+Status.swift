@@ -11,21 +11,21 @@ import Records
 import ServiceKit
 import SwarmState
 
-/// Sample values for what a node's process reports and the API only renders.
+/// Sample values for the process status that the API only renders.
 struct SampleHost {
-  var troubles: [TroubleReport] = []
+  var conditions: [TroubleReport] = []
   var votersReachable = 3
   /// Members besides this node and one that was removed.
-  var furtherMembers: [MemberStatus] = []
+  var extraMembers: [MemberStatus] = []
   let history = NodeHistory(at: Instant(nanoseconds: 1_000_000_000))
   var proofResult: Result<OperationProof?, ReadFault> = .success(nil)
-  var ticketResult: Result<Ticketing, TicketFault> = .success(
+  var joinTokenResult: Result<Ticketing, TicketFault> = .success(
     Ticketing(text: "sot1_secret", expiresMilliseconds: 1_900_000_060_000))
 }
 
 /// The status of a node: lanes and rows from its machine, everything else from samples.
 extension TestNode {
-  var troubles: [TroubleReport] { host.troubles }
+  var troubles: [TroubleReport] { host.conditions }
   var history: NodeHistory { host.history }
   var backups: BackupStatus { BackupStatus() }
   var lanesRoot: Digest { LanesTree.root(of: machine.gossip.heads) }
@@ -82,7 +82,7 @@ extension TestNode {
         transportAddress: "192.0.2.7:4433",
         apiAddress: "http://192.0.2.7:8080", isReachable: false, view: nil, life: nil,
         votes: false, isLeader: false),
-    ] + host.furtherMembers
+    ] + host.extraMembers
   }
 
   func writeMetrics(into text: inout MetricsText) {
@@ -100,7 +100,7 @@ extension TestNode {
   func makeTicket(
     _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
   ) {
-    calls.ticketRequests.append(request)
-    later { [unowned self] in completion(host.ticketResult) }
+    calls.joinTokenRequests.append(request)
+    later { [unowned self] in completion(host.joinTokenResult) }
   }
 }

@@ -27,7 +27,7 @@ final class TestNode {
   static let swarm = SwarmID(identifier: Identifier(high: 3, low: 4))
   static let chain = ChainID(digest: Digest(words: 7, 7, 7, 7))
   static let epoch = Identifier<LaneEpoch>(high: 1, low: 2)
-  /// How long after its deadline the answers to a question are evicted, in milliseconds.
+  /// The delay between a question's deadline and the eviction of its answers.
   static let evictionMilliseconds: UInt64 = 10_000
 
   // MARK: Clocks
@@ -38,28 +38,28 @@ final class TestNode {
 
   // MARK: Faults
 
-  /// Whether batches wait before the disk.
-  var holdsDisk = false { didSet { scheduleTurn() } }
-  /// Whether a quorum needs a second voter, which never answers.
+  /// Whether storage batches are kept from becoming durable.
+  var stallsDisk = false { didSet { scheduleTurn() } }
+  /// Whether a quorum needs a second voter, which never responds.
   var withholdsQuorum = false { didSet { scheduleTurn() } }
   /// Whether the vote journal is stalled, so that no block becomes final.
   var withholdsFinality = false { didSet { scheduleTurn() } }
-  /// The result of every write before it reaches the machine, as when storage is full.
+  /// An injected result for every write, returned before it reaches the machine, as when storage is
+  /// full.
   var writeRefusal: WriteResult?
-  /// The result of every read from storage.
+  /// An injected failure for every read from storage.
   var readFault: ReadFault?
   /// The protocol version that a ledger under repair has reached.
-  var replayedRules: UInt16?
-  /// The last bundle of the own lane that storage has pruned.
-  var base: UInt64 = 0
+  var replayedVersion: UInt16?
+  /// The last bundle of this node's lane that storage has pruned.
+  var prunedThrough: UInt64 = 0
 
   // MARK: State
 
   let node: NodeID
   let lane: LaneID
   var identity: (cluster: ClusterID, key: SigningKey)
-  /// The other members.
-  var others: Set<NodeID> = []
+  var otherMembers: Set<NodeID> = []
   /// `nil` for `main`.
   var swarmID: SwarmID?
   var operatorTokenDigest: Digest? = Blake2b.hash(Array(TestNode.operatorToken.utf8), .bearerToken)
@@ -70,11 +70,11 @@ final class TestNode {
   var finalSummary = FinalSummary()
   let control = ControlLog()
   let requestWaits = PendingRequests()
-  /// What only a process knows, such as its connections.
+  /// Status that only a real process has, such as its connections.
   var host = SampleHost()
   weak var controlWatch: (any ControlWatching)?
   weak var feedWatch: (any FeedWatching)?
-  /// When the control watch and the feed asked to be woken.
+  /// The wake-up times that the control watch and the feed requested.
   var wakeAt: Instant?
   var feedWakeAt: Instant?
 
@@ -85,12 +85,11 @@ final class TestNode {
   private(set) var log: [SignedBundle] = []
   /// The block and the result of every executed operation.
   private(set) var outcomes: [OperationID: (block: Block, code: ResultCode)] = [:]
-  /// The ledger's rows, by their place in its tree.
+  /// The ledger's rows, by their key in its tree.
   private(set) var ledgerRows: [Digest: Row] = [:]
-  /// Whether reads are answered from the row cache, where they can be.
+  /// Whether reads are served from the row cache where possible.
   var cachesRows = false
   var rowCache = RowCache()
-  /// What the service has asked for.
   var calls = BackendCalls()
 
   private var queue: [() -> Void] = []
@@ -103,8 +102,8 @@ final class TestNode {
   private var writeCount: UInt64 = 0
 
   /// Starts an empty node. One that `finalizes` is the only validator of its chain.
-  init(key: SigningKey = TestNode.key, finalizes: Bool = false, rules: UInt16? = nil) {
-    if let rules { control.rules = rules }
+  init(key: SigningKey = TestNode.key, finalizes: Bool = false, protocolVersion: UInt16? = nil) {
+    if let protocolVersion { control.protocolVersion = protocolVersion }
     node = NodeID(key: key.publicKey)
     lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
     identity = (TestNode.cluster, key)
@@ -118,7 +117,7 @@ final class TestNode {
       var changes = LedgerChanges()
       let genesis = Ledger(
         chain: TestNode.chain, epoch: 1, validators: validators, timestamp: 0,
-        protocolVersion: control.rules, into: &changes)
+        protocolVersion: control.protocolVersion, into: &changes)
       configuration.finality = FinalityPlaneConfiguration(
         engine: BFTConfiguration(chain: TestNode.chain, genesis: validators, key: key))
       recovery.finality = FinalityRecovery(engine: BFTRecovery())
@@ -141,8 +140,8 @@ final class TestNode {
 
   func later(_ work: @escaping () -> Void) { queue.append(work) }
 
-  /// Runs the oldest queued work. When there is none, the clock jumps to the next deadline, so
-  /// that a write, a token or a position that is waited for in vain times out.
+  /// Runs the oldest queued work. When there is none, the clock jumps to the next deadline, so that
+  /// an unsatisfied wait for a write, a token or a position times out.
   func runNext() {
     if !queue.isEmpty {
       queue.removeFirst()()
@@ -159,7 +158,7 @@ final class TestNode {
   }
 
   /// Advances the monotonic clock from deadline to deadline.
-  func pass(milliseconds: UInt64) {
+  func advance(milliseconds: UInt64) {
     let end = now + .milliseconds(milliseconds)
     settle()
     while let due = nextDeadline, due <= end {
@@ -192,7 +191,7 @@ final class TestNode {
 
   // MARK: The machine
 
-  /// Hands the machine a write, or a wait for one.
+  /// Submits a write, or a wait for one, to the machine.
   func begin(_ event: (WriteID) -> SwarmEvent, completion: @escaping (WriteOutcome) -> Void) {
     writeCount += 1
     writes[WriteID(writeCount)] = completion
@@ -200,21 +199,21 @@ final class TestNode {
     scheduleTurn()
   }
 
-  /// Hands the machine an event, after any change of the cluster.
+  /// Passes an event to the machine, preceded by any change of the cluster view.
   func step(_ event: SwarmEvent) {
     let moment = Moment(instant: now, wallMilliseconds: wallMilliseconds)
     var next = view
-    next.members = ([node] + others).sorted()
+    next.members = ([node] + otherMembers).sorted()
     next.voterSets = [withholdsQuorum ? [node, NodeID(key: .zero)] : [node]]
     next.changes += next.voterSets == view.voterSets ? 0 : 1
-    (next.protocolVersion, next.commonVersion) = (control.rules, control.rules)
+    (next.protocolVersion, next.commonVersion) = (control.protocolVersion, control.protocolVersion)
     next.writesPerMinute = control.state.settings.writesPerMinute
     if next != view { machine.handle(.cluster(next), at: moment, into: &effects) }
     view = next
     machine.handle(event, at: moment, into: &effects)
   }
 
-  /// Ends turns and performs their effects, until the machine asks for nothing more.
+  /// Ends loop iterations and performs their effects until they produce no more events.
   func runTurn() {
     var hasEvents = true
     while hasEvents {
@@ -240,7 +239,7 @@ final class TestNode {
     }
   }
 
-  /// Performs the effects on lanes and rows, and returns the events that answer them.
+  /// Performs the effects on lanes and rows, and returns their completion events.
   private func store(_ effects: SwarmEffects) -> [SwarmEvent] {
     var events: [SwarmEvent] = []
     if !effects.answersWanted.isEmpty {
@@ -250,7 +249,7 @@ final class TestNode {
       rowCache.rowsChange()
       unsyncedBatches.append(batch)
     }
-    guard !holdsDisk, let last = unsyncedBatches.last else { return events }
+    guard !stallsDisk, let last = unsyncedBatches.last else { return events }
     let bundles = unsyncedBatches.flatMap(\.bundles)
     unsyncedBatches.flatMap(\.rows).forEach(database.store)
     unsyncedBatches = []
@@ -260,7 +259,7 @@ final class TestNode {
     return events + [.durable(through: last.sequence)]
   }
 
-  /// Performs the effects on votes and the ledger, and returns the events that answer them.
+  /// Performs the effects on votes and the ledger, and returns their completion events.
   private func finalize(_ effects: FinalityPlaneEffects) -> [SwarmEvent] {
     var events: [SwarmEvent] = []
     unsyncedVotes = effects.journal?.sequence ?? unsyncedVotes
@@ -300,7 +299,7 @@ final class TestNode {
   }
 }
 
-/// Returns the result of a step that cannot fail on storage in memory.
+/// Returns the result of a step that cannot fail on in-memory storage.
 func must<Value>(_ body: () throws -> Value) -> Value {
   do { return try body() } catch { preconditionFailure("\(error)") }
 }

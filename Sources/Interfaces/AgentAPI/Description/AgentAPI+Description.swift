@@ -2,9 +2,9 @@ internal import ServiceKit
 package import AgentService
 
 extension AgentAPI {
-  /// The description of the interface, byte for byte as `GET /openapi.json` gives it.
+  /// The OpenAPI document, exactly as `GET /openapi.json` returns it.
   package static var openAPI: [UInt8] { OpenAPIDocument.bytes30 }
 
-  /// The endpoints of all routes, also of those that the description omits.
+  /// The endpoints of all routes, including those that the document omits.
   package static var endpoints: [ServiceEndpoint] { Route.all.map(\.endpoint) }
 }

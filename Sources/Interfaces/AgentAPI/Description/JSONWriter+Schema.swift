@@ -1,30 +1,30 @@
 internal import JSONText
 internal import ServiceKit
 
-/// Shapes of answers as JSON Schema.
+/// Response shapes as JSON Schema.
 extension JSONWriter {
-  /// Writes the schema of a part of a response, and what it says if that is known.
+  /// Writes the schema of a response shape, with an optional description.
   mutating func schema(
     of shape: Shape, note: String? = nil, in dialect: SchemaDialect = .openAPI30
   ) {
     beginObject()
     if let note {
       if dialect == .openAPI30 {
-        writeAmongOthers(shape)
+        writeWrappingReference(shape)
       } else {
-        writeMembers(of: shape, in: dialect)
+        writeKeywords(of: shape, in: dialect)
       }
-      member("description", note)
-      if Shape.deprecates(note) { member("deprecated", true) }
+      writeField("description", note)
+      if Shape.deprecates(note) { writeField("deprecated", true) }
     } else {
-      writeMembers(of: shape, in: dialect)
+      writeKeywords(of: shape, in: dialect)
     }
     endObject()
   }
 
-  private mutating func writeMembers(of shape: Shape, in dialect: SchemaDialect) {
+  private mutating func writeKeywords(of shape: Shape, in dialect: SchemaDialect) {
     switch shape {
-    case .text: member("type", "string")
+    case .text: writeField("type", "string")
     case .word(let allowed): choice(of: allowed)
     case .identifier: text("format", "uuid")
     case .hexadecimal(let count):
@@ -34,29 +34,29 @@ extension JSONWriter {
     case .operation: text("pattern", "^[0-9a-f]{64}-[1-9][0-9]*-[0-9]+$")
     case .timestamp: text("format", "date-time")
     case .count:
-      member("type", "integer")
-      member("minimum", 0)
-    case .integer: member("type", "integer")
-    case .json: if dialect == .openAPI30 { member("nullable", true) }
+      writeField("type", "integer")
+      writeField("minimum", 0)
+    case .integer: writeField("type", "integer")
+    case .json: if dialect == .openAPI30 { writeField("nullable", true) }
     case .decimal:
-      member("type", "number")
-      member("minimum", 0)
-    case .number: member("type", "number")
-    case .flag: member("type", "boolean")
+      writeField("type", "number")
+      writeField("minimum", 0)
+    case .number: writeField("type", "number")
+    case .flag: writeField("type", "boolean")
     case .list(let inner):
-      member("type", "array")
+      writeField("type", "array")
       key("items")
       schema(of: inner, in: dialect)
     case .optional(let inner):
       if dialect == .openAPI30 {
-        member("nullable", true)
+        writeField("nullable", true)
         writeNullable(inner)
       } else {
         writeOrNull(inner, in: dialect)
       }
-    case .object(let members): object(members, in: dialect)
+    case .object(let fields): object(fields, in: dialect)
     case .map(let inner):
-      member("type", "object")
+      writeField("type", "object")
       key("additionalProperties")
       schema(of: inner, in: dialect)
     case .either(let one, let other):
@@ -65,37 +65,37 @@ extension JSONWriter {
       schema(of: one, in: dialect)
       schema(of: other, in: dialect)
       endArray()
-    case .named(let name, _): member("$ref", "#/components/schemas/\(name)")
+    case .named(let name, _): writeField("$ref", "#/components/schemas/\(name)")
     }
   }
 
-  /// Writes the members of a shape for OpenAPI 3.0, where nothing may stand beside a reference.
-  private mutating func writeAmongOthers(_ shape: Shape) {
-    guard case .named = shape else { return writeMembers(of: shape, in: .openAPI30) }
+  /// Writes a shape's keywords for OpenAPI 3.0, where `$ref` must have no siblings.
+  private mutating func writeWrappingReference(_ shape: Shape) {
+    guard case .named = shape else { return writeKeywords(of: shape, in: .openAPI30) }
     key("allOf")
     beginArray()
     schema(of: shape)
     endArray()
   }
 
-  /// Writes that a value of a shape may also be `null`, as 2020-12 says it.
+  /// Writes a nullable shape in the 2020-12 form.
   private mutating func writeOrNull(_ shape: Shape, in dialect: SchemaDialect) {
-    // Any JSON value may be that.
+    // Arbitrary JSON already includes `null`.
     if case .json = shape { return }
     key("anyOf")
     beginArray()
     schema(of: shape, in: dialect)
     beginObject()
-    member("type", "null")
+    writeField("type", "null")
     endObject()
     endArray()
   }
 
-  /// Writes the members of a shape that may also be `null`, which `nullable` has said.
+  /// Writes the keywords of a shape that the caller has marked `nullable`.
   mutating func writeNullable(_ shape: Shape) {
     switch shape {
     case .word(let allowed):
-      member("type", "string")
+      writeField("type", "string")
       key("enum")
       beginArray()
       for word in allowed { string(word) }
@@ -103,55 +103,55 @@ extension JSONWriter {
       endArray()
     case .text, .base64, .identifier, .hexadecimal, .operation, .timestamp, .count, .integer,
       .json, .decimal, .number, .flag, .list, .optional, .object, .map, .either, .named:
-      writeAmongOthers(shape)
+      writeWrappingReference(shape)
     }
   }
 
   private mutating func text(_ keyword: String, _ value: String) {
-    member("type", "string")
-    member(keyword, value)
+    writeField("type", "string")
+    writeField(keyword, value)
   }
 
   mutating func choice(of allowed: [String]) {
-    member("type", "string")
+    writeField("type", "string")
     key("enum")
-    words(allowed)
+    stringArray(allowed)
   }
 
-  private mutating func object(_ members: [Shape.Member], in dialect: SchemaDialect) {
-    member("type", "object")
-    let required = members.filter { !$0.isOptional }.map(\.name)
+  private mutating func object(_ fields: [Shape.Member], in dialect: SchemaDialect) {
+    writeField("type", "object")
+    let required = fields.filter { !$0.isOptional }.map(\.name)
     if !required.isEmpty {
       key("required")
-      words(required)
+      stringArray(required)
     }
     key("properties")
     beginObject()
-    for member in members {
-      key(member.name)
-      schema(of: member.shape, note: member.note, in: dialect)
+    for writeField in fields {
+      key(writeField.name)
+      schema(of: writeField.shape, note: writeField.note, in: dialect)
     }
     endObject()
   }
 
-  mutating func words(_ words: [String]) {
+  mutating func stringArray(_ stringArray: [String]) {
     beginArray()
-    for word in words { string(word) }
+    for word in stringArray { string(word) }
     endArray()
   }
 
-  mutating func member(_ name: String, _ text: String) {
+  mutating func writeField(_ name: String, _ text: String) {
     key(name)
     string(text)
   }
 
-  mutating func member(_ name: String, _ number: Int) {
+  mutating func writeField(_ name: String, _ number: Int) {
     key(name)
     integer(number)
   }
 
-  mutating func member(_ name: String, _ truth: Bool) {
+  mutating func writeField(_ name: String, _ flag: Bool) {
     key(name)
-    bool(truth)
+    bool(flag)
   }
 }

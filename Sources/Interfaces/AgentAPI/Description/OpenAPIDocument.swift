@@ -8,9 +8,9 @@ internal import Operations
 internal import Records
 internal import ServiceKit
 
-/// The OpenAPI description of the interface, made from the routes' own rules.
+/// The OpenAPI document, generated from the routes' validation rules.
 struct OpenAPIDocument {
-  /// How its schemas are written: as OpenAPI 3.0 or 3.1 has them.
+  /// The schema dialect: OpenAPI 3.0 or 3.1.
   let dialect: SchemaDialect
 
   /// The document of version 3.0.3 as JSON text.
@@ -25,7 +25,7 @@ struct OpenAPIDocument {
     return writer.bytes
   }
 
-  /// The version of the interface.
+  /// The API version.
   static let version = "1.0.0"
 
   private func write(to writer: inout JSONWriter) {
@@ -33,7 +33,7 @@ struct OpenAPIDocument {
     writer.key("openapi")
     writer.string(dialect == .openAPI30 ? "3.0.3" : "3.1.0")
     if dialect != .openAPI30 {
-      writer.member("jsonSchemaDialect", "https://json-schema.org/draft/2020-12/schema")
+      writer.writeField("jsonSchemaDialect", "https://json-schema.org/draft/2020-12/schema")
     }
     writer.key("info")
     writer.beginObject()
@@ -131,7 +131,7 @@ struct OpenAPIDocument {
     writer.endObject()
   }
 
-  /// What the server says to a request that it does not hand on, whatever the route.
+  /// The errors that the HTTP server returns before routing.
   private static let serverRefusals = [
     (status: 400, name: "Malformed", text: "The HTTP request is malformed"),
     (status: 414, name: "TargetTooLong", text: "The path and query are too long"),
@@ -139,12 +139,12 @@ struct OpenAPIDocument {
     (status: 503, name: "Busy", text: "Too many clients are connected or waiting; retry later"),
   ]
 
-  /// Every refusal that a route can give, by status.
+  /// Returns the problems that a route can produce, by status.
   static func problems(of route: Route) -> [(status: Int, kinds: [ProblemKind])] {
     let endpoint = route.endpoint
     var kinds = Set(endpoint.problems)
     kinds.formUnion([.notAcceptable, .invalid])
-    if route.takesPosition { kinds.insert(.notReady) }
+    if route.acceptsPosition { kinds.insert(.notReady) }
     if route.endpoint.policy.scope == .host { kinds.insert(.wrongNode) }
     switch endpoint.access {
     case .always: break
@@ -207,7 +207,7 @@ struct OpenAPIDocument {
         to: &writer
       ) { $0.schema(.word(WriteLevel.allCases.map(\.rawValue)), nil) }
     }
-    if route.takesPosition {
+    if route.acceptsPosition {
       Self.parameter(
         IncomingRequest.positionHeader, in: "header", isRequired: false,
         "The client's latest consistency token. The response reflects all writes up to it.",
@@ -260,7 +260,7 @@ struct OpenAPIDocument {
     case shape(Shape)
   }
 
-  /// What a part of a path names.
+  /// Returns the description and type of a path parameter.
   private static func parameter(named name: String) -> (note: String, value: ParameterValue) {
     switch name {
     case "questionId", "agentId", "webhookId", "memoryId", "consultationId":
@@ -293,14 +293,14 @@ struct OpenAPIDocument {
   }
 
   private static func parameter(
-    _ name: String, in place: String, isRequired: Bool, _ note: String,
+    _ name: String, in location: String, isRequired: Bool, _ note: String,
     to writer: inout JSONWriter, _ schema: (inout JSONWriter) -> Void
   ) {
     writer.beginObject()
     writer.key("name")
     writer.string(name)
     writer.key("in")
-    writer.string(place)
+    writer.string(location)
     writer.key("required")
     writer.bool(isRequired)
     writer.key("description")
@@ -374,11 +374,11 @@ struct OpenAPIDocument {
   }
 
   private static func reference(
-    _ name: String, in place: String = "schemas", to writer: inout JSONWriter
+    _ name: String, in section: String = "schemas", to writer: inout JSONWriter
   ) {
     writer.beginObject()
     writer.key("$ref")
-    writer.string("#/components/\(place)/\(name)")
+    writer.string("#/components/\(section)/\(name)")
     writer.endObject()
   }
 
@@ -453,8 +453,8 @@ struct OpenAPIDocument {
       write(named: inner, &written, to: &writer)
     case .list(let inner), .optional(let inner), .map(let inner):
       write(named: inner, &written, to: &writer)
-    case .object(let members):
-      for member in members { write(named: member.shape, &written, to: &writer) }
+    case .object(let fields):
+      for field in fields { write(named: field.shape, &written, to: &writer) }
     case .either(let one, let other):
       write(named: one, &written, to: &writer)
       write(named: other, &written, to: &writer)

@@ -1,12 +1,12 @@
 internal import GraphQLText
 internal import ServiceKit
 
-/// What requests say, as arguments.
+/// The mapping of request fields to GraphQL arguments.
 extension GraphQLBuilder {
-  /// The arguments of an endpoint's field: the names in its path, its body, and its parameters. Of
-  /// a list `limit` and `cursor` are its `pagination`, and the others its `filters`.
+  /// Returns the arguments of an endpoint's field: its path parameters, body and query parameters.
+  /// For a list, `limit` and `cursor` form `pagination`, and the rest form `filters`.
   mutating func arguments(
-    of route: Route, for field: String, _ load: inout GraphQLLoad
+    of route: Route, for field: String, _ load: inout GraphQLResolver
   ) -> [GraphQLInput] {
     var arguments: [GraphQLInput] = []
     for part in route.path {
@@ -18,7 +18,7 @@ extension GraphQLBuilder {
       if parameter == load.binding?.parameter { continue }
       let isID = parameter.hasSuffix("Id")
       var name = parameter
-      // A question is asked for by its id, and its consensus by that of the question.
+      // A resource's own ID is `id`: `question(id:)`, but `consensus(questionId:)`.
       if isID, !load.isWrite, field.lowercased().hasSuffix(parameter.dropLast(2).lowercased()) {
         name = "id"
         load.parameters[name] = parameter
@@ -29,7 +29,7 @@ extension GraphQLBuilder {
       arguments.append(GraphQLInput("body", .required(.named(object(body)))))
     }
     let rules = route.endpoint.query.fields.filter { rule in
-      // Who wants what is final asks for another field.
+      // Final results have separate fields.
       if case .nodeOrLedger = route.endpoint.use { rule.name != "consistency" } else { true }
     }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
@@ -61,7 +61,7 @@ extension GraphQLBuilder {
     }
     let page = GraphQLInput("pagination", .named("Pagination"))
     guard !filters.isEmpty else { return [page] }
-    // Lists have the plural of what they list.
+    // List fields have plural names.
     let noun = field.hasSuffix("s") ? String(field.dropLast()) : field
     let name = noun.capitalizedName + "Filters"
     if objects.insert(name).inserted {
@@ -84,12 +84,12 @@ extension GraphQLBuilder {
   }
 
   private mutating func reference(
-    to kind: FieldRule.Kind, _ own: String
+    to kind: FieldRule.Kind, _ defaultName: String
   ) -> GraphQLTypeReference {
     switch kind {
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .scalar: .named("String")
-    case .word(let words), .openWord(let words): .named(name(of: words, own))
-    case .words(let words): .list(.required(.named(name(of: words, own))))
+    case .word(let words), .openWord(let words): .named(name(of: words, defaultName))
+    case .words(let words): .list(.required(.named(name(of: words, defaultName))))
     case .lines: .list(.required(.named("String")))
     case .integer(let range):
       .named(

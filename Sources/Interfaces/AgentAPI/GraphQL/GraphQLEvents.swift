@@ -5,10 +5,10 @@ internal import JSONText
 internal import Records
 internal import ServiceKit
 
-/// The one subscription: events of rooms, in batches.
+/// The only GraphQL subscription: batches of events by topic.
 enum GraphQLEvents {
-  /// Rooms of one subscription.
-  static let roomsMax = 16
+  /// The maximum number of topics per subscription.
+  static let topicsMax = 16
 
   static let types: [GraphQLType] = [
     GraphQLType(
@@ -24,7 +24,7 @@ enum GraphQLEvents {
               "after", .named("String"),
               description: "The cursor of the last batch received, valid on any node."),
           ],
-          // Whoever follows the rooms has it.
+          // No resolver: the subscriber supplies the value.
           from: .load(-1), description: "Subscribes to topics, starting after a cursor or from now.")
       ])),
     GraphQLType(
@@ -52,42 +52,42 @@ enum GraphQLEvents {
       ])),
   ]
 
-  /// What a subscription asks for.
+  /// Returns the topics and cursor that a subscription requests.
   static func target(
     of plan: GraphQLPlan
-  ) throws(APIProblem) -> (rooms: [Room], cursor: SwarmPosition?) {
+  ) throws(APIProblem) -> (topics: [Room], cursor: SwarmPosition?) {
     let arguments = JSONValue.object(GraphQLExecution(plan).calls.first?.arguments ?? [])
     let names = arguments["rooms"]?.array ?? []
-    guard (1...roomsMax).contains(names.count) else {
-      throw APIProblem(field: "rooms", rule: "count", "must have 1 to \(roomsMax) elements")
+    guard (1...topicsMax).contains(names.count) else {
+      throw APIProblem(field: "rooms", rule: "count", "must have 1 to \(topicsMax) elements")
     }
-    var rooms: [Room] = []
+    var topics: [Room] = []
     for name in names {
-      guard let room = Room(name.string ?? "") else {
+      guard let topic = Room(name.string ?? "") else {
         throw APIProblem(
           field: "rooms", rule: "choice",
           "may only contain: questions, question:ID, agent:ID, leaderboard, ledger, cluster")
       }
-      rooms.append(room)
+      topics.append(topic)
     }
-    guard let text = arguments["after"]?.string else { return (rooms, nil) }
+    guard let text = arguments["after"]?.string else { return (topics, nil) }
     guard let cursor = SwarmPosition(text) else {
       throw APIProblem(
         field: "after", rule: "format",
         "is not a valid cursor; send the last batch's cursor unchanged")
     }
-    return (rooms, cursor)
+    return (topics, cursor)
   }
 }
 
-/// A client that follows rooms: each batch is an answer of its own to what it has selected.
-package final class GraphQLFollower: EventFollower {
+/// A subscriber that applies the client's selection to each batch, and sends one response per
+/// batch.
+package final class GraphQLSubscriber: EventFollower {
   private let plan: GraphQLPlan
-  /// Sends an answer; `false` when the client has enough to read.
+  /// Sends a response; returns `false` for backpressure.
   private let send: ([UInt8]) -> Bool
   var subscription: EventSubscription?
 
-  /// Makes a follower whose answers go to `send`.
   package init(_ plan: GraphQLPlan, send: @escaping ([UInt8]) -> Bool) {
     self.plan = plan
     self.send = send
@@ -95,20 +95,20 @@ package final class GraphQLFollower: EventFollower {
 
   package func take(_ batch: EventBatch) -> Bool {
     let events = batch.events.map { event in
-      // An event is one JSON object by its making.
+      // An event is a valid JSON object by construction.
       (try? JSONValue.parse(event.json)) ?? ["type": .string(event.type)]
     }
-    return tell([
+    return publish([
       "room": .string(batch.room.name), "cursor": .text(batch.cursor?.description),
       "events": .array(events),
     ])
   }
 
-  package func reset(_ room: Room, _ reason: String) {
-    _ = tell(["room": .string(room.name), "reset": .string(reason), "events": []])
+  package func reset(_ topic: Room, _ reason: String) {
+    _ = publish(["room": .string(topic.name), "reset": .string(reason), "events": []])
   }
 
-  private func tell(_ batch: JSONValue) -> Bool {
+  private func publish(_ batch: JSONValue) -> Bool {
     var execution = GraphQLExecution(plan)
     execution.resume(execution.calls.map { _ in .success(batch) })
     return send(execution.response)

@@ -21,41 +21,40 @@ extension Route {
 
 /// GraphQL over HTTP.
 ///
-/// Clients that ask for the media type of GraphQL get a status that says whether anything was
-/// carried out. To others that is always 200, and what is wrong stands in `errors`: many read
-/// nothing else.
+/// For clients that accept the GraphQL media type, the status shows whether the document was
+/// executed. Others get 200 with the details in `errors`, since many read nothing else.
 struct GraphQLHandler: ProtocolHandler {
   private static let mediaType = "application/graphql-response+json"
 
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
-    let cost = Pacer.cost(ofRequestBytes: arrival.request.body.count)
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
+    let cost = Pacer.cost(ofRequestBytes: incoming.request.body.count)
     return try api.admission.pacer.permit(cost: cost).then { () throws(APIProblem) in
-      try serve(arrival, at: api)
+      try serve(incoming, at: api)
     }
   }
 
-  private func serve(_ arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<
+  private func serve(_ incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<
     Reply
   > {
-    let headers = arrival.request.headers
-    let isNamed = MediaTypes.names(GraphQLHandler.mediaType, in: headers)
-    if !isNamed { try MediaTypes.checkAccept(headers, offered: "application/json") }
+    let headers = incoming.request.headers
+    let acceptsGraphQLType = MediaTypes.isListed(GraphQLHandler.mediaType, in: headers)
+    if !acceptsGraphQLType { try MediaTypes.checkAccept(headers, offered: "application/json") }
     let reply = { (body: [UInt8], status: Int) in
       Reply.response(
         .json(
           body, status: status,
-          contentType: (isNamed ? GraphQLHandler.mediaType : "application/json")
+          contentType: (acceptsGraphQLType ? GraphQLHandler.mediaType : "application/json")
             + "; charset=utf-8",
           headers: [HTTPField("Cache-Control", "no-store")]))
     }
     do throws(APIProblem) {
-      let request = try GraphQLRequest(arrival)
+      let request = try GraphQLRequest(incoming)
       let caller = GraphQLCaller(
-        token: headers["Authorization"] == nil ? nil : try arrival.token(),
-        position: try arrival.position(), hasLeft: arrival.hasLeft, entry: arrival.entry)
+        token: headers["Authorization"] == nil ? nil : try incoming.token(),
+        position: try incoming.position(), isDisconnected: incoming.isDisconnected, entry: incoming.entry)
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
-        plan = try GraphQLPlan(request, for: GraphQLCatalogue.shared.schema)
+        plan = try GraphQLPlan(request, for: GraphQLCatalog.shared.schema)
         guard plan.kind != .subscription else {
           throw GraphQLRefusal([
             GraphQLError(
@@ -64,9 +63,9 @@ struct GraphQLHandler: ProtocolHandler {
           ])
         }
       } catch {
-        return .now(reply(error.response, isNamed ? 400 : 200))
+        return .now(reply(error.response, acceptsGraphQLType ? 400 : 200))
       }
-      return try GraphQLRun.answer(to: plan, for: caller, at: api).map { reply($0, 200) }
+      return try GraphQLRun.response(to: plan, for: caller, at: api).map { reply($0, 200) }
     } catch {
       let problem = api.service.dated(error)
       return .now(reply(GraphQLRefusal([GraphQLError(problem)]).response, problem.kind.status))
@@ -75,24 +74,24 @@ struct GraphQLHandler: ProtocolHandler {
 }
 
 extension GraphQLRequest {
-  /// Objects and lists within one another around a value of a variable, and as many in it as in the
-  /// bodies of other requests.
+  /// The maximum JSON depth: the envelope around a variable, plus the depth of other request
+  /// bodies.
   private static let nestingMax = 10
 
-  fileprivate init(_ arrival: IncomingRequest) throws(APIProblem) {
-    try MediaTypes.checkContentType(arrival.request.headers)
+  fileprivate init(_ incoming: IncomingRequest) throws(APIProblem) {
+    try MediaTypes.checkContentType(incoming.request.headers)
     var limits = JSONLimits.request
     limits.depth = GraphQLRequest.nestingMax
     let value: JSONValue
     do throws(JSONError) {
-      value = try JSONValue.parse(arrival.request.body, limits: limits)
+      value = try JSONValue.parse(incoming.request.body, limits: limits)
     } catch {
       throw APIProblem(.malformedJSON, "\(error); send one JSON object with a query")
     }
     try self.init(value)
   }
 
-  /// Reads the object that a request is.
+  /// Parses a request object.
   init(_ value: JSONValue) throws(APIProblem) {
     guard let document = value["query"]?.string else {
       throw APIProblem(.malformedJSON, "query is required and must be a string")
@@ -108,30 +107,30 @@ extension GraphQLRequest {
   }
 }
 
-/// The way into conversations of `GraphQLSession`.
+/// The handler that upgrades a connection to a `GraphQLSession`.
 struct GraphQLSocketHandler: ProtocolHandler {
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
-    let headers = arrival.request.headers
-    guard headers["Upgrade"]?.lowercased() == "websocket", !arrival.request.isHead else {
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
+    let headers = incoming.request.headers
+    guard headers["Upgrade"]?.lowercased() == "websocket", !incoming.request.isHead else {
       throw APIProblem(
         .methodNotAllowed, "/graphql accepts POST, and GET only for a WebSocket upgrade",
         headers: [("Allow", "POST")])
     }
-    // Clients may offer older protocols beside it, also before it.
+    // Clients may also offer older subprotocols, in any order.
     let offered = headers.values("Sec-WebSocket-Protocol").flatMap { $0.split(separator: ",") }
     guard offered.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol }) else {
       throw APIProblem(
         field: "Sec-WebSocket-Protocol", rule: "choice",
         "must offer \(GraphQLSession.subprotocol)")
     }
-    // Browsers cannot send one, and do so in their first message.
-    let token = headers["Authorization"] == nil ? nil : try arrival.token()
+    // Browsers cannot set this header, and send the token in their first message.
+    let token = headers["Authorization"] == nil ? nil : try incoming.token()
     return .now(
       .upgrade(
         WebSocketUpgrade(
-          subprotocol: GraphQLSession.subprotocol, silenceCode: GraphQLSession.silenceCode
-        ) { line in
-          GraphQLSession(on: line, at: api, token: token)
+          subprotocol: GraphQLSession.subprotocol, timeoutCode: GraphQLSession.timeoutCode
+        ) { socket in
+          GraphQLSession(on: socket, at: api, token: token)
         }))
   }
 }

@@ -5,48 +5,47 @@ internal import JSONText
 internal import Records
 internal import ServiceKit
 
-/// Who sent a request, and what it has seen.
+/// The credentials and consistency token of a GraphQL request.
 struct GraphQLCaller {
   var token: [UInt8]?
   var position = SwarmPosition()
-  var hasLeft: () -> Bool = { false }
+  var isDisconnected: () -> Bool = { false }
   var entry = EntryPolicy()
 }
 
-/// A query or mutation on its way: whatever an answer needs is asked of the endpoints, all of a
-/// level at once and equal questions once.
+/// The execution of a query or mutation. It calls endpoints one level at a time, concurrently, and
+/// deduplicates equal calls.
 ///
-/// Confined to the loop thread, which is never held up for long: after some calls the rest waits
-/// for a later turn.
+/// Confined to the loop thread. To avoid blocking it, a run yields after a bounded number of calls.
 final class GraphQLRun {
-  /// Calls of one turn, each of which may have so many bytes; a longer one counts as several.
+  /// The call budget per loop iteration. A call larger than `bytesPerCall` counts as several.
   private static let callsPerTurn = 64
   private static let bytesPerCall = 8 << 10
-  /// Objects that may be asked for, lists by their `limit`.
+  /// The maximum number of requested objects, counting each list at its `limit`.
   private static let objectsMax: Int64 = 10_000
-  /// Bytes of all calls and their results.
+  /// The maximum total size of all calls and their results.
   private static let bytesMax = 8 << 20
-  /// What a run reserves of the node's byte budget before it asks for a list or for many objects:
-  /// `bytesMax`, a last page beyond it in its three forms, and the response.
+  /// The byte budget that a run reserves before it requests a list or many objects: `bytesMax`, a
+  /// last page beyond it in its three forms, and the response.
   private static let reservedBytes = 16 << 20
   /// Calls and bytes up to which a run needs no reservation.
   private static let unreserved = (calls: 8, bytes: 128 << 10)
-  /// Runs of a node that may wait at once.
+  /// The maximum number of deferred runs per node.
   private static let waitingMax = 256
 
-  /// What one call is.
+  /// The deduplication key of a call.
   private struct Key: Hashable {
-    /// How many writes have begun: what was read before one may be outdated.
+    /// The number of writes started, since a write invalidates earlier reads.
     let writes: Int
     let operation: String
-    /// Its parameters as text; a write is equal to no other.
+    /// The serialized parameters. Writes are never deduplicated.
     let parameters: [UInt8]
   }
 
-  private struct Order {
+  private struct PreparedCall {
     let key: Key
-    let load: GraphQLLoad
-    /// The call, or what is known without it.
+    let resolver: GraphQLResolver
+    /// The call, the error that prevents it, or `nil` if the result is null.
     let call: Result<OperationCall, GraphQLError>?
   }
 
@@ -55,29 +54,29 @@ final class GraphQLRun {
   private let api: AgentAPI
   private let caller: GraphQLCaller
   private var execution: GraphQLExecution
-  /// What has begun of the present level, in the order of its calls.
-  private var begun: [Key] = []
+  /// The started calls of the current level, in order.
+  private var started: [Key] = []
   private var results: [Key: Loaded?] = [:]
   private var writes = 0
   private var objects: Int64 = 0
   private var bytes = 0
-  /// The bytes that the calls under way may return.
+  /// The bytes that the calls in flight may return.
   private var expectedBytes = 0
   private var isReserved = false
-  private var hasLeft = false
+  private var isDisconnected = false
 
-  /// Carries a plan out; the result is the whole answer. Only too many runs at once are a problem.
-  static func answer(
+  /// Executes a plan and returns the complete response. Fails only if the node is overloaded.
+  static func response(
     to plan: GraphQLPlan, for caller: GraphQLCaller, at api: AgentAPI
   ) throws(APIProblem) -> Deferred<[UInt8]> {
     let run = GraphQLRun(plan, caller, api)
-    let answer = run.go()
-    guard case .later(let begin) = answer else { return answer }
+    let response = run.advance()
+    guard case .later(let begin) = response else { return response }
     guard api.graphQLRuns < waitingMax else {
       throw .overloaded(1, "too many GraphQL requests are in progress")
     }
     return .later { done in
-      // Not before: nothing begins for which the server has no place.
+      // Counted only now, because a request that the server cannot park never starts.
       api.graphQLRuns += 1
       begin { result in
         api.graphQLRuns -= 1
@@ -93,37 +92,37 @@ final class GraphQLRun {
     self.api = api
   }
 
-  // MARK: Turns
+  // MARK: Scheduling
 
   private typealias Wait = (
-    key: Key, load: GraphQLLoad, begin: (@escaping (Answer) -> Void) -> Void
+    key: Key, resolver: GraphQLResolver, begin: (@escaping (CallResult) -> Void) -> Void
   )
-  private typealias Answer = Result<Result<OperationResult, APIProblem>, APIProblem>
+  private typealias CallResult = Result<Result<OperationResult, APIProblem>, APIProblem>
 
-  /// Goes on until the answer is complete, or something has to be waited for.
-  private func go() -> Deferred<[UInt8]> {
-    var room = GraphQLRun.callsPerTurn
+  /// Runs until the response is complete or the run must wait.
+  private func advance() -> Deferred<[UInt8]> {
+    var budget = GraphQLRun.callsPerTurn
     while !execution.calls.isEmpty {
       if !isReserved, needsReservation { return .later { self.reserve($0) } }
       var waits: [Wait] = []
       expectedBytes = 0
-      while begun.count < execution.calls.count, room > 0, expectedBytes < PageLimits.bytesMax / 2 {
-        let former = bytes
-        let order = order(execution.calls[begun.count])
-        begun.append(order.key)
-        if let wait = begin(order) { waits.append(wait) }
-        room -= 1 + (bytes - former) / GraphQLRun.bytesPerCall
+      while started.count < execution.calls.count, budget > 0, expectedBytes < PageLimits.bytesMax / 2 {
+        let bytesBefore = bytes
+        let prepared = prepare(execution.calls[started.count])
+        started.append(prepared.key)
+        if let wait = begin(prepared) { waits.append(wait) }
+        budget -= 1 + (bytes - bytesBefore) / GraphQLRun.bytesPerCall
       }
-      if !waits.isEmpty || begun.count < execution.calls.count {
+      if !waits.isEmpty || started.count < execution.calls.count {
         return .later { self.wait(for: waits, $0) }
       }
-      let loaded = begun.map { key in
+      let loaded = started.map { key in
         guard let result = results[key] ?? nil else {
           preconditionFailure("\(key.operation) was not answered")
         }
         return result
       }
-      begun = []
+      started = []
       execution.resume(loaded)
     }
     return .now(execution.response)
@@ -131,38 +130,38 @@ final class GraphQLRun {
 
   private var needsReservation: Bool {
     execution.calls.count > GraphQLRun.unreserved.calls || bytes > GraphQLRun.unreserved.bytes
-      || execution.calls.contains { GraphQLCatalogue.shared.loads[$0.load].pageSize != nil }
+      || execution.calls.contains { GraphQLCatalog.shared.resolvers[$0.load].pageSize != nil }
   }
 
-  /// Goes on when the byte budget has room. A run that has written must tell its result, so it goes
-  /// on without.
+  /// Resumes once the bytes are reserved. A run that has written must report its result, so it
+  /// overdraws the budget instead of failing.
   private func reserve(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
     api.admission.reserve(GraphQLRun.reservedBytes) { [self] isGranted in
       guard isGranted || writes > 0 else { return done(.failure(Admission.refusal)) }
       if !isGranted { api.admission.budget.charge(GraphQLRun.reservedBytes) }
       isReserved = true
-      goOn(done)
+      resume(done)
     }
   }
 
-  private func goOn(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
-    hasLeft = caller.hasLeft()
-    Deferred.run(done) { go() }
+  private func resume(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
+    isDisconnected = caller.isDisconnected()
+    Deferred.run(done) { advance() }
   }
 
-  /// Goes on when some calls have been answered, in a later turn.
+  /// Resumes in a later loop iteration, once the given calls have completed.
   private func wait(
     for waits: [Wait], _ done: @escaping (Result<[UInt8], APIProblem>) -> Void
   ) {
-    if waits.isEmpty { return api.service.backend.later { self.goOn(done) } }
-    var missing = waits.count
+    if waits.isEmpty { return api.service.backend.later { self.resume(done) } }
+    var remaining = waits.count
     let cost = Pacer.cost(ofResultBytes: expectedBytes / waits.count)
     for wait in waits {
-      wait.begin { [self] answer in
+      wait.begin { [self] result in
         api.admission.pacer.run(cost: cost) { [self] in
-          results[wait.key] = read(answer.flatMap { $0 }, wait.load)
-          missing -= 1
-          if missing == 0 { goOn(done) }
+          results[wait.key] = read(result.flatMap { $0 }, wait.resolver)
+          remaining -= 1
+          if remaining == 0 { resume(done) }
         }
       }
     }
@@ -170,45 +169,45 @@ final class GraphQLRun {
 
   // MARK: Calls
 
-  /// Begins a call unless an equal one has; gives what has to be waited for.
-  private func begin(_ order: Order) -> Wait? {
-    guard results[order.key] == nil else { return nil }
-    results[order.key] = .some(nil)
-    switch order.call {
-    case nil: results[order.key] = .success(.null)
-    case .failure(let error)?: results[order.key] = .failure(error)
+  /// Starts a call unless it is a duplicate; returns a wait if it did not complete immediately.
+  private func begin(_ prepared: PreparedCall) -> Wait? {
+    guard results[prepared.key] == nil else { return nil }
+    results[prepared.key] = .some(nil)
+    switch prepared.call {
+    case nil: results[prepared.key] = .success(.null)
+    case .failure(let error)?: results[prepared.key] = .failure(error)
     case .success(var call)?:
       call.isReserved = true
-      if let refusal = refusal(of: call, order.load) {
-        results[order.key] = .failure(refusal)
+      if let refusal = refusal(of: call, prepared.resolver) {
+        results[prepared.key] = .failure(refusal)
         return nil
       }
       switch api.run(call) {
-      case .now(let result): results[order.key] = read(result, order.load)
+      case .now(let result): results[prepared.key] = read(result, prepared.resolver)
       case .later(let begin):
         let limit = call.parameters.first { $0.key == "limit" }?.value.integer
-        let endpoint = Route.places[call.operation].map { Route.all[$0].endpoint }
+        let endpoint = Route.indexByName[call.operation].map { Route.all[$0].endpoint }
         expectedBytes += endpoint?.resultBytes(limit: limit) ?? 0
-        return (order.key, order.load, begin)
+        return (prepared.key, prepared.resolver, begin)
       }
     }
     return nil
   }
 
-  /// Says why a call is too much, or no longer wanted.
-  private func refusal(of call: OperationCall, _ load: GraphQLLoad) -> GraphQLError? {
+  /// Returns an error if a call exceeds the object limit, or the client has disconnected.
+  private func refusal(of call: OperationCall, _ resolver: GraphQLResolver) -> GraphQLError? {
     let limit = call.parameters.first { $0.key == "limit" }?.value.integer
-    // What is out of range is refused by the endpoint.
-    objects += min(max(load.pageSize.map { limit ?? $0 } ?? 1, 1), 1_000)
+    // The endpoint rejects an out-of-range limit.
+    objects += min(max(resolver.pageSize.map { limit ?? $0 } ?? 1, 1), 1_000)
     if objects > GraphQLRun.objectsMax {
       return GraphQLError(
         "The query requests more than \(GraphQLRun.objectsMax) objects, counting each list at its"
           + " limit.")
     }
-    return hasLeft ? GraphQLError("The client has disconnected.") : nil
+    return isDisconnected ? GraphQLError("The client has disconnected.") : nil
   }
 
-  private func read(_ result: Result<OperationResult, APIProblem>, _ load: GraphQLLoad) -> Loaded {
+  private func read(_ result: Result<OperationResult, APIProblem>, _ resolver: GraphQLResolver) -> Loaded {
     switch result {
     case .failure(let problem): return .failure(GraphQLError(problem))
     case .success(let result):
@@ -218,52 +217,52 @@ final class GraphQLRun {
       result.output.write(&writer)
       bytes += writer.bytes.count
       do throws(JSONError) {
-        let value = try JSONValue.parse(writer.bytes, limits: .ownTexts)
-        return .success(load.member.map { value[$0] ?? .null } ?? value)
+        let value = try JSONValue.parse(writer.bytes, limits: .trusted)
+        return .success(resolver.unwrappedField.map { value[$0] ?? .null } ?? value)
       } catch {
-        return .failure(GraphQLError("The result of \(load.operation) cannot be read: \(error)"))
+        return .failure(GraphQLError("The result of \(resolver.operation) cannot be read: \(error)"))
       }
     }
   }
 
-  private func order(_ call: GraphQLCall) -> Order {
-    let load = GraphQLCatalogue.shared.loads[call.load]
-    if load.isWrite { writes += 1 }
+  private func prepare(_ call: GraphQLCall) -> PreparedCall {
+    let resolver = GraphQLCatalog.shared.resolvers[call.load]
+    if resolver.isWrite { writes += 1 }
     guard bytes <= GraphQLRun.bytesMax else {
       let error = GraphQLError("The query read more than \(GraphQLRun.bytesMax >> 20) MiB.")
-      return Order(
-        key: Key(writes: writes, operation: "", parameters: []), load: load, call: .failure(error))
+      return PreparedCall(
+        key: Key(writes: writes, operation: "", parameters: []), resolver: resolver, call: .failure(error))
     }
-    var made: Result<OperationCall, GraphQLError>?
+    var built: Result<OperationCall, GraphQLError>?
     do throws(APIProblem) {
-      made = try load.call(call, for: caller).map { .success($0) }
+      built = try resolver.call(call, for: caller).map { .success($0) }
     } catch {
-      made = .failure(GraphQLError(error))
+      built = .failure(GraphQLError(error))
     }
     var text: JSONValue = .null
-    if case .success(let call)? = made {
+    if case .success(let call)? = built {
       text = [.object(call.parameters), call.body ?? .null, .text(call.idempotencyKey)]
     }
-    // What needs no call, or cannot be one, is told apart by what it was made of.
-    if made == nil { text = "none" }
-    if case .failure? = made { text = .object(call.arguments) }
+    // Null results and invalid calls need distinct keys; the latter use their arguments.
+    if built == nil { text = "none" }
+    if case .failure? = built { text = .object(call.arguments) }
     let parameters = text.compact
-    // One long text may be an argument of every field.
+    // Arguments count too, since one long string may be passed to every field.
     bytes += parameters.count
-    return Order(
-      key: Key(writes: writes, operation: load.operation, parameters: parameters), load: load,
-      call: made)
+    return PreparedCall(
+      key: Key(writes: writes, operation: resolver.operation, parameters: parameters), resolver: resolver,
+      call: built)
   }
 }
 
-extension GraphQLLoad {
-  /// Makes a field's call; `nil` when the member is null that it is bound to.
+extension GraphQLResolver {
+  /// Builds a field's call; `nil` if the bound parent field is null.
   fileprivate func call(
     _ field: GraphQLCall, for caller: GraphQLCaller
   ) throws(APIProblem) -> OperationCall? {
     var call = OperationCall(
       operation: operation, parameters: fixed, token: caller.token, position: caller.position,
-      hasLeft: caller.hasLeft, entry: caller.entry)
+      isDisconnected: caller.isDisconnected, entry: caller.entry)
     if let binding {
       guard let value = field.parent[binding.member], !value.isNull else { return nil }
       call.parameters.append(JSONMember(key: binding.parameter, value: value))
@@ -272,7 +271,7 @@ extension GraphQLLoad {
       switch argument.key {
       case "body": call.body = argument.value
       case "idempotencyKey":
-        call.idempotencyKey = try GraphQLLoad.idempotencyKey(argument.value)
+        call.idempotencyKey = try GraphQLResolver.idempotencyKey(argument.value)
       case "filters", "pagination": add(argument.value.object ?? [], to: &call)
       default: add([argument], to: &call)
       }
@@ -280,11 +279,11 @@ extension GraphQLLoad {
     return call
   }
 
-  /// Null leaves a parameter out.
-  private func add(_ members: [JSONMember], to call: inout OperationCall) {
-    for member in members where !member.value.isNull {
+  /// Null arguments are omitted.
+  private func add(_ fields: [JSONMember], to call: inout OperationCall) {
+    for field in fields where !field.value.isNull {
       call.parameters.append(
-        JSONMember(key: parameters[member.key] ?? member.key, value: member.value))
+        JSONMember(key: parameters[field.key] ?? field.key, value: field.value))
     }
   }
 
@@ -301,19 +300,19 @@ extension GraphQLLoad {
 }
 
 extension GraphQLError {
-  /// Tells a problem, which programs find whole in `extensions`.
+  /// Converts a problem, including all of its fields in `extensions`.
   init(_ problem: APIProblem) {
     var writer = JSONWriter()
     problem.write(to: &writer)
-    // What was just written can be read.
-    let members = try? JSONValue.parse(writer.bytes, limits: .ownTexts)
-    self.init(members?["detail"]?.string ?? problem.kind.title, extensions: members)
+    // The JSON was just written, so it parses.
+    let fields = try? JSONValue.parse(writer.bytes, limits: .trusted)
+    self.init(fields?["detail"]?.string ?? problem.kind.title, extensions: fields)
   }
 }
 
 extension JSONLimits {
-  /// For texts that this node has written.
-  fileprivate static let ownTexts: JSONLimits = {
+  /// The limits for JSON that this node has written.
+  fileprivate static let trusted: JSONLimits = {
     var limits = JSONLimits()
     limits.depth = 60
     limits.bytesMax = .max

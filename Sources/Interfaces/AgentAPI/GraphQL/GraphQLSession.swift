@@ -5,92 +5,90 @@ internal import JSONText
 internal import Primitives
 internal import ServiceKit
 
-/// A conversation in the subprotocol `graphql-transport-ws`: queries, mutations and the
-/// subscription, each under a name that the client gives it.
+/// A session of the subprotocol `graphql-transport-ws`: queries, mutations and subscriptions, each
+/// with a client-chosen ID.
 package final class GraphQLSession: WebSocketSession {
-  /// The name of the protocol, in the handshake.
   package static let subprotocol = "graphql-transport-ws"
-  /// The code with which a client is sent away that does not begin.
-  static let silenceCode: UInt16 = 4408
-  /// Operations of one client that may be under way.
+  /// The close code for a client that does not initialize in time.
+  static let timeoutCode: UInt16 = 4408
+  /// The maximum number of operations in flight per client.
   package static let operationsMax = 16
-  /// How long a client may take to begin.
-  private static let greetingSpan = TimeSpan.seconds(10)
-  /// Bytes of a name.
-  private static let nameMax = 64
-  /// Bytes that a client may have yet to read before its subscriptions wait.
-  private static let pendingMax = 65_536
+  /// The time limit for `connection_init`.
+  private static let initTimeout = TimeSpan.seconds(10)
+  private static let idBytesMax = 64
+  /// The number of unread bytes above which subscriptions pause.
+  private static let pendingBytesMax = 65_536
 
   private enum State {
-    case silent
-    case greeting
+    case awaitingInit
+    case authenticating
     case ready(Credentials)
-    case over
+    case closed
   }
 
   private struct Operation {
-    /// Tells it apart from an earlier one with its name.
+    /// A serial number that distinguishes it from an earlier operation with the same ID.
     let number: Int
-    /// Who follows events for it.
-    let follower: GraphQLFollower?
+    /// `nil` unless the operation is a subscription.
+    let subscriber: GraphQLSubscriber?
   }
 
   private unowned let api: AgentAPI
-  private let line: any SocketLine
+  private let socket: any MessageSocket
   private let backlog: SocketBacklog
   private var token: [UInt8]?
-  private var state = State.silent
+  private var state = State.awaitingInit
   private var operations: [String: Operation] = [:]
   private var lastNumber = 0
-  private var greeting: WaitID<Bool>?
+  private var initWait: WaitID<Bool>?
 
-  /// Begins a conversation; a token may have come before it.
-  package init(on line: any SocketLine, at api: AgentAPI, token: [UInt8]? = nil) {
-    self.line = line
+  /// Starts a session, with the token from the handshake, if any.
+  package init(on socket: any MessageSocket, at api: AgentAPI, token: [UInt8]? = nil) {
+    self.socket = socket
     self.api = api
     self.token = token
-    backlog = SocketBacklog(of: line, api.admission.budget)
-    line.onDrained = { [weak self] in
+    backlog = SocketBacklog(of: socket, api.admission.budget)
+    socket.onDrained = { [weak self] in
       self?.backlog.drained()
       for operation in (self?.operations ?? [:]).values {
-        operation.follower?.subscription?.resume()
+        operation.subscriber?.subscription?.resume()
       }
     }
     let backend = api.service.backend
-    greeting = backend.requestWaits.begin(
-      .token, until: backend.now + GraphQLSession.greetingSpan, late: false
-    ) { [weak self] hasBegun in
-      if !hasBegun { self?.close(GraphQLSession.silenceCode, "Connection initialisation timeout") }
+    initWait = backend.requestWaits.begin(
+      .token, until: backend.now + GraphQLSession.initTimeout, late: false
+    ) { [weak self] didInitialize in
+      if !didInitialize { self?.close(GraphQLSession.timeoutCode, "Connection initialisation timeout") }
     }
   }
 
   package func ended() {
-    state = .over
-    endGreeting()
-    for operation in operations.values { operation.follower?.subscription?.cancel() }
+    state = .closed
+    cancelInitTimeout()
+    for operation in operations.values { operation.subscriber?.subscription?.cancel() }
     operations = [:]
     backlog.ended()
     api.hub.setGuard(of: self, nil)
   }
 
   private func close(_ code: UInt16, _ reason: String) {
-    if case .over = state { return }
+    if case .closed = state { return }
     ended()
-    line.close(code, reason)
+    socket.close(code, reason)
   }
 
-  private func endGreeting() {
-    guard let greeting else { return }
-    self.greeting = nil
-    api.service.backend.requestWaits.end(greeting, with: true)
+  private func cancelInitTimeout() {
+    guard let initWait else { return }
+    self.initWait = nil
+    api.service.backend.requestWaits.end(initWait, with: true)
   }
 
-  // MARK: What the client says
+  // MARK: Incoming messages
 
   package func received(_ text: [UInt8]) {
-    if case .over = state { return }
+    if case .closed = state { return }
     var limits = JSONLimits.request
-    // A request within its message.
+    // The depth of a request, plus its message envelope.
     limits.depth = 11
     guard let message = try? JSONValue.parse(text, limits: limits),
       let type = message["type"]?.string
@@ -102,7 +100,7 @@ package final class GraphQLSession: WebSocketSession {
     case "subscribe": subscribe(message)
     case "complete":
       let operation = message["id"]?.string.flatMap { operations.removeValue(forKey: $0) }
-      operation?.follower?.subscription?.cancel()
+      operation?.subscriber?.subscription?.cancel()
     default: closeInvalid()
     }
   }
@@ -110,9 +108,9 @@ package final class GraphQLSession: WebSocketSession {
   private func closeInvalid() { close(4400, "Invalid message") }
 
   private func begin(_ payload: JSONValue?) {
-    guard case .silent = state else { return close(4429, "Too many initialisation requests") }
-    state = .greeting
-    endGreeting()
+    guard case .awaitingInit = state else { return close(4429, "Too many initialisation requests") }
+    state = .authenticating
+    cancelInitTimeout()
     let words = GraphQLSession.authorization(in: payload)?.split(separator: " ") ?? []
     if !words.isEmpty {
       guard words.count == 2, words[0].lowercased() == "bearer" else { return forbid() }
@@ -139,14 +137,14 @@ package final class GraphQLSession: WebSocketSession {
 
   /// Clients spell the field in any case, and some nest it in `headers`.
   private static func authorization(in payload: JSONValue?) -> String? {
-    let members = (payload?.object ?? []) + (payload?["headers"]?.object ?? [])
-    return members.first { $0.key.lowercased() == "authorization" }?.value.string
+    let fields = (payload?.object ?? []) + (payload?["headers"]?.object ?? [])
+    return fields.first { $0.key.lowercased() == "authorization" }?.value.string
   }
 
   private func forbid() { close(4403, "Forbidden") }
 
   private func acknowledge(_ credentials: Credentials) {
-    guard case .greeting = state else { return }
+    guard case .authenticating = state else { return }
     state = .ready(credentials)
     send("connection_ack")
   }
@@ -155,56 +153,56 @@ package final class GraphQLSession: WebSocketSession {
 
   private func subscribe(_ message: JSONValue) {
     guard case .ready(let credentials) = state else { return close(4401, "Unauthorized") }
-    guard let name = message["id"]?.string, (1...GraphQLSession.nameMax).contains(name.utf8.count),
+    guard let id = message["id"]?.string, (1...GraphQLSession.idBytesMax).contains(id.utf8.count),
       let payload = message["payload"]
     else { return closeInvalid() }
-    guard operations[name] == nil else {
-      return close(4409, "Subscriber for \(name) already exists")
+    guard operations[id] == nil else {
+      return close(4409, "Subscriber for \(id) already exists")
     }
     do throws(APIProblem) {
       guard operations.count < GraphQLSession.operationsMax else {
         throw .overloaded(1, "\(GraphQLSession.operationsMax) operations are already in progress")
       }
       let request = try GraphQLRequest(payload)
-      // Messages cannot wait without a queue that their sender could fill.
+      // Rejects instead of deferring, which would need a queue that the client could fill.
       let cost = Pacer.cost(ofRequestBytes: payload["query"]?.string?.utf8.count ?? 0)
-      guard api.admission.pacer.take(cost, slices: 6) else {
+      guard api.admission.pacer.tryCharge(cost, slices: 6) else {
         throw .overloaded(1, "too many GraphQL requests arrived at once")
       }
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
-        plan = try GraphQLPlan(request, for: GraphQLCatalogue.shared.schema)
+        plan = try GraphQLPlan(request, for: GraphQLCatalog.shared.schema)
       } catch {
-        return refuse(name, error)
+        return reject(id, error)
       }
       if plan.kind == .subscription {
-        try follow(name, plan, credentials)
+        try subscribeToEvents(id, plan, credentials)
       } else {
-        run(name, plan)
+        run(id, plan)
       }
     } catch {
-      operations[name] = nil
-      refuse(name, GraphQLRefusal([GraphQLError(api.service.dated(error))]))
+      operations[id] = nil
+      reject(id, GraphQLRefusal([GraphQLError(api.service.dated(error))]))
     }
   }
 
-  private func follow(
-    _ name: String, _ plan: GraphQLPlan, _ credentials: Credentials
+  private func subscribeToEvents(
+    _ id: String, _ plan: GraphQLPlan, _ credentials: Credentials
   ) throws(APIProblem) {
-    let (rooms, cursor) = try GraphQLEvents.target(of: plan)
+    let (topics, cursor) = try GraphQLEvents.target(of: plan)
     if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
     api.hub.setGuard(of: self) { [weak self] in self?.check(credentials) }
-    let follower = GraphQLFollower(plan) { [weak self] answer in
+    let subscriber = GraphQLSubscriber(plan) { [weak self] response in
       guard let self, check(credentials) else { return false }
-      send("next", name, payload: answer)
-      return line.pendingBytes <= GraphQLSession.pendingMax
+      send("next", id, payload: response)
+      return socket.pendingBytes <= GraphQLSession.pendingBytesMax
     }
-    follower.subscription = try api.service.events.follow(
-      rooms, after: cursor, by: credentials, follower)
-    operations[name] = Operation(number: 0, follower: follower)
+    subscriber.subscription = try api.service.events.follow(
+      topics, after: cursor, by: credentials, subscriber)
+    operations[id] = Operation(number: 0, subscriber: subscriber)
   }
 
-  /// Ends the conversation if its credentials are no longer valid; returns whether it goes on.
+  /// Closes the session if its credentials are no longer valid; returns whether it stays open.
   @discardableResult
   private func check(_ credentials: Credentials) -> Bool {
     guard api.service.access.refusal(of: credentials) != nil else { return true }
@@ -212,48 +210,48 @@ package final class GraphQLSession: WebSocketSession {
     return false
   }
 
-  private func run(_ name: String, _ plan: GraphQLPlan) {
+  private func run(_ id: String, _ plan: GraphQLPlan) {
     lastNumber += 1
     let number = lastNumber
-    operations[name] = Operation(number: number, follower: nil)
+    operations[id] = Operation(number: number, subscriber: nil)
     let caller = GraphQLCaller(
-      token: token, hasLeft: { [weak self] in self?.operations[name]?.number != number })
+      token: token, isDisconnected: { [weak self] in self?.operations[id]?.number != number })
     backlog.start { [weak self, api] in
-      guard !caller.hasLeft() else { return }
+      guard !caller.isDisconnected() else { return }
       Deferred<[UInt8]>.run { [weak self] in
-        self?.finish(name, number, $0)
+        self?.finish(id, number, $0)
       } _: { () throws(APIProblem) in
-        try GraphQLRun.answer(to: plan, for: caller, at: api)
+        try GraphQLRun.response(to: plan, for: caller, at: api)
       }
     }
   }
 
-  private func finish(_ name: String, _ number: Int, _ result: Result<[UInt8], APIProblem>) {
-    // The client may have taken it back, and used its name again.
-    guard operations[name]?.number == number else { return }
-    operations[name] = nil
+  private func finish(_ id: String, _ number: Int, _ result: Result<[UInt8], APIProblem>) {
+    // The client may have canceled the operation and reused its ID.
+    guard operations[id]?.number == number else { return }
+    operations[id] = nil
     switch result {
-    case .success(let answer):
-      send("next", name, payload: answer)
-      send("complete", name)
-    case .failure(let problem): refuse(name, GraphQLRefusal([GraphQLError(problem)]))
+    case .success(let response):
+      send("next", id, payload: response)
+      send("complete", id)
+    case .failure(let problem): reject(id, GraphQLRefusal([GraphQLError(problem)]))
     }
   }
 
-  // MARK: What the node says
+  // MARK: Outgoing messages
 
-  private func refuse(_ name: String, _ refusal: GraphQLRefusal) {
+  private func reject(_ id: String, _ refusal: GraphQLRefusal) {
     var writer = JSONWriter()
     refusal.write(to: &writer)
-    send("error", name, payload: writer.bytes)
+    send("error", id, payload: writer.bytes)
   }
 
-  private func send(_ type: String, _ name: String? = nil, payload: [UInt8]? = nil) {
+  private func send(_ type: String, _ id: String? = nil, payload: [UInt8]? = nil) {
     var writer = JSONWriter(capacity: 64 + (payload?.count ?? 0))
     writer.beginObject()
-    if let name {
+    if let id {
       writer.key("id")
-      writer.string(name)
+      writer.string(id)
     }
     writer.key("type")
     writer.string(type)

@@ -3,12 +3,12 @@ internal import ServiceKit
 
 extension FieldRule {
   /// Converts a tool argument to the declared type where hosts and models are known to send
-  /// another: numbers, booleans and lists as strings, numbers for texts, one element for a list,
-  /// and `""`, `[]`, `"null"` or `["null"]` for an omitted argument. Anything else is left to be
-  /// refused.
+  /// another: numbers, booleans and lists as strings, numbers for strings, one element for a list,
+  /// and `""`, `[]`, `"null"` or `["null"]` for an omitted argument. Anything else is left to
+  /// validation.
   func coerce(_ value: JSONValue) -> JSONValue {
     if !isRequired, value == "" || value == .array([]) { return .null }
-    // The answer to a question can be the word itself.
+    // The answer to a question may literally be "null".
     if !isRequired, name != "value", value == "null" || value == ["null"] { return .null }
     switch kind {
     case .integer, .decimal, .signed: return FieldRule.parsed(value) ?? value
@@ -17,18 +17,18 @@ extension FieldRule {
     case .words, .lines:
       let list = FieldRule.container(in: value) ?? value
       if list.isNull || list.object != nil { return list }
-      return .array((list.array ?? [list]).map(FieldRule.spelled))
+      return .array((list.array ?? [list]).map(FieldRule.stringified))
     case .word(let words):
       let match = words.first { $0.lowercased() == value.string?.lowercased() }
       return match.map { .string($0) } ?? value
-    case .line, .name, .text, .output, .exact, .bytes: return FieldRule.spelled(value)
+    case .line, .name, .text, .output, .exact, .bytes: return FieldRule.stringified(value)
     case .base64, .token, .openWord, .scalar, .identifier, .timestamp, .date: return value
     }
   }
 
-  /// The value whose JSON a string is.
+  /// Parses a string value as JSON.
   private static func parsed(_ value: JSONValue?) -> JSONValue? {
-    // A string that is no JSON is refused by the field's rule.
+    // The field's rule rejects a string that is not JSON.
     value?.string.flatMap { try? JSONValue.parse(Array($0.utf8), limits: .request) }
   }
 
@@ -36,7 +36,7 @@ extension FieldRule {
     parsed(value).flatMap { $0.array != nil || $0.object != nil ? $0 : nil }
   }
 
-  private static func spelled(_ value: JSONValue) -> JSONValue {
+  private static func stringified(_ value: JSONValue) -> JSONValue {
     switch value {
     case .integer, .decimal, .bool: .string(String(decoding: value.compact, as: UTF8.self))
     case .null, .string, .array, .object: value

@@ -6,32 +6,32 @@ internal import JSONText
 internal import ServiceKit
 
 extension MCPExchange {
-  /// Does what a model asks for. Whatever stands against that is a result, too.
-  func callTool() throws(MCPFault) -> Deferred<Reply> {
+  /// Runs a tool. An API problem is returned as a tool result, not as a protocol error.
+  func callTool() throws(MCPError) -> Deferred<Reply> {
     let name = parameters["name"]?.string ?? ""
     guard let tool = MCPTool.all.first(where: { $0.name == name }) else {
-      throw MCPFault(.invalidParameters, "Unknown tool: \(name.prefix(80))", status: 200)
+      throw MCPError(.invalidParameters, "Unknown tool: \(name.prefix(80))", status: 200)
     }
-    let given = parameters["arguments"] ?? .null
-    guard let arguments = (given.isNull ? [] : given.object).map(tool.normalized) else {
-      throw MCPFault(.invalidParameters, "arguments must be an object", status: 200)
+    let rawArguments = parameters["arguments"] ?? .null
+    guard let arguments = (rawArguments.isNull ? [] : rawArguments.object).map(tool.normalized) else {
+      throw MCPError(.invalidParameters, "arguments must be an object", status: 200)
     }
     return .attempt { () throws(APIProblem) in
-      switch tool.work {
+      switch tool.implementation {
       case .endpoints:
         return try api.run(try tool.call(arguments, from: call)).map { reply(tool.result($0)) }
       case .panel:
-        let span = try MCPOutcomeWait.span(in: arguments, by: MCPTool.panelWait)
-        let waiting = JSONValue.object(arguments).merging([
-          MCPTool.panelWait.name: nil, "waitMilliseconds": .number(span.nanoseconds / 1_000_000),
+        let timeout = try MCPOutcomeWait.timeout(in: arguments, by: MCPTool.panelWait)
+        let withTimeout = JSONValue.object(arguments).merging([
+          MCPTool.panelWait.name: nil, "waitMilliseconds": .number(timeout.nanoseconds / 1_000_000),
         ])
-        return try api.run(try tool.call(waiting.object ?? [], from: call)).map {
+        return try api.run(try tool.call(withTimeout.object ?? [], from: call)).map {
           reply(tool.result($0))
         }
       case .outcome: return try awaitOutcome(arguments, tool)
       case .events: return try collectEvents(arguments, tool)
       }
-    } refused: {
+    } onProblem: {
       reply(.refusal($0))
     }
   }
@@ -41,19 +41,19 @@ extension MCPExchange {
   private func awaitOutcome(
     _ arguments: [JSONMember], _ tool: MCPTool
   ) throws(APIProblem) -> Deferred<Reply> {
-    let span = try MCPOutcomeWait.span(in: arguments)
+    let timeout = try MCPOutcomeWait.timeout(in: arguments)
     let consensus = try tool.call(
       arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
     return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then {
       first throws(APIProblem) in
       guard MCPOutcomeWait.isOpen(first, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
-        let room = Room("question:\(question)")
+        let topic = Room("question:\(question)")
       else { return .now(reply(tool.result(first.json))) }
-      try MCPAlarm.checkRoom(api.service.backend.requestWaits)
-      return try api.service.access.identify(consensus.givenToken, for: .open).then { credentials in
-        let wait = MCPOutcomeWait(api, consensus, of: room, by: credentials, for: span)
-        guard let token = progressToken, takesStream else {
+      try MCPTimer.checkCapacity(api.service.backend.requestWaits)
+      return try api.service.access.identify(consensus.requireToken, for: .open).then { credentials in
+        let wait = MCPOutcomeWait(api, consensus, of: topic, by: credentials, for: timeout)
+        guard let token = progressToken, acceptsStream else {
           return .later { done in
             wait.begin(report: nil) { done(.success(reply(outcome($0, tool)))) }
           }
@@ -63,7 +63,7 @@ extension MCPExchange {
     }
   }
 
-  /// What the client wants news to be marked with; `nil` when it wants none.
+  /// The client's token for progress notifications; `nil` if it wants none.
   private var progressToken: JSONValue? {
     let token = parameters["_meta"]?["progressToken"]
     return token?.string != nil || token?.integer != nil ? token : nil
@@ -75,7 +75,7 @@ extension MCPExchange {
     case .open(let view):
       tool.result(
         view.json,
-        remark: "The question is not settled yet. Call await_outcome again to keep waiting.")
+        preface: "The question is not settled yet. Call await_outcome again to keep waiting.")
     case .refused(let problem): .refusal(problem)
     }
   }
@@ -83,16 +83,16 @@ extension MCPExchange {
   private func stream(_ wait: MCPOutcomeWait, _ token: JSONValue, _ tool: MCPTool) -> Reply {
     .stream(contentType: WatchHub.mediaType) { sink in
       sink.onClosed = { _ in wait.cancel() }
-      let report = { (answers: Int64, wanted: Int64) in
-        let news: JSONValue = [
+      let report = { (answers: Int64, required: Int64) in
+        let notification: JSONValue = [
           "jsonrpc": "2.0", "method": "notifications/progress",
           "params": [
             "progressToken": token, "progress": .integer(answers),
-            "total": .integer(max(answers, wanted)),
-            "message": .string("\(answers) of \(wanted) answers"),
+            "total": .integer(max(answers, required)),
+            "message": .string("\(answers) of \(required) answers"),
           ],
         ]
-        sink.write(MCPExchange.event(news.compact))
+        sink.write(MCPExchange.event(notification.compact))
       }
       wait.begin(report: report) { end in
         sink.write(MCPExchange.event(message(outcome(end, tool))))
@@ -106,15 +106,15 @@ extension MCPExchange {
   private func collectEvents(
     _ arguments: [JSONMember], _ tool: MCPTool
   ) throws(APIProblem) -> Deferred<Reply> {
-    let wanted = try MCPEventCollection.Wanted(arguments)
-    try MCPAlarm.checkRoom(api.service.backend.requestWaits)
-    let isOwn = wanted.rooms.contains { if case .agent = $0 { true } else { false } }
-    return try api.service.access.identify(call.givenToken, for: isOwn ? .agentOrOperator : .open)
+    let options = try MCPEventCollector.Options(arguments)
+    try MCPTimer.checkCapacity(api.service.backend.requestWaits)
+    let hasAgentTopic = options.topics.contains { if case .agent = $0 { true } else { false } }
+    return try api.service.access.identify(call.requireToken, for: hasAgentTopic ? .agentOrOperator : .open)
       .then {
         credentials in
-        let collection = MCPEventCollection(api.service, wanted, by: credentials)
+        let collector = MCPEventCollector(api.service, options, by: credentials)
         return .later { done in
-          collection.begin { end in
+          collector.begin { end in
             switch end {
             case .success(let json):
               let refusal = api.service.access.refusal(of: credentials)

@@ -11,8 +11,8 @@ extension Route {
     .handler(MCPHandler()))
 }
 
-/// The handler for language models and the programs around them: the Model Context Protocol over
-/// "Streamable HTTP", in all its versions, without sessions.
+/// The handler for LLM hosts: the Model Context Protocol over "Streamable HTTP", in all its
+/// versions, without sessions.
 ///
 /// A request is checked in this order:
 ///
@@ -21,53 +21,53 @@ extension Route {
 ///   ─ version (-32022) ─ method (-32601) ─ parameters (-32602) ─ the endpoint's own checks
 /// ```
 ///
-/// What an endpoint refuses is the result of a tool and no error of the protocol: a model can act
-/// on it, and no client takes it for the end of its session.
+/// An endpoint's problem becomes a tool result, not a protocol error, so the model can act on it
+/// and the client does not end its session.
 struct MCPHandler: ProtocolHandler {
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
-    // Where reads need a token, hosts learn that from the status when they connect.
-    try api.service.access.identify(arrival.token, for: .open, through: arrival.entry).then { _ in
-      serve(arrival, at: api)
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
+    // If reads require a token, hosts learn that from the HTTP status when they connect.
+    try api.service.access.identify(incoming.token, for: .open, through: incoming.entry).then { _ in
+      serve(incoming, at: api)
     }
   }
 
-  private func serve(_ arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
-    let headers = arrival.request.headers
+  private func serve(_ incoming: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
+    let headers = incoming.request.headers
     do throws(APIProblem) {
       try MediaTypes.checkContentType(headers)
       try MediaTypes.checkAccept(headers, offered: "application/json")
     } catch {
-      // Clients show a refusal in the form of their own protocol only.
+      // Clients display only errors in their own protocol's format.
       let message = MCPText.refusal(error, MCPText.read(error.json))
-      return .now(MCPFault(.invalidRequest, message, status: error.kind.status).reply)
+      return .now(MCPError(.invalidRequest, message, status: error.kind.status).reply)
     }
-    do throws(MCPFault) {
-      switch try MCPMessage(arrival.request.body) {
-      case .remark: return .now(.response(HTTPResponse(status: 202)))
+    do throws(MCPError) {
+      switch try MCPMessage(incoming.request.body) {
+      case .notification: return .now(.response(HTTPResponse(status: 202)))
       case .request(let id, let method, let parameters):
         let era = MCPEra(of: method, parameters, headers)
-        do throws(MCPFault) {
+        do throws(MCPError) {
           if era == .stateless { try MCPEra.check(method, parameters, headers) }
-          let call = try MCPHandler.call(of: arrival)
+          let call = try MCPHandler.call(of: incoming)
           return try MCPExchange(
             api: api, id: id, method: method, parameters: parameters, era: era, call: call,
-            takesStream: MCPHandler.takesStream(headers)
+            acceptsStream: MCPHandler.acceptsStream(headers)
           ).reply()
         } catch {
-          var fault = error
-          fault.id = id
-          if era == .handshake { fault.status = 200 }
-          throw fault
+          var failure = error
+          failure.id = id
+          if era == .handshake { failure.status = 200 }
+          throw failure
         }
       }
     } catch {
-      var fault = error
-      fault.omitsUnknownID = headers["MCP-Protocol-Version"] ?? "" >= "2025-11-25"
-      return .now(fault.reply)
+      var failure = error
+      failure.omitsUnknownID = headers["MCP-Protocol-Version"] ?? "" >= "2025-11-25"
+      return .now(failure.reply)
     }
   }
 
-  private static func takesStream(_ headers: HTTPHeaders) -> Bool {
+  private static func acceptsStream(_ headers: HTTPHeaders) -> Bool {
     do throws(APIProblem) {
       try MediaTypes.checkAccept(headers, offered: WatchHub.mediaType)
       return true
@@ -76,17 +76,17 @@ struct MCPHandler: ProtocolHandler {
     }
   }
 
-  /// What all operations that a request leads to have in common.
-  private static func call(of arrival: IncomingRequest) throws(MCPFault) -> OperationCall {
-    // An endpoint that needs a token says so; the others are open to whoever shows a broken one.
-    var call = OperationCall(token: try? arrival.token())
-    call.hasLeft = arrival.hasLeft
-    call.entry = arrival.entry
-    let headers = arrival.request.headers
+  /// Returns the template for a request's endpoint calls.
+  private static func call(of incoming: IncomingRequest) throws(MCPError) -> OperationCall {
+    // A malformed token counts as absent: only endpoints that require a token fail.
+    var call = OperationCall(token: try? incoming.token())
+    call.isDisconnected = incoming.isDisconnected
+    call.entry = incoming.entry
+    let headers = incoming.request.headers
     if let text = headers[IncomingRequest.positionHeader] {
       guard !headers.isRepeated(IncomingRequest.positionHeader), let position = SwarmPosition(text)
       else {
-        throw MCPFault(
+        throw MCPError(
           .invalidParameters,
           "the \(IncomingRequest.positionHeader) header is not a valid consistency token")
       }
@@ -95,7 +95,7 @@ struct MCPHandler: ProtocolHandler {
     if let key = headers["Idempotency-Key"] {
       guard !headers.isRepeated("Idempotency-Key"), CallOptions.keyLength.contains(key.utf8.count)
       else {
-        throw MCPFault(
+        throw MCPError(
           .invalidParameters, "the Idempotency-Key header must have 1 to 200 characters")
       }
       call.idempotencyKey = key

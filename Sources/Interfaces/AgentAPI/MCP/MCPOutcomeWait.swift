@@ -7,97 +7,97 @@ internal import JSONText
 internal import Primitives
 internal import ServiceKit
 
-/// Waits until a question is settled, for as long as a client surely waits.
+/// A wait for a question to settle, short enough that clients do not time out.
 ///
-/// It looks at the question when an event may have settled it, and when the phase ends in which it
-/// is: where nothing becomes final, time alone ends a question.
+/// It rechecks the question after each event that may have settled it, and at the end of its phase:
+/// without finality, only time ends a question.
 final class MCPOutcomeWait: EventFollower {
-  /// How it ended.
+  /// The result of the wait.
   enum End {
     case settled(ConsensusView)
-    /// Time was up.
+    /// The wait timed out.
     case open(ConsensusView)
     case refused(APIProblem)
   }
 
-  /// The OpenAI Agents SDK and AutoGen give up after five seconds, other clients after thirty.
+  /// The OpenAI Agents SDK and AutoGen time out after five seconds, other clients after thirty.
   static let rule = FieldRule(
     "waitSeconds", .integer(1...25), fallback: "4", "Seconds to wait for the outcome.")
-  /// What leaves a question open, for whoever does not want to hear of each answer.
-  private static let talk: Set<String> = [
+  /// The events that leave a question open. They are ignored unless progress is reported.
+  private static let nonSettlingEvents: Set<String> = [
     "answer:submitted", "critique:submitted", "answer:revised", "vote:submitted",
     "consensus:tentative",
   ]
 
   private let api: AgentAPI
   private let consensus: OperationCall
-  private let room: Room
+  private let topic: Room
   private let credentials: Credentials
   private let deadline: Instant
-  private let alarm: MCPAlarm
+  private let timer: MCPTimer
   private var subscription: EventSubscription?
   private var report: ((Int64, Int64) -> Void)?
   private var done: ((End) -> Void)?
-  /// How the question stood last.
+  /// The question's last observed state.
   private var latest: ConsensusView?
   private var reported: Int64 = -1
-  /// Whether it is about to look, or looks.
-  private var isLooking = false
-  private var hasNews = false
+  /// Whether a check is scheduled or in flight.
+  private var isChecking = false
+  private var needsCheck = false
 
   private var service: AgentService { api.service }
 
-  /// Prepares to follow the room of a question; `consensus` tells how that stands.
+  /// Creates a wait on a question's topic; `consensus` is the call that reads its state.
   init(
-    _ api: AgentAPI, _ consensus: OperationCall, of room: Room, by credentials: Credentials,
-    for span: TimeSpan
+    _ api: AgentAPI, _ consensus: OperationCall, of topic: Room, by credentials: Credentials,
+    for timeout: TimeSpan
   ) {
     self.api = api
     self.consensus = consensus
-    self.room = room
+    self.topic = topic
     self.credentials = credentials
-    deadline = api.service.backend.now + span
-    alarm = MCPAlarm(api.service.backend.requestWaits)
+    deadline = api.service.backend.now + timeout
+    timer = MCPTimer(api.service.backend.requestWaits)
   }
 
-  /// How long the arguments of a call ask to wait.
-  static func span(in arguments: [JSONMember], by rule: FieldRule = rule) throws(APIProblem)
+  /// Returns the timeout that a call's arguments request.
+  static func timeout(in arguments: [JSONMember], by rule: FieldRule = rule) throws(APIProblem)
     -> TimeSpan
   {
-    let given = arguments.filter { $0.key == rule.name }
-    let values = try ObjectRule("", [rule]).read(.object(given))
+    let matching = arguments.filter { $0.key == rule.name }
+    let values = try ObjectRule("", [rule]).read(.object(matching))
       .get()
     if case .integer(let seconds)? = values[rule.name] { return .seconds(UInt64(seconds)) }
     return .seconds(rule.fallback.flatMap { UInt64($0) } ?? 0)
   }
 
-  /// Whether a question takes answers, or they are opened or debated, or the ledger is about to
-  /// settle it.
+  /// Whether a question is in its answer, reveal or debate phase, or the ledger is about to settle
+  /// it.
   static func isOpen(_ consensus: ConsensusView, at service: AgentService) -> Bool {
-    let (life, isSettled) = consensus.standing
-    return [.open, .opening, .debating].contains(life.phase)
+    let (lifecycle, isSettled) = consensus.standing
+    return [.open, .opening, .debating].contains(lifecycle.phase)
       || !isSettled && service.shared.isFinalizing
   }
 
-  /// Begins; `report` hears how many answers there are of how many it takes, and `done` how it
-  /// ended, once and in a later turn of the loop.
+  /// Starts the wait. `report` receives the current and required answer counts. `done` is called
+  /// once, in a later loop iteration.
   func begin(report: ((Int64, Int64) -> Void)?, done: @escaping (End) -> Void) {
     self.report = report
     self.done = done
     do throws(APIProblem) {
-      subscription = try service.events.follow([room], after: nil, by: credentials, self)
-      alarm.set(at: deadline) { [self] in timeHasCome() }
-      lookSoon()
+      subscription = try service.events.follow([topic], after: nil, by: credentials, self)
+      timer.set(at: deadline) { [self] in timerFired() }
+      scheduleCheck()
     } catch {
       service.backend.later { [self] in end(.refused(error)) }
     }
   }
 
-  /// Ends it without a word, because nobody listens any more.
+  /// Ends the wait without calling `done`.
   func cancel() {
     done = nil
     report = nil
-    alarm.clear()
+    timer.clear()
     subscription?.cancel()
     subscription = nil
   }
@@ -108,36 +108,36 @@ final class MCPOutcomeWait: EventFollower {
     done(end)
   }
 
-  // MARK: News
+  // MARK: Events
 
   func take(_ batch: EventBatch) -> Bool {
-    let isNews = batch.events.contains {
-      report != nil || !MCPOutcomeWait.talk.contains($0.type)
+    let isRelevant = batch.events.contains {
+      report != nil || !MCPOutcomeWait.nonSettlingEvents.contains($0.type)
     }
-    if isNews { lookSoon() }
+    if isRelevant { scheduleCheck() }
     return true
   }
 
-  func reset(_ room: Room, _ reason: String) { lookSoon() }
+  func reset(_ topic: Room, _ reason: String) { scheduleCheck() }
 
-  /// Looks in the next turn: the feed is not to be disturbed while it tells its news.
-  private func lookSoon() {
-    hasNews = true
-    guard !isLooking, done != nil else { return }
-    isLooking = true
-    service.backend.later { [self] in look() }
+  /// Defers the check to the next loop iteration, to avoid reentering the feed during delivery.
+  private func scheduleCheck() {
+    needsCheck = true
+    guard !isChecking, done != nil else { return }
+    isChecking = true
+    service.backend.later { [self] in check() }
   }
 
-  private func look() {
-    hasNews = false
+  private func check() {
+    needsCheck = false
     guard done != nil else { return }
-    Deferred.run(see) { () throws(APIProblem) in
+    Deferred.run(handle) { () throws(APIProblem) in
       try api.run(consensus, as: .getConsensus, on: service.questionHandler)
     }
   }
 
-  private func see(_ result: Result<ConsensusView, APIProblem>) {
-    isLooking = false
+  private func handle(_ result: Result<ConsensusView, APIProblem>) {
+    isChecking = false
     guard done != nil else { return }
     switch result {
     case .failure(let problem): end(.refused(problem))
@@ -150,20 +150,20 @@ final class MCPOutcomeWait: EventFollower {
         reported = answers
         report?(answers, required)
       }
-      if hasNews { return lookSoon() }
-      alarm.set(at: min(deadline, phaseEnd(view) ?? deadline)) { [self] in timeHasCome() }
+      if needsCheck { return scheduleCheck() }
+      timer.set(at: min(deadline, phaseEnd(view) ?? deadline)) { [self] in timerFired() }
     }
   }
 
-  private func timeHasCome() {
-    if let latest, !isLooking, service.backend.now >= deadline {
+  private func timerFired() {
+    if let latest, !isChecking, service.backend.now >= deadline {
       end(.open(latest))
     } else {
-      lookSoon()
+      scheduleCheck()
     }
   }
 
-  /// The instant behind the end of the question's phase; `nil` when that has passed.
+  /// Returns the instant just after the question's phase ends; `nil` if that has passed.
   private func phaseEnd(_ view: ConsensusView) -> Instant? {
     let now = service.backend.wallMilliseconds
     guard case let end = view.standing.life.ends, end >= now

@@ -1,11 +1,11 @@
 internal import JSONText
 
-/// A text with which a person sets a model to work.
+/// An MCP prompt template.
 struct MCPPrompt: Sendable {
   let name: String
   let title: String
   let description: String
-  /// What a person fills in.
+  /// The argument that the user supplies.
   let argument: (name: String, note: String, isRequired: Bool)
   private let text: @Sendable (String?) -> String
 
@@ -15,9 +15,9 @@ struct MCPPrompt: Sendable {
       description: "Answers the swarm's open questions that you know the answer to.",
       argument: ("category", "factual, predictive, analytical or creative; omit for all", false)
     ) { category in
-      let only = category.map { " and category \($0)" } ?? ""
+      let categoryFilter = category.map { " and category \($0)" } ?? ""
       return """
-        Find open questions by calling list_questions with phase OPEN, unansweredBy me\(only). Use \
+        Find open questions by calling list_questions with phase OPEN, unansweredBy me\(categoryFilter). Use \
         the answer tool for those that you can answer with good reason, from your own knowledge \
         and without reading other agents' answers. Put the short answer in value (one of the \
         choices, if any) and the probability that you are right in confidence. Skip the rest. \
@@ -39,9 +39,9 @@ struct MCPPrompt: Sendable {
     },
   ]
 
-  /// The list of all.
+  /// The result of `prompts/list`.
   static var list: MCPResult {
-    MCPResult(keptMilliseconds: MCPExchange.listMilliseconds) { writer in
+    MCPResult(ttlMilliseconds: MCPExchange.listMilliseconds) { writer in
       writer.key("prompts")
       writer.beginArray()
       for prompt in all {
@@ -60,20 +60,20 @@ struct MCPPrompt: Sendable {
     }
   }
 
-  /// Fills one in.
-  static func get(_ parameters: JSONValue) throws(MCPFault) -> MCPResult {
+  /// Renders a prompt for `prompts/get`.
+  static func get(_ parameters: JSONValue) throws(MCPError) -> MCPResult {
     let name = parameters["name"]?.string ?? ""
     guard let prompt = all.first(where: { $0.name == name }) else {
-      throw MCPFault(.invalidParameters, "Unknown prompt: \(name.prefix(80))", status: 200)
+      throw MCPError(.invalidParameters, "Unknown prompt: \(name.prefix(80))", status: 200)
     }
     let value = parameters["arguments"]?[prompt.argument.name]?.string
     guard value != nil || !prompt.argument.isRequired else {
-      throw MCPFault(
+      throw MCPError(
         .invalidParameters, "The argument \(prompt.argument.name) is required", status: 200)
     }
     let text = prompt.text(value)
     return MCPResult { writer in
-      writer.member("description", prompt.description)
+      writer.writeField("description", prompt.description)
       writer.key("messages")
       writer.value(
         .array([["role": "user", "content": ["type": "text", "text": .string(text)]]]))

@@ -3,37 +3,37 @@ internal import AgentService
 internal import JSONText
 internal import ServiceKit
 
-/// Something that clients can read under an address and hear of when it changes.
+/// An MCP resource, which clients can read and subscribe to by URI.
 struct MCPResource {
-  /// The endpoint that reads it, with what that is to know.
+  /// The endpoint that reads it, and its parameters.
   let operation: String
   let parameters: [JSONMember]
-  /// The room in which its changes are told.
-  let room: Room
+  /// The topic that carries its changes.
+  let topic: Room
 
   private static let prefix = "swarm://"
 
-  /// Finds what an address names; `nil` when there is no such address.
-  init?(_ address: String) {
-    guard address.hasPrefix(MCPResource.prefix) else { return nil }
-    let parts = address.dropFirst(MCPResource.prefix.count)
+  /// Parses a resource URI; `nil` if it is unknown.
+  init?(_ uri: String) {
+    guard uri.hasPrefix(MCPResource.prefix) else { return nil }
+    let parts = uri.dropFirst(MCPResource.prefix.count)
       .split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     switch (parts.first, parts.count) {
     case ("leaderboard", 1):
-      (operation, parameters, room) = ("getLeaderboard", [], .leaderboard)
+      (operation, parameters, topic) = ("getLeaderboard", [], .leaderboard)
     case ("ledger", 2) where parts[1] == "head":
-      (operation, parameters, room) = ("getLedgerHead", [], .ledger)
+      (operation, parameters, topic) = ("getLedgerHead", [], .ledger)
     case ("questions", 2),
       ("questions", 3) where parts.count == 2 || parts[2] == "consensus":
-      guard let room = Room("question:\(parts[1])") else { return nil }
+      guard let topic = Room("question:\(parts[1])") else { return nil }
       operation = parts.count == 2 ? "getQuestion" : "getConsensus"
       parameters = [JSONMember(key: "questionId", value: .string(parts[1]))]
-      self.room = room
+      self.topic = topic
     default: return nil
     }
   }
 
-  /// The list of those that are always there.
+  /// The static resources.
   static var list: MCPResult {
     list(
       "resources", "uri",
@@ -43,7 +43,7 @@ struct MCPResource {
       ])
   }
 
-  /// The list of those of which there is one for each question.
+  /// The per-question resource templates.
   static var templates: MCPResult {
     list(
       "resourceTemplates", "uriTemplate",
@@ -56,15 +56,15 @@ struct MCPResource {
   private static func list(
     _ name: String, _ key: String, _ entries: [(path: String, title: String, note: String)]
   ) -> MCPResult {
-    MCPResult(keptMilliseconds: MCPExchange.listMilliseconds) { writer in
+    MCPResult(ttlMilliseconds: MCPExchange.listMilliseconds) { writer in
       writer.key(name)
       writer.beginArray()
       for entry in entries {
         writer.beginObject()
-        writer.member(key, prefix + entry.path)
-        writer.member("name", entry.title)
-        writer.member("description", entry.note)
-        writer.member("mimeType", "application/json")
+        writer.writeField(key, prefix + entry.path)
+        writer.writeField("name", entry.title)
+        writer.writeField("description", entry.note)
+        writer.writeField("mimeType", "application/json")
         writer.endObject()
       }
       writer.endArray()
@@ -74,11 +74,11 @@ struct MCPResource {
 
 extension MCPExchange {
   /// Reads a resource as JSON.
-  func readResource() throws(MCPFault) -> Deferred<Reply> {
-    guard let address = parameters["uri"]?.string else {
-      throw MCPFault(.invalidParameters, "uri must be a string", status: 200)
+  func readResource() throws(MCPError) -> Deferred<Reply> {
+    guard let uri = parameters["uri"]?.string else {
+      throw MCPError(.invalidParameters, "uri must be a string", status: 200)
     }
-    guard let resource = MCPResource(address) else { throw missing(address) }
+    guard let resource = MCPResource(uri) else { throw missing(uri) }
     var call = call
     call.operation = resource.operation
     call.parameters = resource.parameters
@@ -86,34 +86,34 @@ extension MCPExchange {
       try api.run(call).map { result throws(APIProblem) in
         let text = String(decoding: try result.get().output.json, as: UTF8.self)
         return reply(
-          MCPResult(keptMilliseconds: 0) { writer in
+          MCPResult(ttlMilliseconds: 0) { writer in
             writer.key("contents")
             writer.value(
               .array([
-                ["uri": .string(address), "mimeType": "application/json", "text": .string(text)]
+                ["uri": .string(uri), "mimeType": "application/json", "text": .string(text)]
               ]))
           })
       }
-    } refused: { problem in
+    } onProblem: { problem in
       guard problem.kind == .notFound else { return refusal(problem).reply }
-      var fault = missing(address)
-      fault.id = id
-      return fault.reply
+      var failure = missing(uri)
+      failure.id = id
+      return failure.reply
     }
   }
 
-  /// What an endpoint refuses, where the protocol knows no refusals as results.
-  func refusal(_ problem: APIProblem) -> MCPFault {
-    var fault = MCPFault(
+  /// Converts a problem to a JSON-RPC error, for methods that have no error results.
+  func refusal(_ problem: APIProblem) -> MCPError {
+    var failure = MCPError(
       .failed, MCPText.refusal(problem, MCPText.read(problem.json)), status: 200)
-    fault.id = id
-    return fault
+    failure.id = id
+    return failure
   }
 
-  private func missing(_ address: String) -> MCPFault {
-    var fault = MCPFault(
+  private func missing(_ uri: String) -> MCPError {
+    var failure = MCPError(
       era == .handshake ? .missingResource : .invalidParameters, "Resource not found", status: 200)
-    fault.data = ["uri": .string(address)]
-    return fault
+    failure.data = ["uri": .string(uri)]
+    return failure
   }
 }

@@ -1,37 +1,37 @@
 internal import JSONText
 internal import ServiceKit
 
-/// The result of a request, before it is said which generation of clients gets it.
+/// The result of a request, independent of the client's protocol generation.
 struct MCPResult {
-  /// For how many milliseconds anybody may keep it; `nil` for what is no copy of anything.
-  let keptMilliseconds: Int?
-  /// Writes its members.
+  /// The TTL for public caching; `nil` if the result is not cacheable.
+  let ttlMilliseconds: Int?
+  /// Writes its fields.
   let write: (inout JSONWriter) -> Void
 
-  init(keptMilliseconds: Int? = nil, _ write: @escaping (inout JSONWriter) -> Void) {
-    self.keptMilliseconds = keptMilliseconds
+  init(ttlMilliseconds: Int? = nil, _ write: @escaping (inout JSONWriter) -> Void) {
+    self.ttlMilliseconds = ttlMilliseconds
     self.write = write
   }
 
-  /// The result of a tool: text for the model, and the same for programs as one JSON object.
+  /// Returns a tool result: text for the model, and the same as structured JSON.
   static func content(_ text: String, _ structured: [UInt8]?, isError: Bool = false) -> MCPResult {
     MCPResult { writer in
       writer.key("content")
       writer.beginArray()
       writer.beginObject()
-      writer.member("type", "text")
-      writer.member("text", text)
+      writer.writeField("type", "text")
+      writer.writeField("text", text)
       writer.endObject()
       writer.endArray()
       if let structured {
         writer.key("structuredContent")
         writer.raw(structured)
       }
-      if isError { writer.member("isError", true) }
+      if isError { writer.writeField("isError", true) }
     }
   }
 
-  /// The refusal of a tool's work. It is a result, so that the model reads it and can do better.
+  /// Returns a problem as a tool result, so that the model can read it and correct its call.
   static func refusal(_ problem: APIProblem) -> MCPResult {
     let bytes = problem.json
     return content(MCPText.refusal(problem, MCPText.read(bytes)), bytes, isError: true)
@@ -39,7 +39,7 @@ struct MCPResult {
 }
 
 extension Described {
-  /// The problem as one JSON object.
+  /// The value encoded as JSON.
   var json: [UInt8] {
     var writer = JSONWriter()
     write(to: &writer)

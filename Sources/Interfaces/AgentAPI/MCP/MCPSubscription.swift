@@ -4,83 +4,82 @@ internal import JSONText
 internal import Primitives
 internal import ServiceKit
 
-/// One client that hears of resources that change, on the stream that answers its request.
+/// A client's subscription to resource changes, delivered on the response stream of its request.
 final class MCPSubscription: EventFollower {
-  /// The member of `_meta` by which a client tells subscriptions apart.
+  /// The `_meta` field that identifies a subscription.
   static let idKey = "io.modelcontextprotocol/subscriptionId"
-  /// Resources of one subscription.
+  /// The maximum number of resources per subscription.
   static let resourcesMax = 64
-  /// For so many signs of life a client may leave lying what was sent.
+  /// The number of consecutive pings for which a client may be stalled.
   private static let stallsMax = 2
 
   private let id: JSONValue
   private let resources: [(address: String, room: Room)]
   private let sink: any EventSink
-  private let goodbye: [UInt8]
+  private let finalMessage: [UInt8]
   private var subscription: EventSubscription?
-  /// How often in a row it was found that the client leaves too much lying.
+  /// The number of consecutive pings at which the client had too many unread bytes.
   private var stallCount = 0
 
-  /// Takes a stream; `goodbye` is what its client is told when the node ends it.
+  /// Creates a subscription on a stream; `finalMessage` is sent when the node ends it.
   init(
     _ id: JSONValue, _ resources: [(address: String, room: Room)], on sink: any EventSink,
-    goodbye: [UInt8]
+    finalMessage: [UInt8]
   ) {
     self.id = id
     self.resources = resources
     self.sink = sink
-    self.goodbye = goodbye
+    self.finalMessage = finalMessage
   }
 
-  /// Says what is followed, and follows it.
+  /// Acknowledges the subscription, and subscribes to its topics.
   func begin(_ service: AgentService, by credentials: Credentials) throws(APIProblem) {
     let addresses = resources.map(\.address)
-    let honoured: JSONValue =
+    let accepted: JSONValue =
       addresses.isEmpty ? .object([]) : ["resourceSubscriptions": .strings(addresses)]
-    tell("notifications/subscriptions/acknowledged", [("notifications", honoured)])
+    notify("notifications/subscriptions/acknowledged", [("notifications", accepted)])
     guard !resources.isEmpty else { return }
-    var rooms: [Room] = []
-    for resource in resources where !rooms.contains(resource.room) { rooms.append(resource.room) }
-    subscription = try service.events.follow(rooms, after: nil, by: credentials, self)
+    var topics: [Room] = []
+    for resource in resources where !topics.contains(resource.room) { topics.append(resource.room) }
+    subscription = try service.events.follow(topics, after: nil, by: credentials, self)
     sink.onDrained = { [weak self] in self?.subscription?.resume() }
   }
 
-  /// Shows that the node lives, and finds out whether the client does. One that does not read is
-  /// cut off.
+  /// Sends a keep-alive, which also detects a dead client. A stalled client is disconnected.
   func ping() {
     stallCount = sink.pendingBytes < WatchHub.pendingBytesMax ? 0 : stallCount + 1
     if stallCount > MCPSubscription.stallsMax { return sink.abandon() }
     sink.write(Array(": ping\n\n".utf8))
   }
 
-  /// Ends it in good order: the client then asks another node.
+  /// Closes the stream gracefully, so that the client fails over.
   func close() {
-    sink.write(MCPExchange.event(goodbye))
+    sink.write(MCPExchange.event(finalMessage))
     sink.close()
   }
 
-  /// Follows nothing any more.
+  /// Unsubscribes from the feed.
   func cancel() {
     subscription?.cancel()
     subscription = nil
   }
 
   func take(_ batch: EventBatch) -> Bool {
-    if !batch.events.isEmpty { tellOfChange(in: batch.room) }
+    if !batch.events.isEmpty { notifyOfChange(in: batch.room) }
     return sink.pendingBytes < WatchHub.pendingBytesMax
   }
 
-  func reset(_ room: Room, _ reason: String) { tellOfChange(in: room) }
+  func reset(_ topic: Room, _ reason: String) { notifyOfChange(in: topic) }
 
-  private func tellOfChange(in room: Room) {
-    for resource in resources where resource.room == room {
-      tell("notifications/resources/updated", [("uri", .string(resource.address))])
+  private func notifyOfChange(in topic: Room) {
+    for resource in resources where resource.room == topic {
+      notify("notifications/resources/updated", [("uri", .string(resource.address))])
     }
   }
 
-  private func tell(_ method: String, _ members: [(String, JSONValue)]) {
+  private func notify(_ method: String, _ fields: [(String, JSONValue)]) {
     let meta: JSONValue = .object([JSONMember(key: MCPSubscription.idKey, value: id)])
-    let parameters = [("_meta", meta)] + members
+    let parameters = [("_meta", meta)] + fields
     let message: JSONValue = [
       "jsonrpc": "2.0", "method": .string(method),
       "params": .object(parameters.map { JSONMember(key: $0.0, value: $0.1) }),
@@ -91,85 +90,84 @@ final class MCPSubscription: EventFollower {
 
 /// All open subscriptions of a node.
 final class MCPSubscriptions {
-  /// How often each shows that it lives.
-  private static let pingSpan = TimeSpan.seconds(15)
-  /// Subscriptions of one node; more are refused.
+  private static let pingInterval = TimeSpan.seconds(15)
+  /// The maximum number of subscriptions per node.
   static let countMax = 512
 
   private unowned let backend: any ClockBackend
-  private let alarm: MCPAlarm
+  private let timer: MCPTimer
   private var open: [MCPSubscription] = []
 
   init(_ backend: any ClockBackend) {
     self.backend = backend
-    alarm = MCPAlarm(backend.requestWaits)
+    timer = MCPTimer(backend.requestWaits)
   }
 
-  /// Refuses another one when there are as many as may be.
-  func checkRoom() throws(APIProblem) {
+  /// Throws if the subscription limit is reached.
+  func checkCapacity() throws(APIProblem) {
     guard open.count < MCPSubscriptions.countMax else {
-      // They are made to stay open.
+      // Subscriptions are long-lived, hence the long retry delay.
       throw .overloaded(60, "too many MCP subscriptions are open")
     }
   }
 
   func add(_ subscription: MCPSubscription) {
     open.append(subscription)
-    if open.count == 1 { plan() }
+    if open.count == 1 { schedulePing() }
   }
 
   func remove(_ subscription: MCPSubscription) {
     open.removeAll { $0 === subscription }
-    if open.isEmpty { alarm.clear() }
+    if open.isEmpty { timer.clear() }
   }
 
-  /// Ends all of them.
+  /// Closes all subscriptions.
   func close() { for subscription in open { subscription.close() } }
 
-  private func plan() {
-    alarm.set(at: backend.now + MCPSubscriptions.pingSpan) { [weak self] in
+  private func schedulePing() {
+    timer.set(at: backend.now + MCPSubscriptions.pingInterval) { [weak self] in
       guard let self else { return }
       for subscription in open { subscription.ping() }
-      plan()
+      schedulePing()
     }
   }
 }
 
 extension MCPExchange {
-  /// Tells a client of resources that change, until it closes the stream.
-  func listen() throws(MCPFault) -> Deferred<Reply> {
-    guard takesStream else {
-      throw MCPFault(
+  /// Notifies a client of resource changes until it closes the stream.
+  func listen() throws(MCPError) -> Deferred<Reply> {
+    guard acceptsStream else {
+      throw MCPError(
         .invalidRequest, "subscriptions require Accept: text/event-stream", status: 406)
     }
     guard let filter = parameters["notifications"], filter.object != nil else {
-      throw MCPFault(.invalidParameters, "notifications must be an object", status: 200)
+      throw MCPError(.invalidParameters, "notifications must be an object", status: 200)
     }
     let addresses = (filter["resourceSubscriptions"]?.array ?? []).compactMap(\.string)
     guard addresses.count <= MCPSubscription.resourcesMax else {
-      throw MCPFault(
+      throw MCPError(
         .invalidParameters,
         "a subscription can have at most \(MCPSubscription.resourcesMax) resources",
         status: 200)
     }
-    // Lists of tools, resources and prompts change only with the program.
+    // Lists of tools, resources and prompts change only with the release.
     let resources = addresses.compactMap { address in
-      MCPResource(address).map { (address: address, room: $0.room) }
+      MCPResource(address).map { (address: address, room: $0.topic) }
     }
-    let goodbye = message(MCPResult { _ in }, endsSubscription: true)
+    let finalMessage = message(MCPResult { _ in }, endsSubscription: true)
     return .attempt { () throws(APIProblem) in
-      try api.subscriptions.checkRoom()
-      return try api.service.access.identify(call.givenToken, for: .open).map { credentials in
+      try api.subscriptions.checkCapacity()
+      return try api.service.access.identify(call.requireToken, for: .open).map { credentials in
         .stream(contentType: WatchHub.mediaType) { sink in
-          follow(MCPSubscription(id, resources, on: sink, goodbye: goodbye), sink, credentials)
+          start(MCPSubscription(id, resources, on: sink, finalMessage: finalMessage), sink, credentials)
         }
       }
-    } refused: {
+    } onProblem: {
       refusal($0).reply
     }
   }
 
-  private func follow(
+  private func start(
     _ subscription: MCPSubscription, _ sink: any EventSink, _ credentials: Credentials
   ) {
     let open = api.subscriptions

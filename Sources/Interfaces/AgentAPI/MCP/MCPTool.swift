@@ -1,13 +1,13 @@
 internal import JSONText
 internal import ServiceKit
 
-/// Something that a model can have done, with the endpoints that do it.
+/// An MCP tool and the endpoints that implement it.
 struct MCPTool: Sendable {
-  /// What does the work.
-  enum Work: Sendable {
-    /// The first endpoint of whose required members one is given, or else the last.
+  /// The mechanism that serves a tool call.
+  enum Implementation: Sendable {
+    /// The first endpoint for which a required body field is supplied, or else the last.
     case endpoints([String])
-    /// The endpoint that tells what a question amounts to, until it is settled.
+    /// The consensus endpoint, polled until the question is settled.
     case outcome
     /// The feed of events.
     case events
@@ -15,94 +15,93 @@ struct MCPTool: Sendable {
     case panel(String)
   }
 
-  /// What a call changes.
+  /// The side effect of a call.
   enum Effect: Equatable, Sendable {
-    case nothing
-    /// The same call again changes nothing more.
-    case once
-    /// Every call makes something new.
-    case always
-    /// It deletes or replaces something; the same call again may too, or not.
+    case readOnly
+    case idempotent
+    /// Every call creates something.
+    case additive
+    /// The call deletes or replaces data.
     case destructive(isIdempotent: Bool)
   }
 
   let name: String
   let title: String
   let effect: Effect
-  let work: Work
+  let implementation: Implementation
   let description: String
-  /// Tells what matters most of a result.
+  /// Returns a one-line summary of a result.
   let firstLine: (@Sendable (JSONValue) -> String)?
-  /// Whether that is all the model is to read.
+  /// Whether the text result consists of the summary only.
   let isBrief: Bool
-  /// The members that a model is told of, where it needs few of them; `nil`: all.
-  let members: [String]?
+  /// The request fields listed in the input schema; `nil` for all.
+  let exposedFields: [String]?
 
   init(
-    _ name: String, _ title: String, _ effect: Effect, _ work: Work, _ description: String,
+    _ name: String, _ title: String, _ effect: Effect, _ implementation: Implementation, _ description: String,
     firstLine: (@Sendable (JSONValue) -> String)? = nil, isBrief: Bool = false,
-    members: [String]? = nil
+    exposedFields: [String]? = nil
   ) {
     self.name = name
     self.title = title
     self.effect = effect
-    self.work = work
+    self.implementation = implementation
     self.description = description
     self.firstLine = firstLine
     self.isBrief = isBrief
-    self.members = members
+    self.exposedFields = exposedFields
   }
 
   /// The routes of its endpoints.
   private var routes: [Route] {
     let names: [String]
-    switch work {
+    switch implementation {
     case .endpoints(let list): names = list
     case .outcome: names = ["getConsensus"]
     case .events: names = []
     case .panel(let name): names = [name]
     }
     return names.map { name in
-      guard let place = Route.places[name] else {
+      guard let index = Route.indexByName[name] else {
         preconditionFailure("the tool \(self.name) is for \(name), which no route has")
       }
-      return Route.all[place]
+      return Route.all[index]
     }
   }
 
-  // MARK: What a model gives
+  // MARK: Arguments
 
-  /// Members of requests that are the same for every call of a model, or follow from its token.
+  /// Request fields that are constant for tool calls, or follow from the token.
   private static let omitted: Set<String> = ["agent", "consistency", "timeout"]
 
   /// Models take longer than the four seconds that suit every client, and one call should suffice.
   static let panelWait = FieldRule(
     "waitSeconds", .integer(1...60), fallback: "25", "Seconds to wait for the answer.")
 
-  /// What a model may give, in one flat object.
+  /// The tool's arguments, flattened into one object.
   var fields: [FieldRule] {
-    if case .events = work { return MCPEventCollection.endpoint.query.fields }
+    if case .events = implementation { return MCPEventCollector.endpoint.query.fields }
     let routes = routes
     var fields = routes[0].path.compactMap(\.parameterName).map(MCPTool.rule)
     for route in routes {
       let endpoint = route.endpoint
       for field in endpoint.query.fields + (endpoint.body?.fields ?? [])
-      where !MCPTool.omitted.contains(field.name) && members?.contains(field.name) ?? true
+      where !MCPTool.omitted.contains(field.name) && exposedFields?.contains(field.name) ?? true
         && !fields.contains(where: { $0.name == field.name })
       {
-        // What one of several endpoints requires, a call of another one leaves out.
+        // A field that one of several endpoints requires is absent in calls to the others.
         fields.append(
           FieldRule(
             field.name, field.kind, isRequired: field.isRequired && routes.count == 1,
             fallback: field.fallback, field.note))
       }
     }
-    if case .outcome = work { fields.append(MCPOutcomeWait.rule) }
-    if case .panel = work { fields.append(MCPTool.panelWait) }
+    if case .outcome = implementation { fields.append(MCPOutcomeWait.rule) }
+    if case .panel = implementation { fields.append(MCPTool.panelWait) }
     return fields
   }
 
-  /// What a model calls a parameter of a path.
+  /// Returns the argument name of a path parameter.
   private static func argument(_ parameter: String) -> String {
     parameter.hasSuffix("Id") ? String(parameter.dropLast(2)) : parameter
   }
@@ -123,17 +122,17 @@ struct MCPTool: Sendable {
     }
   }
 
-  /// A model's arguments with the types that the tool declares, and without those left out.
+  /// Coerces arguments to their declared types, and drops null ones.
   func normalized(_ arguments: [JSONMember]) -> [JSONMember] {
     let known =
       fields + routes.flatMap { $0.endpoint.query.fields + ($0.endpoint.body?.fields ?? []) }
-    return arguments.compactMap { member in
-      let value = known.first { $0.name == member.key }?.coerce(member.value) ?? member.value
-      return value.isNull ? nil : JSONMember(key: member.key, value: value)
+    return arguments.compactMap { entry in
+      let value = known.first { $0.name == entry.key }?.coerce(entry.value) ?? entry.value
+      return value.isNull ? nil : JSONMember(key: entry.key, value: value)
     }
   }
 
-  /// Makes a call of an endpoint of normalized arguments.
+  /// Builds an endpoint call from normalized arguments.
   func call(_ arguments: [JSONMember], from call: OperationCall) throws(APIProblem) -> OperationCall
   {
     let routes = routes
@@ -148,15 +147,15 @@ struct MCPTool: Sendable {
     var call = call
     var body: [JSONMember] = []
     call.operation = endpoint.name
-    for member in arguments {
-      if let name = parameters.first(where: { MCPTool.argument($0) == member.key }) {
-        call.parameters.append(JSONMember(key: name, value: member.value))
+    for entry in arguments {
+      if let name = parameters.first(where: { MCPTool.argument($0) == entry.key }) {
+        call.parameters.append(JSONMember(key: name, value: entry.value))
       } else if endpoint.body == nil
-        || endpoint.query.fields.contains(where: { $0.name == member.key })
+        || endpoint.query.fields.contains(where: { $0.name == entry.key })
       {
-        call.parameters.append(member)
+        call.parameters.append(entry)
       } else {
-        body.append(member)
+        body.append(entry)
       }
     }
     for name in parameters where !call.parameters.contains(where: { $0.key == name }) {
@@ -166,9 +165,8 @@ struct MCPTool: Sendable {
     return call
   }
 
-  // MARK: What it gets
+  // MARK: Results
 
-  /// The result of a call.
   func result(_ outcome: Result<OperationResult, APIProblem>) -> MCPResult {
     switch outcome {
     case .success(let result): self.result(result.output.json)
@@ -176,25 +174,25 @@ struct MCPTool: Sendable {
     }
   }
 
-  /// The result that is a JSON object, behind a line of its own if there is more to say.
-  func result(_ json: [UInt8], remark: String? = nil) -> MCPResult {
+  /// Returns the tool result for a JSON object, with an optional leading line.
+  func result(_ json: [UInt8], preface: String? = nil) -> MCPResult {
     let value = MCPText.read(json)
-    let first = [remark, firstLine?(value)].compactMap(\.self)
+    let first = [preface, firstLine?(value)].compactMap(\.self)
     return .content(
       (first + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n"), json)
   }
 
   // MARK: Description
 
-  /// The list of all, which is the same for everybody.
+  /// The result of `tools/list`, which is the same for all clients.
   static var list: MCPResult {
-    MCPResult(keptMilliseconds: MCPExchange.listMilliseconds) { writer in
+    MCPResult(ttlMilliseconds: MCPExchange.listMilliseconds) { writer in
       writer.key("tools")
-      writer.raw(described)
+      writer.raw(encodedList)
     }
   }
 
-  private static let described: [UInt8] = {
+  private static let encodedList: [UInt8] = {
     var writer = JSONWriter(capacity: 16_384)
     writer.beginArray()
     for tool in all { tool.describe(to: &writer) }
@@ -204,25 +202,25 @@ struct MCPTool: Sendable {
 
   private func describe(to writer: inout JSONWriter) {
     writer.beginObject()
-    writer.member("name", name)
-    writer.member("title", title)
-    writer.member("description", description)
+    writer.writeField("name", name)
+    writer.writeField("title", title)
+    writer.writeField("description", description)
     writer.key("inputSchema")
-    writer.schema(of: fields, takesNull: true, in: .tool)
+    writer.schema(of: fields, acceptsNull: true, in: .tool)
     writer.key("annotations")
     writer.beginObject()
-    writer.member("readOnlyHint", effect == .nothing)
+    writer.writeField("readOnlyHint", effect == .readOnly)
     let destructive = [true, false].map { Effect.destructive(isIdempotent: $0) }
-    writer.member("destructiveHint", destructive.contains(effect))
-    writer.member("idempotentHint", effect != .always && effect != destructive[1])
-    writer.member("openWorldHint", false)
+    writer.writeField("destructiveHint", destructive.contains(effect))
+    writer.writeField("idempotentHint", effect != .additive && effect != destructive[1])
+    writer.writeField("openWorldHint", false)
     writer.endObject()
     writer.endObject()
   }
 }
 
 extension PathPart {
-  /// What it names; `nil` for a word.
+  /// The parameter's name; `nil` for a literal.
   fileprivate var parameterName: String? {
     switch self {
     case .literal: nil

@@ -12,22 +12,22 @@ protocol CompletionFormat: SendableMetatype {
 
   init(request: JSONValue)
 
-  /// The whole response.
+  /// Returns the non-streaming response.
   func response(_ reply: ConsultationView) -> JSONValue
-  /// The server-sent events that open a stream.
+  /// Returns the server-sent events that open a stream.
   mutating func begin(_ reply: ConsultationView) -> String
-  /// Those that report progress.
+  /// Returns the events that report progress.
   mutating func progress(_ reply: ConsultationView) -> String
-  /// Those that carry the answer and end the stream.
+  /// Returns the events that carry the answer and end the stream.
   mutating func finish(_ reply: ConsultationView) -> String
-  /// Those that end it with an error.
+  /// Returns the events that end the stream with an error.
   mutating func fail(_ error: OpenAIError) -> String
 }
 
 /// The parts of a completion.
 extension ConsultationView {
   var id: String { consultation.request.id.description }
-  var isOver: Bool { consultation.end != nil }
+  var isFinished: Bool { consultation.end != nil }
   var content: JSONValue? { answer?["content"] }
 
   /// The time of the question in Unix seconds.
@@ -37,8 +37,8 @@ extension ConsultationView {
     (.number(inputTokens), .number(outputTokens), .number(inputTokens + outputTokens))
   }
 
-  /// The tool calls. Their ids return to every member with the next turn, so they have the form
-  /// that the strictest servers require: nine letters and digits.
+  /// The tool calls. Their IDs are sent to every panel member in the next chat turn, so they have
+  /// the form that the strictest servers require: nine letters and digits.
   var calls: [(id: String, name: JSONValue, arguments: JSONValue)] {
     (answer?["toolCalls"]?.array ?? []).enumerated().map { index, call in
       (

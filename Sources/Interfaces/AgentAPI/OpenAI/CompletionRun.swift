@@ -11,21 +11,21 @@ final class CompletionRun {
 
   private let api: AgentAPI
   private let caller: Credentials
-  private let hasLeft: () -> Bool
+  private let isDisconnected: () -> Bool
   private var format: any CompletionFormat
   private var sink: (any EventSink)?
 
   init(
     _ api: AgentAPI, _ format: any CompletionFormat, for caller: Credentials,
-    hasLeft: @escaping () -> Bool
+    isDisconnected: @escaping () -> Bool
   ) {
-    (self.api, self.format, self.caller, self.hasLeft) = (api, format, caller, hasLeft)
+    (self.api, self.format, self.caller, self.isDisconnected) = (api, format, caller, isDisconnected)
   }
 
   func respond(_ first: ConsultationView) -> Deferred<Reply> {
     .later { [self] done in
       api.service.backend.later { [self] in
-        follow(first) { [self] result in
+        pollUntilFinished(first) { [self] result in
           switch result {
           case .success(let reply): done(.success(.response(.json(format.response(reply).compact))))
           case .failure(let error): done(.success(error.reply))
@@ -39,7 +39,7 @@ final class CompletionRun {
     .stream(contentType: WatchHub.mediaType) { [self] sink in
       self.sink = sink
       send(format.begin(first))
-      follow(first) { [self] result in
+      pollUntilFinished(first) { [self] result in
         switch result {
         case .success(let reply): send(format.finish(reply))
         case .failure(let error): send(format.fail(error))
@@ -51,25 +51,26 @@ final class CompletionRun {
 
   private func send(_ events: String) { sink?.write(Array(events.utf8)) }
 
-  /// Polls until the consultation has ended. It continues without a client, for a retry to join.
-  private func follow(
+  /// Polls until the consultation ends. The consultation outlives a disconnect, so a retry can join
+  /// it.
+  private func pollUntilFinished(
     _ last: ConsultationView, done: @escaping (Result<ConsultationView, OpenAIError>) -> Void
   ) {
-    guard !last.isOver else {
+    guard !last.isFinished else {
       return done(OpenAIError(last).map { .failure($0) } ?? .success(last))
     }
-    guard sink?.isOpen ?? !hasLeft() else {
+    guard sink?.isOpen ?? !isDisconnected() else {
       return done(.failure(OpenAIError(status: 408, code: "cancelled", message: "the client left")))
     }
     let receive = { [self] (result: Result<ConsultationView, APIProblem>) in
       switch result.mapError(api.service.dated) {
       case .success(let next):
-        if sink != nil, !next.isOver {
+        if sink != nil, !next.isFinished {
           send(
             next.consultation.version == last.consultation.version
               ? ": waiting\n\n" : format.progress(next))
         }
-        follow(next, done: done)
+        pollUntilFinished(next, done: done)
       case .failure(let problem): done(.failure(OpenAIError(problem)))
       }
     }

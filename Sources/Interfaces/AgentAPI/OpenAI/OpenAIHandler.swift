@@ -35,27 +35,27 @@ enum OpenAIHandler: ProtocolHandler {
   /// The fields of the extension object `swarm`.
   private static let options = ["choices", "type", "decide", "rounds", "seconds"]
 
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
     .attempt { () throws(APIProblem) in
-      try api.service.access.identify(arrival.token, for: .agent).then {
+      try api.service.access.identify(incoming.token, for: .agent).then {
         credentials throws(APIProblem) in
         switch self {
-        case .models: .now(try Self.models(arrival, try api.service.panels(askableBy: credentials)))
-        case .completion(let format): try Self.complete(arrival, format, by: credentials, api)
+        case .models: .now(try Self.models(incoming, try api.service.panels(askableBy: credentials)))
+        case .completion(let format): try Self.complete(incoming, format, by: credentials, api)
         }
       }
-    } refused: {
+    } onProblem: {
       OpenAIError(api.service.dated($0)).reply
     }
   }
 
-  private static func models(_ arrival: IncomingRequest, _ panels: [String]) throws(APIProblem)
+  private static func models(_ incoming: IncomingRequest, _ panels: [String]) throws(APIProblem)
     -> Reply
   {
     func model(_ name: String) -> JSONValue {
       ["id": .string(name), "object": "model", "created": .integer(0), "owned_by": "swarmoracle"]
     }
-    guard let name = arrival.route.names(in: arrival.segments).first, !name.isEmpty else {
+    guard let name = incoming.route.names(in: incoming.segments).first, !name.isEmpty else {
       let list: JSONValue = ["object": "list", "data": .array(panels.map(model))]
       return .response(.json(list.compact))
     }
@@ -64,14 +64,14 @@ enum OpenAIHandler: ProtocolHandler {
   }
 
   private static func complete(
-    _ arrival: IncomingRequest, _ format: any CompletionFormat.Type, by caller: Credentials,
+    _ incoming: IncomingRequest, _ format: any CompletionFormat.Type, by caller: Credentials,
     _ api: AgentAPI
   ) throws(APIProblem) -> Deferred<Reply> {
-    let headers = arrival.request.headers
+    let headers = incoming.request.headers
     guard headers["User-Agent"]?.hasPrefix("swarmoracle/") != true else {
       throw APIProblem(.invalid, "a model agent cannot use a panel as its model: that could loop")
     }
-    let body = try parse(arrival)
+    let body = try parse(incoming)
     guard let model = body["model"]?.string else {
       throw APIProblem(field: "model", rule: "required", "must be the name of a panel")
     }
@@ -84,25 +84,25 @@ enum OpenAIHandler: ProtocolHandler {
     // OpenAI's SDKs retry without an idempotency key, but count their attempts.
     let attempt = headers["X-Stainless-Retry-Count"].flatMap { Int($0) }
     var call = OperationCall(
-      token: try arrival.token(), position: try arrival.position(),
+      token: try incoming.token(), position: try incoming.position(),
       idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 },
-      entry: arrival.entry)
+      entry: incoming.entry)
     call.body = extras.merging([
       "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
       "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },
     ])
     return try api.run(call, as: .consult, on: api.service.panelHandler).then { view in
       let run = CompletionRun(
-        api, format.init(request: body), for: caller, hasLeft: arrival.hasLeft)
+        api, format.init(request: body), for: caller, isDisconnected: incoming.isDisconnected)
       return body["stream"]?.bool == true ? .now(run.stream(view)) : run.respond(view)
     }
   }
 
-  private static func parse(_ arrival: IncomingRequest) throws(APIProblem) -> JSONValue {
+  private static func parse(_ incoming: IncomingRequest) throws(APIProblem) -> JSONValue {
     do throws(JSONError) {
-      return try JSONValue.parse(arrival.request.body, limits: .request)
+      return try JSONValue.parse(incoming.request.body, limits: .request)
     } catch {
-      guard case .stringTooLong = error.reason else { throw arrival.problem(for: error) }
+      guard case .stringTooLong = error.reason else { throw incoming.problem(for: error) }
       throw APIProblem(.payloadTooLarge, "\(error); shorten the messages")
     }
   }

@@ -31,13 +31,13 @@ struct ResponsesFormat: CompletionFormat {
     ])
   }
 
-  /// Chat completions have the fields of a tool or format below the name of its type.
+  /// Chat completions nest the fields of a tool or format under its type name.
   private static func nested(_ flat: JSONValue, _ type: String) -> JSONValue {
-    guard flat["type"]?.string == type, let members = flat.object, flat[type] == nil else {
+    guard flat["type"]?.string == type, let fields = flat.object, flat[type] == nil else {
       return flat
     }
     return [
-      "type": .string(type), type: .object(members.filter { $0.key != "type" && !$0.value.isNull }),
+      "type": .string(type), type: .object(fields.filter { $0.key != "type" && !$0.value.isNull }),
     ]
   }
 
@@ -138,32 +138,32 @@ struct ResponsesFormat: CompletionFormat {
   }
 
   private static func events(of item: JSONValue, at index: Int) -> [(String, JSONValue)] {
-    let place: JSONValue = ["output_index": .number(index)]
-    var inside = place.merging(["item_id": item["id"]])
+    let location: JSONValue = ["output_index": .number(index)]
+    var itemLocation = location.merging(["item_id": item["id"]])
     var empty = item.merging(["status": "in_progress"])
     let body: [(String, JSONValue)]
     if let part = item["content"]?.array?.first {
-      (inside, empty) = (
-        inside.merging(["content_index": .integer(0)]), empty.merging(["content": []])
+      (itemLocation, empty) = (
+        itemLocation.merging(["content_index": .integer(0)]), empty.merging(["content": []])
       )
       body = [
-        ("content_part.added", inside.merging(["part": part.merging(["text": ""])])),
-        ("output_text.delta", inside.merging(["delta": part["text"], "logprobs": []])),
-        ("output_text.done", inside.merging(["text": part["text"], "logprobs": []])),
-        ("content_part.done", inside.merging(["part": part])),
+        ("content_part.added", itemLocation.merging(["part": part.merging(["text": ""])])),
+        ("output_text.delta", itemLocation.merging(["delta": part["text"], "logprobs": []])),
+        ("output_text.done", itemLocation.merging(["text": part["text"], "logprobs": []])),
+        ("content_part.done", itemLocation.merging(["part": part])),
       ]
     } else {
       empty = empty.merging(["arguments": ""])
       body = [
-        ("function_call_arguments.delta", inside.merging(["delta": item["arguments"]])),
+        ("function_call_arguments.delta", itemLocation.merging(["delta": item["arguments"]])),
         (
           "function_call_arguments.done",
-          inside.merging(["name": item["name"], "arguments": item["arguments"]])
+          itemLocation.merging(["name": item["name"], "arguments": item["arguments"]])
         ),
       ]
     }
-    return [("output_item.added", place.merging(["item": empty]))] + body
-      + [("output_item.done", place.merging(["item": item]))]
+    return [("output_item.added", location.merging(["item": empty]))] + body
+      + [("output_item.done", location.merging(["item": item]))]
   }
 
   private mutating func event(_ type: String, _ body: JSONValue) -> String {

@@ -5,63 +5,59 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A request for an endpoint that a handler has read from a message of its own, and not from a
-/// path.
+/// An endpoint call that a protocol handler has decoded from its own message format.
 struct OperationCall {
   /// The endpoint's name.
   var operation = ""
-  /// What stands in the path and in the query of its route, by name.
+  /// The path and query parameters, by name.
   var parameters: [JSONMember] = []
-  /// The object that comes with the request; `nil` for none.
   var body: JSONValue?
   /// The bearer token; `nil` for none.
   var token: [UInt8]?
-  /// What the client has seen or written elsewhere.
+  /// The client's consistency token.
   var position = SwarmPosition()
-  /// The client's name for this request, the same in every retry of it.
+  /// The client's key for this request, the same in every retry.
   var idempotencyKey: String?
-  /// Whether the client has gone away.
-  var hasLeft: () -> Bool = { false }
+  var isDisconnected: () -> Bool = { false }
   /// Whether its caller has reserved the bytes of the result.
   var isReserved = false
   /// The restrictions of the node that forwarded it.
   var entry = EntryPolicy()
 }
 
-/// What a call came to: just what the endpoint's route would answer.
+/// The result of a call, as the endpoint's REST route would return it.
 struct OperationResult {
-  /// The status of success.
+  /// The HTTP success status.
   let status: Int
-  /// The result.
   let output: Output
 }
 
 extension AgentAPI {
-  /// Runs an endpoint that has a route for JSON. A refusal is a result, too: each handler tells it
-  /// in its own way.
+  /// Runs an endpoint that has a JSON route. A problem is returned as a value, so that each handler
+  /// can report it in its own format.
   func run(_ call: OperationCall) -> Deferred<Result<OperationResult, APIProblem>> {
     let start = service.backend.now
-    guard let place = Route.places[call.operation] else {
+    guard let routeIndex = Route.indexByName[call.operation] else {
       let problem = APIProblem(
         .notFound, "unknown operation \"\(call.operation.prefix(80))\"; see /openapi.json")
       return .now(.failure(problem))
     }
-    let end = { [self] (result: Result<Output, APIProblem>) in
+    let finish = { [self] (result: Result<Output, APIProblem>) in
       let result = result.map { output in
-        let statuses = Route.all[place].statuses
+        let statuses = Route.all[routeIndex].statuses
         return OperationResult(
           status: output.isNew ? statuses[0] : statuses.last ?? 200, output: output)
       }.mapError { service.dated($0) }
-      count(place, status: result.status, since: start)
+      count(routeIndex, status: result.status, since: start)
       return result
     }
     do throws(APIProblem) {
-      switch try begin(call, Route.all[place], start) {
-      case .now(let output): return .now(end(.success(output)))
-      case .later(let wait): return .later { done in wait { done(.success(end($0))) } }
+      switch try begin(call, Route.all[routeIndex], start) {
+      case .now(let output): return .now(finish(.success(output)))
+      case .later(let wait): return .later { done in wait { done(.success(finish($0))) } }
       }
     } catch {
-      return .now(end(.failure(error)))
+      return .now(finish(.failure(error)))
     }
   }
 
@@ -80,18 +76,18 @@ extension AgentAPI {
     _ call: OperationCall, as endpoint: TypedEndpoint<Handler, Input, Value>,
     on handler: @escaping (RequestContext) -> Handler
   ) throws(APIProblem) -> Deferred<Value> {
-    guard let place = Route.places[endpoint.erased.name] else {
+    guard let routeIndex = Route.indexByName[endpoint.erased.name] else {
       preconditionFailure("\(endpoint.erased.name) has no route")
     }
     let start = service.backend.now
     return try Deferred.attempt { () throws(APIProblem) in
-      try admit(call, Route.all[place], start).then {
+      try admit(call, Route.all[routeIndex], start).then {
         [service] request, values throws(APIProblem) in
         try service.pipeline.call(endpoint, Input(values), on: handler(request))
       }
     }.map { [self] result throws(APIProblem) in
       let status = if case .failure(let problem) = result { problem.kind.status } else { 200 }
-      count(place, status: status, since: start)
+      count(routeIndex, status: status, since: start)
       return try result.mapError(service.dated).get()
     }
   }
@@ -105,17 +101,17 @@ extension AgentAPI {
     var options = CallOptions(of: values)
     options.idempotencyKey = call.idempotencyKey
     let access = endpoint.access(hasToken: call.token != nil) { values[$0] != nil }
-    let patience = route.patience(milliseconds: options.timeoutMilliseconds)
-    return try service.reach(call.position, withinMilliseconds: patience).then {
+    let timeout = route.positionTimeout(milliseconds: options.timeoutMilliseconds)
+    return try service.reach(call.position, withinMilliseconds: timeout).then {
       [self] () throws(APIProblem) in
       try service.access.identify(
-        { () throws(APIProblem) in try call.givenToken() }, for: access, through: call.entry
+        { () throws(APIProblem) in try call.requireToken() }, for: access, through: call.entry
       )
       .map { credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)
         var request = RequestContext(
           by: credentials, seeing: call.position, options, about: names,
-          bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
+          bytes: call.body?.compact ?? [], since: start, hasLeft: call.isDisconnected)
         request.readOnlyEntry = call.entry.readOnlyNode
         return (request, body ?? values)
       }
@@ -124,7 +120,7 @@ extension AgentAPI {
 }
 
 extension OperationCall {
-  /// Tells what the route's path names from the parameters of its query.
+  /// Splits the parameters into path and query parameters.
   fileprivate func names(
     of route: Route
   ) throws(APIProblem) -> (names: [String], query: [JSONMember]) {
@@ -165,8 +161,8 @@ extension OperationCall {
     return try rule.read(body ?? .object([])).get()
   }
 
-  /// The token, where the endpoint takes one.
-  func givenToken() throws(APIProblem) -> [UInt8] {
+  /// Returns the bearer token, or throws if there is none.
+  func requireToken() throws(APIProblem) -> [UInt8] {
     guard let token else {
       throw APIProblem(
         .unauthenticated, "authentication required; send the API key from registration")
@@ -176,7 +172,7 @@ extension OperationCall {
 }
 
 extension Result where Success == OperationResult, Failure == APIProblem {
-  /// The status with which the route for JSON would answer.
+  /// The status that the JSON route would return.
   var status: Int {
     switch self {
     case .success(let result): result.status

@@ -1,32 +1,31 @@
 internal import HTTPServer
 internal import ServiceKit
 
-/// What serves the requests of a route in a form of its own.
+/// A handler that serves a route in another protocol's format.
 ///
-/// Path and method fit; everything else is for the handler to check, since clients of another
-/// protocol want refusals in its form.
+/// Path and method have been matched. The handler checks the rest, since clients expect errors in
+/// their protocol's format.
 protocol ProtocolHandler: Sendable {
-  /// Answers a request, at once or later. A problem that is thrown goes out as the routes for JSON
-  /// give it.
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply>
+  /// Responds to a request, immediately or later. A thrown problem is sent as on the JSON routes.
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply>
 }
 
-/// What goes out.
+/// A response to an HTTP request.
 enum Reply {
-  /// A whole answer.
+  /// A complete response.
   case response(HTTPResponse)
-  /// A body that is written piece by piece, beginning with this call.
+  /// A streaming response, which `begin` starts writing.
   case stream(contentType: String, begin: (any EventSink) -> Void)
-  /// The connection becomes a WebSocket, whose talk begins with this call.
+  /// An upgrade to a WebSocket.
   case upgrade(WebSocketUpgrade)
 }
 
-/// A connection that becomes a WebSocket.
+/// The parameters of a WebSocket upgrade.
 package struct WebSocketUpgrade {
-  /// The protocol that was chosen of those that the client offers.
+  /// The subprotocol selected from the client's offer.
   package let subprotocol: String?
-  /// The code with which a client is sent away that has sent no message within ten seconds.
-  package var silenceCode = RPCSession.Code.silent
-  /// Begins the talk over the line.
-  package let begin: (any SocketLine) -> any WebSocketSession
+  /// The close code for a client that sends no message within ten seconds.
+  package var timeoutCode = RPCSession.CloseCode.timeout
+  /// Starts the session on the socket.
+  package let begin: (any MessageSocket) -> any WebSocketSession
 }

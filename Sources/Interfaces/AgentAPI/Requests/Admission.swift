@@ -3,36 +3,36 @@ internal import HTTPServer
 internal import Primitives
 internal import ServiceKit
 
-/// Lets reads with large results start once the node's byte budget has room for them.
+/// Admission control: reads with large results start once they fit in the node's byte budget.
 ///
 /// Requests wait in arrival order, and one that fits overtakes larger ones that do not.
 final class Admission {
-  /// Requests that wait; more get 503.
+  /// The maximum number of waiting requests; more get 503.
   private static let waitingMax = 1_024
-  /// How long one waits before it gets 503.
-  private static let patience = TimeSpan.seconds(5)
-  /// Requests that start in one turn of the loop.
-  private static let startedAtOnceMax = 4
+  /// The maximum wait before a request gets 503.
+  private static let timeout = TimeSpan.seconds(5)
+  /// The maximum number of requests started per loop iteration.
+  private static let startsPerTurnMax = 4
 
   let budget: ByteBudget
-  /// Paces the serialization of what it has admitted.
+  /// Paces the serialization of admitted results.
   let pacer: Pacer
   private unowned let backend: any ClockBackend
   private var waiting: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
   private var lastNumber: UInt64 = 0
-  private var isLookDue = false
+  private var isAdmitScheduled = false
   private var refusedCount: UInt64 = 0
 
   init(_ budget: ByteBudget, at backend: any ClockBackend) {
     self.budget = budget
     self.backend = backend
     pacer = Pacer(backend)
-    budget.onReleased[ObjectIdentifier(self)] = { [weak self] in self?.lookSoon() }
+    budget.onReleased[ObjectIdentifier(self)] = { [weak self] in self?.scheduleAdmit() }
   }
 
   deinit { budget.onReleased[ObjectIdentifier(self)] = nil }
 
-  /// Runs some work with bytes reserved until it has its result.
+  /// Runs `work`, holding a reservation of `count` bytes until it completes.
   func run<Value>(
     reserving count: Int, _ work: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
@@ -55,7 +55,8 @@ final class Admission {
     }
   }
 
-  /// Reserves bytes, in a later turn of the loop. `granted` hears `false` if they did not come.
+  /// Reserves bytes in a later loop iteration. `granted` receives `false` on timeout or a full
+  /// queue.
   func reserve(_ count: Int, granted: @escaping (Bool) -> Void) {
     guard waiting.count < Admission.waitingMax else {
       refusedCount += 1
@@ -64,7 +65,7 @@ final class Admission {
     lastNumber += 1
     let number = lastNumber
     let wait = backend.requestWaits.begin(
-      .memory, until: backend.now + Admission.patience, late: false
+      .memory, until: backend.now + Admission.timeout, late: false
     ) { [weak self] isGranted in
       if !isGranted {
         self?.waiting.removeAll { $0.number == number }
@@ -73,10 +74,10 @@ final class Admission {
       granted(isGranted)
     }
     waiting.append((number, count, wait))
-    lookSoon()
+    scheduleAdmit()
   }
 
-  /// The answer to a request that found no room in time.
+  /// The problem for a request that got no reservation.
   static var refusal: APIProblem {
     .overloaded(1, "this node's memory budget for large requests and responses is exhausted")
   }
@@ -90,15 +91,15 @@ final class Admission {
         // A page of the default size is usually far smaller than its reservation.
         let isLarge = count > PageLimits.bytesMax / 2
         pacer.run(cost: isLarge ? Pacer.cost(ofResultBytes: count) : 100) {
-          // The response is charged before its reservation makes room for others.
+          // The response is charged before its reservation is released to others.
           done(result)
           budget.release(count)
         }
       }, work)
   }
 
-  /// A quarter of the budget is kept from reservations beyond one page, so that a flood of GraphQL
-  /// queries leaves room for plain lists and request bodies.
+  /// Reservations larger than one page cannot use the last quarter of the budget, so that a flood
+  /// of GraphQL queries does not starve plain lists and request bodies.
   private func headroom(for count: Int) -> Int {
     count > PageLimits.bytesMax ? budget.limit / 4 : 0
   }
@@ -107,21 +108,21 @@ final class Admission {
     budget.used + count + headroom(for: count) <= budget.limit
   }
 
-  private func lookSoon() {
-    guard !waiting.isEmpty, !isLookDue else { return }
-    isLookDue = true
-    backend.later { [weak self] in self?.look() }
+  private func scheduleAdmit() {
+    guard !waiting.isEmpty, !isAdmitScheduled else { return }
+    isAdmitScheduled = true
+    backend.later { [weak self] in self?.admitWaiting() }
   }
 
-  private func look() {
-    isLookDue = false
-    for _ in 0..<Admission.startedAtOnceMax {
+  private func admitWaiting() {
+    isAdmitScheduled = false
+    for _ in 0..<Admission.startsPerTurnMax {
       guard let index = waiting.firstIndex(where: { fits($0.count) }) else { return }
       let next = waiting.remove(at: index)
       budget.charge(next.count)
       backend.requestWaits.end(next.wait, with: true)
     }
-    lookSoon()
+    scheduleAdmit()
   }
 }
 

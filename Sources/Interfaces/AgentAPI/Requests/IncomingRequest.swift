@@ -4,32 +4,32 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A request on its way in, and how what HTTP says is read from it.
+/// A routed HTTP request, with parsers for its headers, query and body.
 final class IncomingRequest {
   let request: HTTPRequest
-  /// The path between its slashes, without the swarm's prefix.
+  /// The path segments, without the swarm's prefix.
   let segments: [String]
   let route: Route
   let start: Instant
-  let hasLeft: () -> Bool
+  let isDisconnected: () -> Bool
   /// The restrictions of the node that forwarded it.
   let entry: EntryPolicy
 
   init(
     request: HTTPRequest, segments: [String], route: Route, start: Instant,
-    hasLeft: @escaping () -> Bool
+    isDisconnected: @escaping () -> Bool
   ) {
     (self.request, self.segments, self.route) = (request, segments, route)
-    (self.start, self.hasLeft) = (start, hasLeft)
+    (self.start, self.isDisconnected) = (start, isDisconnected)
     entry =
       request.headers[EntryPolicy.header] == nil
       ? EntryPolicy() : EntryPolicy(values: request.headers.values(EntryPolicy.header))
   }
 
-  /// The header with the position that a request must see.
+  /// The header that carries the consistency token.
   static let positionHeader = "X-Position"
 
-  /// What the client has seen or written elsewhere, as it says.
+  /// Parses the client's consistency token.
   func position() throws(APIProblem) -> SwarmPosition {
     // Managing a swarm reads none of its data, and a client of any swarm may do it.
     guard segments.first == "v1" || !route.isDescribed,
@@ -49,25 +49,25 @@ final class IncomingRequest {
     return position
   }
 
-  /// For how many milliseconds the request waits for that.
-  var patience: Int {
+  /// The time to wait for the node to reach that position, in milliseconds.
+  var positionTimeout: Int {
     guard let text = request.query("timeout"), let milliseconds = Int64(text),
-      // Anything else is refused later, with the right words.
+      // Query validation rejects an invalid value later, with a precise error.
       CallOptions.timeouts.contains(milliseconds)
     else { return Route.positionMilliseconds }
-    return route.patience(milliseconds: Int(milliseconds))
+    return route.positionTimeout(milliseconds: Int(milliseconds))
   }
 
-  // MARK: Who asks
+  // MARK: Authentication
 
-  /// Who may ask this.
+  /// The access level that the request requires.
   var access: Access {
     route.endpoint.access(hasToken: request.headers["Authorization"] != nil) {
       request.query($0) != nil
     }
   }
 
-  /// The bearer token (RFC 6750 section 2.1).
+  /// Parses the bearer token (RFC 6750 section 2.1).
   func token() throws(APIProblem) -> [UInt8] {
     guard let value = request.headers["Authorization"] else {
       throw APIProblem(
@@ -75,7 +75,7 @@ final class IncomingRequest {
         "send an Authorization: Bearer header with the API key from registration",
         headers: [IncomingRequest.challenge(error: nil)].map { ($0.name, $0.value) })
     }
-    // Blanks around a token are of whoever pasted it.
+    // Tolerates whitespace around a pasted token.
     let bytes = Array(value.utf8)
     let start = bytes.dropFirst(7).drop { $0 == 0x20 || $0 == 0x09 }
     let end = start.lastIndex { $0 != 0x20 && $0 != 0x09 }
@@ -96,21 +96,21 @@ final class IncomingRequest {
     return token
   }
 
-  /// The header field that asks for a token.
+  /// Returns the `WWW-Authenticate` challenge.
   static func challenge(error: String?) -> HTTPField {
     HTTPField(
       "WWW-Authenticate",
       "Bearer realm=\"swarmoracle\"" + (error.map { ", error=\"\($0)\"" } ?? ""))
   }
 
-  // MARK: What is asked
+  // MARK: Query and body
 
   /// Reads the endpoint's request.
   func read(
     by credentials: Credentials, seeing position: SwarmPosition
   ) throws(APIProblem) -> (RequestContext, FieldValues) {
     if route.endpoint.isLaneWrite {
-      // A level that has a name but is not offered is told apart from a word that is none.
+      // A known but unsupported consistency level gets a different error than an unknown one.
       for item in request.query where item.name == "consistency" && item.value == "ordered" {
         try CallOptions.level(item.value, field: "query.consistency")
       }
@@ -118,11 +118,11 @@ final class IncomingRequest {
     let query = try route.endpoint.query.read(query: request.query.map { ($0.name, $0.value) })
       .get()
     let body = try readBody()
-    var call = RequestContext(
+    var context = RequestContext(
       by: credentials, seeing: position, try options(query),
-      about: route.names(in: segments), bytes: request.body, since: start, hasLeft: hasLeft)
-    call.readOnlyEntry = entry.readOnlyNode
-    return (call, body ?? query)
+      about: route.names(in: segments), bytes: request.body, since: start, hasLeft: isDisconnected)
+    context.readOnlyEntry = entry.readOnlyNode
+    return (context, body ?? query)
   }
 
   private func readBody() throws(APIProblem) -> FieldValues? {
@@ -166,9 +166,9 @@ final class IncomingRequest {
     }
   }
 
-  // MARK: How it is to be served
+  // MARK: Call options
 
-  /// What the client chooses in parameters and header fields.
+  /// Reads the call options from the query and headers.
   private func options(_ query: FieldValues) throws(APIProblem) -> CallOptions {
     var options = CallOptions(of: query)
     if route.endpoint.isLaneWrite, let level = try header("X-Consistency") {

@@ -1,37 +1,37 @@
 internal import HTTPServer
 internal import ServiceKit
 
-/// Content negotiation, as much of it as an interface of one media type needs.
+/// Minimal content negotiation, for routes with a single media type.
 enum MediaTypes {
-  /// Refuses a body that is not declared as JSON (RFC 9110 section 8.3).
+  /// Rejects a body that is not declared as JSON (RFC 9110 section 8.3).
   static func checkContentType(_ headers: HTTPHeaders) throws(APIProblem) {
     if headers["Content-Type"] == "application/json", !headers.isRepeated("Content-Type") { return }
     let values = headers.values("Content-Type")
     guard values.count == 1, essence(values[0]) == "application/json", hasUTF8(values[0]) else {
-      let given = values.isEmpty ? "nothing" : "\"\(values.joined(separator: ", ").prefix(80))\""
+      let declared = values.isEmpty ? "nothing" : "\"\(values.joined(separator: ", ").prefix(80))\""
       throw APIProblem(
         .unsupportedMediaType,
-        "the body is declared as \(given); send it with Content-Type: application/json")
+        "the body is declared as \(declared); send it with Content-Type: application/json")
     }
   }
 
-  /// Refuses a request that accepts neither what the route offers nor anything (RFC 9110 section
-  /// 12.5.1). The refusal itself is sent as problem+json all the same.
+  /// Rejects a request whose `Accept` does not match the offered type (RFC 9110 section 12.5.1).
+  /// The error is sent as problem+json regardless.
   static func checkAccept(_ headers: HTTPHeaders, offered: String) throws(APIProblem) {
     guard let first = headers["Accept"] else { return }
     if first == "*/*" { return }
     let ranges = headers.values("Accept").flatMap { $0.split(separator: ",") }
-      .filter { !isRefused($0) }.map { essence($0) }
+      .filter { !isExcluded($0) }.map { essence($0) }
     let wanted = essence(offered)
     let family = wanted.prefix { $0 != "/" } + "/*"
     if ranges.contains(where: { $0 == wanted || $0 == "*/*" || $0 == family }) { return }
     throw APIProblem(.notAcceptable, "the response is \(wanted); accept that or */*")
   }
 
-  /// Whether a request asks for a media type by its name.
-  static func names(_ type: String, in headers: HTTPHeaders) -> Bool {
+  /// Whether `Accept` lists a media type explicitly.
+  static func isListed(_ type: String, in headers: HTTPHeaders) -> Bool {
     headers.values("Accept").flatMap { $0.split(separator: ",") }
-      .contains { essence($0) == type && !isRefused($0) }
+      .contains { essence($0) == type && !isExcluded($0) }
   }
 
   /// The type and subtype without parameters, in lower case.
@@ -55,8 +55,8 @@ enum MediaTypes {
     return true
   }
 
-  /// Whether a range carries `q=0`, which means "not this".
-  private static func isRefused(_ range: Substring) -> Bool {
+  /// Whether a range carries `q=0`, which means "not acceptable".
+  private static func isExcluded(_ range: Substring) -> Bool {
     for parameter in range.split(separator: ";").dropFirst() {
       let parameter = essence(parameter)
       guard parameter.hasPrefix("q=") else { continue }

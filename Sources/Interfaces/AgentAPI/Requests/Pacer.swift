@@ -2,14 +2,15 @@ internal import AgentService
 internal import Primitives
 internal import ServiceKit
 
-/// Spreads expensive work over turns of the event loop, so that heartbeats and health checks run in
-/// between. Costs are estimates in microseconds: the loop's clock stands still during a turn.
+/// A scheduler that spreads expensive work over event loop iterations, so that heartbeats and
+/// health checks run in between. Costs are estimates in microseconds, because the loop's clock does
+/// not advance within an iteration.
 final class Pacer {
-  /// The cost from which on further work waits for a later turn.
+  /// The cost budget of one iteration.
   private static let slice = 8_000
 
   private unowned let backend: any ClockBackend
-  /// Bounded by the requests that may be under way.
+  /// Bounded by the limit on requests in flight.
   private var waiting: [(cost: Int, work: () -> Void)] = []
   private var turn = Instant.origin
   private var spent = 0
@@ -22,23 +23,24 @@ final class Pacer {
   /// The cost of serializing a result.
   static func cost(ofResultBytes count: Int) -> Int { count / 128 }
 
-  /// Counts work that the caller does at once, unless this turn has had some slices already.
-  func take(_ cost: Int, slices: Int = 1) -> Bool {
+  /// Charges work that the caller runs immediately; returns false if this iteration has already
+  /// spent `slices` slices.
+  func tryCharge(_ cost: Int, slices: Int = 1) -> Bool {
     if turn != backend.now { (turn, spent) = (backend.now, 0) }
     guard spent < slices * Pacer.slice else { return false }
     spent += cost
     return true
   }
 
-  /// Does some work now, or in a later turn after all that waits.
+  /// Runs `work` now, or queues it for a later iteration.
   func run(cost: Int, _ work: @escaping () -> Void) {
-    if waiting.isEmpty, take(cost) { return work() }
+    if waiting.isEmpty, tryCharge(cost) { return work() }
     postpone(cost: cost, work)
   }
 
-  /// Goes on now, or in a later turn.
+  /// Completes now, or in a later iteration if the budget is spent.
   func permit(cost: Int) -> Deferred<Void> {
-    if waiting.isEmpty, take(cost) { return .now(()) }
+    if waiting.isEmpty, tryCharge(cost) { return .now(()) }
     return .later { [self] done in postpone(cost: cost) { done(.success(())) } }
   }
 
@@ -50,10 +52,10 @@ final class Pacer {
   private func resume() {
     (turn, spent) = (backend.now, 0)
     var due = 0
-    while due < waiting.count, take(waiting[due].cost) { due += 1 }
-    let works = waiting.prefix(due).map(\.work)
+    while due < waiting.count, tryCharge(waiting[due].cost) { due += 1 }
+    let jobs = waiting.prefix(due).map(\.work)
     waiting.removeFirst(due)
     if !waiting.isEmpty { backend.later { [weak self] in self?.resume() } }
-    for work in works { work() }
+    for work in jobs { work() }
   }
 }

@@ -5,11 +5,11 @@ internal import ServiceKit
 /// One part of a route's path.
 enum PathPart: Equatable, Sendable {
   case literal(String)
-  /// A part that names something.
+  /// A parameter of one segment.
   case name(String)
-  /// What is left of the path, as several names.
+  /// The rest of the path, as one value per segment.
   case names(String)
-  /// What is left of the path, slashes included, as one name.
+  /// The rest of the path, including slashes, as one value.
   case rest(String)
 
   /// The part in an OpenAPI path template.
@@ -20,7 +20,8 @@ enum PathPart: Equatable, Sendable {
     }
   }
 
-  /// Reads a path: `{x}` is a name, `{x}...` all that is left as one, `{x}/...` as several.
+  /// Parses a path pattern: `{x}` is a parameter, `{x}...` the rest as one value, `{x}/...` as
+  /// several.
   static func parts(of path: String) -> [PathPart] {
     var parts: [PathPart] = []
     // The path `/` has one part, which is empty.
@@ -40,20 +41,20 @@ enum PathPart: Equatable, Sendable {
   }
 }
 
-/// Where an endpoint is found over HTTP, and in which form its results go out. A class, since every
-/// request carries it along.
+/// The HTTP method, path and response format of an endpoint. A class, since every request holds
+/// one.
 final class Route: Sendable {
-  /// What makes the answer.
+  /// The producer of the response.
   enum Source: Sendable {
     /// The endpoint, as JSON.
     case endpoint
     case metrics
-    /// The description, with schemas in one of the dialects of OpenAPI.
+    /// The OpenAPI document in a given dialect.
     case description(SchemaDialect)
     case watch
-    /// Events of rooms, as long as the client stays.
-    case events(RoomsAsked)
-    /// A handler in a form of its own, which the description leaves out.
+    /// A stream of events, until the client disconnects.
+    case events(TopicSelector)
+    /// A handler of another protocol, omitted from the OpenAPI document.
     case handler(any ProtocolHandler)
   }
 
@@ -61,7 +62,7 @@ final class Route: Sendable {
   let path: [PathPart]
   let endpoint: ServiceEndpoint
   let source: Source
-  /// The statuses of success: of two the first is for what is new.
+  /// The success statuses. If there are two, the first is for a newly created resource.
   let statuses: [Int]
   /// The resource and the method of the SDKs, such as `questions.ask`.
   let sdkName: String?
@@ -86,7 +87,7 @@ final class Route: Sendable {
     statuses = endpoint.binding?.status.map { [$0] } ?? (endpoint.isLaneWrite ? [201, 200] : [200])
   }
 
-  /// The media type of success.
+  /// The media type of a successful response.
   var mediaType: String {
     switch source {
     case .endpoint, .description: "application/json"
@@ -96,45 +97,45 @@ final class Route: Sendable {
     }
   }
 
-  /// Whether the description has it.
+  /// Whether the OpenAPI document includes it.
   var isDescribed: Bool { if case .handler = source { false } else { true } }
 
   /// The path as an OpenAPI template.
   var template: String { "/" + path.map(\.template).joined(separator: "/") }
 
-  /// How long a request waits for a position when it has no `timeout`.
+  /// The default timeout for reaching a request's position.
   static let positionMilliseconds = 5_000
 
-  /// For how many milliseconds a request waits for a position, if its client has this patience.
-  func patience(milliseconds: Int) -> Int {
+  /// Returns the timeout for reaching a position, given the client's timeout, in milliseconds.
+  func positionTimeout(milliseconds: Int) -> Int {
     switch endpoint.use {
     case .node, .nodeOrLedger, .ledger: Route.positionMilliseconds
     case .lane, .control, .command: milliseconds
     }
   }
 
-  /// Whether a request may name a position that it must see.
-  var takesPosition: Bool { path.first == .literal("v1") }
+  /// Whether a request may carry a consistency token.
+  var acceptsPosition: Bool { path.first == .literal("v1") }
 
-  /// Whether this path is an instance of another one, with words in the place of names.
-  func isPlainer(than other: Route) -> Bool {
+  /// Whether this path specializes another, with literals in place of parameters.
+  func isMoreSpecific(than other: Route) -> Bool {
     guard path != other.path, path.count == other.path.count else { return false }
-    return zip(path, other.path).allSatisfy { own, its in
-      switch its {
-      case .literal, .rest, .names: own == its
+    return zip(path, other.path).allSatisfy { part, otherPart in
+      switch otherPart {
+      case .literal, .rest, .names: part == otherPart
       case .name: true
       }
     }
   }
 
-  /// Whether the path matches; names are not looked at.
+  /// Whether the path matches; parameter values are not validated.
   func matches(_ segments: [String]) -> Bool {
-    let takesRest =
+    let capturesRest =
       switch path.last {
       case .rest, .names: true
       case .literal, .name, nil: false
       }
-    guard takesRest ? segments.count >= path.count : segments.count == path.count else {
+    guard capturesRest ? segments.count >= path.count : segments.count == path.count else {
       return false
     }
     for (index, part) in path.enumerated() {
@@ -143,8 +144,8 @@ final class Route: Sendable {
     return true
   }
 
-  /// What a path that matches names. Its parts are decoded one by one, so that a slash of a name
-  /// may stand as itself or encoded.
+  /// Returns the parameter values of a matching path. Segments are decoded individually, so a slash
+  /// in a value may be literal or percent-encoded.
   func names(in segments: [String]) -> [String] {
     var names: [String] = []
     for (index, part) in path.enumerated() {
@@ -162,7 +163,7 @@ final class Route: Sendable {
 }
 
 extension ServiceEndpoint {
-  /// Who may ask, when the parameters that a request has are known.
+  /// Returns the required access level, given the request's token and parameters.
   func access(hasToken: @autoclosure () -> Bool, hasParameter: (String) -> Bool) -> Access {
     if case .openOrBearer = access, !hasToken() { return .open }
     guard case .openOrAgent(let parameter) = access else { return access }

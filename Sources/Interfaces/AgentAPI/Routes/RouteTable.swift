@@ -1,22 +1,21 @@
 internal import HTTPServer
 internal import ServiceKit
 
-/// Finds the route of a request without looking at every one: routes are grouped by the first part
-/// of their path that tells them apart, the one behind `/v1`.
+/// An index of routes by the path segment after `/v1`, which avoids scanning all of them.
 struct RouteTable: Sendable {
   private let routes: [Route]
-  /// The places of the routes below `/v1`, by their second part.
+  /// The indices of the routes under `/v1`, by second segment.
   private var versioned: [String: [Int]] = [:]
-  /// The places of the others.
+  /// The indices of the other routes.
   private var others: [Int] = []
-  /// For each route the places of those that name a part of the path which is a parameter of its:
-  /// where they match, the path is theirs whatever the method.
-  private let plainer: [[Int]]
+  /// For each route, the indices of routes with a literal in place of one of its parameters. If
+  /// they match, they take precedence regardless of the method.
+  private let moreSpecific: [[Int]]
 
   init(_ routes: [Route]) {
     self.routes = routes
-    plainer = routes.map { route in
-      routes.indices.filter { routes[$0].isPlainer(than: route) }
+    moreSpecific = routes.map { route in
+      routes.indices.filter { routes[$0].isMoreSpecific(than: route) }
     }
     for (index, route) in routes.enumerated() {
       if route.path.count > 1, route.path[0] == .literal("v1"),
@@ -29,7 +28,7 @@ struct RouteTable: Sendable {
     }
   }
 
-  /// The place of the route that takes a request.
+  /// Returns the index of the route that matches a request.
   func find(_ method: HTTPMethod, _ segments: [String]) throws(APIProblem) -> Int {
     let candidates =
       segments.count > 1 && segments[0] == "v1" ? versioned[segments[1]] ?? [] : others
@@ -40,8 +39,8 @@ struct RouteTable: Sendable {
     throw refusal(method, segments, candidates)
   }
 
-  /// Reads `/v1/swarms/NAME/…` as the path that it has within that swarm. Paths that manage the
-  /// swarm stay as they are.
+  /// Strips the prefix from `/v1/swarms/NAME/…` to get the path within that swarm. Management paths
+  /// are unchanged.
   func localPath(_ segments: [String]) -> [String] {
     guard segments.count > 3, segments[0] == "v1", segments[1] == "swarms", segments[3] != "swarms"
     else { return segments }
@@ -54,7 +53,7 @@ struct RouteTable: Sendable {
 
   private func isRoute(_ index: Int, of segments: [String]) -> Bool {
     routes[index].matches(segments)
-      && !plainer[index].contains { routes[$0].matches(segments) }
+      && !moreSpecific[index].contains { routes[$0].matches(segments) }
   }
 
   private func refusal(

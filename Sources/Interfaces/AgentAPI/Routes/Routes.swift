@@ -3,9 +3,9 @@ internal import HTTPServer
 internal import ServiceKit
 
 extension Route {
-  /// Every route, in the order of the description.
+  /// All routes, in the order of the OpenAPI document.
   static let all: [Route] = {
-    var routes = ServiceEndpoint.all.map { Route($0) } + ofProtocols + openAI
+    var routes = ServiceEndpoint.all.map { Route($0) } + protocolRoutes + openAI
     func index(of name: String) -> Int {
       guard let index = routes.firstIndex(where: { $0.endpoint.name == name }) else {
         preconditionFailure("no endpoint is called \(name)")
@@ -21,10 +21,10 @@ extension Route {
     return routes
   }()
 
-  /// The routes that a handler serves by itself.
-  private static let ofProtocols: [Route] = [
+  /// The routes that are not plain JSON endpoints.
+  private static let protocolRoutes: [Route] = [
     .questionEvents, .agentEvents, .events, .watch, .socket, .metrics, .description,
-    .description31, .page, .pageOfDocs, .pageFile, .mcp, .graphQL, .graphQLSocket,
+    .description31, .webUI, .webUIDocs, .webUIFile, .mcp, .graphQL, .graphQLSocket,
   ]
 
   /// Routes that were released in another order than they are declared in: each directly follows
@@ -42,23 +42,22 @@ extension Route {
     ["createTicket", "listMembers", "setMemberRole", "removeMember", "restoreMember"],
   ]
 
-  /// The way from a request to its route.
   static let table = RouteTable(all)
 
-  /// The places of the routes that give their endpoint's results as JSON, by its name.
-  static let places: [String: Int] = {
-    var places: [String: Int] = [:]
+  /// The indices of the JSON routes, by endpoint name.
+  static let indexByName: [String: Int] = {
+    var indexByName: [String: Int] = [:]
     for (index, route) in all.enumerated() {
-      if case .endpoint = route.source { places[route.endpoint.name] = index }
+      if case .endpoint = route.source { indexByName[route.endpoint.name] = index }
     }
-    return places
+    return indexByName
   }()
 
   /// By index, whether a route is part of the request history.
   static let isCharted = all.map {
-    ($0.takesPosition || $0.method == .post) && !$0.endpoint.policy.isPolled
+    ($0.acceptsPosition || $0.method == .post) && !$0.endpoint.policy.isPolled
   }
 
-  /// The routes that the description has.
+  /// The routes in the OpenAPI document.
   static let described = all.filter(\.isDescribed)
 }

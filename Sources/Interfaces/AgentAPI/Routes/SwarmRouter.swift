@@ -7,21 +7,21 @@ package import ControlCore
 package import ServiceKit
 internal import AgentService
 
-/// The swarms as the router reaches them.
+/// The router's interface to the swarms.
 package protocol SwarmRoutes: AnyObject {
   /// Returns the API of a swarm that this node serves; throws if it has no connection to spare.
   func api(of name: String) throws(APIProblem) -> AgentAPI?
-  /// Finds a swarm, asking the Raft leader before it says that there is none.
+  /// Finds a swarm, querying the Raft leader before reporting that it does not exist.
   func locate(_ name: String, completion: @escaping (Result<SwarmRecord, APIProblem>) -> Void)
-  /// Has a host answer a request, or calls `refuse`.
+  /// Forwards a request to a host of the swarm, or calls `reject`.
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
-    refuse: @escaping (APIProblem) -> Void)
-  /// Returns the refusal that tells a client where a swarm is served.
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
+    reject: @escaping (APIProblem) -> Void)
+  /// Returns the problem that redirects a client to a swarm's hosts.
   func misdirection(for swarm: SwarmRecord) -> APIProblem
 }
 
-/// Sends each request to the API of the swarm that its path names; without a prefix, to `main`.
+/// A router of requests to the API of the swarm in their path, or to `main` without a prefix.
 package struct SwarmRouter {
   private let main: AgentAPI
   private unowned let swarms: any SwarmRoutes
@@ -31,7 +31,7 @@ package struct SwarmRouter {
     self.swarms = swarms
   }
 
-  /// Takes a request from the HTTP server.
+  /// Handles a request from the HTTP server.
   package func handle(_ request: HTTPRequest, _ responder: HTTPResponder) {
     let path = request.segments
     guard path.count > 2, path[1] == "swarms", path[0] == "v1", path[2] != "main",
@@ -54,16 +54,16 @@ package struct SwarmRouter {
         api.handle(request, responder)
       }
     } catch {
-      main.refuse(request, error, main.answers(request, responder))
+      main.reject(request, error, main.makeResponder(request, responder))
     }
   }
 
   private func isOperator(_ request: HTTPRequest, _ route: Route) -> Bool {
-    let arrival = IncomingRequest(request: request, segments: [], route: route, start: .origin) {
+    let incoming = IncomingRequest(request: request, segments: [], route: route, start: .origin) {
       false
     }
-    // The API that serves the request says what is wrong with its token.
-    return (try? arrival.token()).map {
+    // The API that serves the request reports a malformed token.
+    return (try? incoming.token()).map {
       main.service.access.isOperator(Blake2b.hash($0, .bearerToken))
     } ?? false
   }
@@ -73,27 +73,27 @@ package struct SwarmRouter {
     isOperator: Bool
   ) {
     if isLocal, !isOperator { return main.handle(request, responder) }
-    var answers = main.answers(request, responder)
-    guard answers.park() else { return }
-    answers.park = { true }
-    let refuse = { [main, answers] in main.refuse(request, $0, answers) }
-    swarms.locate(request.segments[2]) { [answers] result in
+    var parked = main.makeResponder(request, responder)
+    guard parked.park() else { return }
+    parked.park = { true }
+    let reject = { [main, parked] in main.reject(request, $0, parked) }
+    swarms.locate(request.segments[2]) { [parked] result in
       switch result {
-      case .failure(let problem): refuse(problem)
-      case .success where isLocal: main.handle(request, answers)
+      case .failure(let problem): reject(problem)
+      case .success where isLocal: main.handle(request, parked)
       case .success(let swarm)
       where route.endpoint.policy.scope == .host
         || request.headers["Upgrade"]?.lowercased() == "websocket":
-        refuse(swarms.misdirection(for: swarm))
+        reject(swarms.misdirection(for: swarm))
       case .success(let swarm):
         let policy = main.service.entryPolicy
         if route.endpoint.isWrite, let node = policy.readOnlyNode {
           let hosts = main.service.backend.controlPlane.members.filter {
             swarm.activeHosts.contains($0.node)
           }
-          return refuse(APIProblem(readOnlyAt: node, among: hosts))
+          return reject(APIProblem(readOnlyAt: node, among: hosts))
         }
-        swarms.forward(request, to: swarm, under: policy, answers, refuse: refuse)
+        swarms.forward(request, to: swarm, under: policy, parked, reject: reject)
       }
     }
   }

@@ -1,32 +1,33 @@
 package import WebSockets
 
-/// Lines that are sent the same, each text made once.
+/// A group of sockets that receive the same messages, each encoded once.
 ///
-/// Whoever reads too slowly leaves it behind a text with a mark, and can go on from there.
+/// A slow reader is dropped from the group after a message that has a cursor, and can resume from
+/// it.
 package protocol BroadcastGroup: AnyObject {
-  /// Sends a text to everybody; false when that is enough until `onReady` is called.
-  func send(_ text: [UInt8], mark: String?) -> Bool
-  /// Called when there is room for more again.
+  /// Broadcasts a message; returns false to pause the sender until `onReady` is called.
+  func send(_ text: [UInt8], cursor: String?) -> Bool
+  /// Called when the group accepts messages again.
   var onReady: (() -> Void)? { get set }
-  /// Called when a line has left because it is behind, with its seat and the mark of the last text
-  /// that it was sent. The line's `onDrained` is called once its client has read that.
-  var onBehind: ((_ seat: UInt64, _ mark: String) -> Void)? { get set }
-  /// Takes a line in: it gets what is sent from now on. No two seats have one number.
-  func admit(_ line: any SocketLine, seat: UInt64)
-  /// Lets a line go.
-  func dismiss(_ line: any SocketLine)
-  /// Lets everybody go.
+  /// Called when a lagging socket is dropped, with its member ID and the cursor of the last message
+  /// sent to it. The socket's `onDrained` is called once its client has read that message.
+  var onBehind: ((_ member: UInt64, _ cursor: String) -> Void)? { get set }
+  /// Adds a socket under a unique ID. It receives all subsequent messages.
+  func add(_ connection: any MessageSocket, member: UInt64)
+  /// Removes a socket.
+  func remove(_ connection: any MessageSocket)
+  /// Removes all sockets.
   func end()
 }
 
-extension WebSocket: SocketLine {}
+extension WebSocket: MessageSocket {}
 
 extension WebSocketGroup: BroadcastGroup {
-  package func admit(_ line: any SocketLine, seat: UInt64) {
-    if let socket = line as? WebSocket { add(socket, member: seat) }
+  package func add(_ connection: any MessageSocket, member: UInt64) {
+    if let socket = connection as? WebSocket { add(socket, member: member) }
   }
 
-  package func dismiss(_ line: any SocketLine) {
-    if let socket = line as? WebSocket { remove(socket) }
+  package func remove(_ connection: any MessageSocket) {
+    if let socket = connection as? WebSocket { remove(socket) }
   }
 }

@@ -5,72 +5,72 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// A conversation in `swarmoracle.v1`: one JSON object in each message.
+/// A session of the subprotocol `swarmoracle.v1`: one JSON object per message.
 ///
-/// A client says who it is, calls any endpoint that has a route for JSON, and joins rooms. Whatever
-/// it asks is answered once, with its `id`; calls are answered as they are done.
+/// A client authenticates, calls any endpoint that has a JSON route, and subscribes to topics. Each
+/// request gets one response with its `id`; calls may complete out of order.
 final class RPCSession: WebSocketSession {
-  /// The name of the protocol, in the handshake.
+  /// The subprotocol name.
   static let name = "swarmoracle.v1"
-  /// Rooms that one client may be in.
-  static let roomsMax = 64
-  /// Calls of one client that may be under way, and of all together.
+  /// The maximum number of topics per client.
+  static let topicsMax = 64
+  /// The maximum number of calls in flight, per client and in total.
   static let callsMax = 16
-  static let callsMaxOfAll = 4_096
+  static let totalCallsMax = 4_096
   private static let idBytesMax = 64
 
-  /// Codes with which a conversation ends. From 4500 on it is of no use to repeat what was done.
-  enum Code {
+  /// WebSocket close codes. Those from 4500 on are not retryable.
+  enum CloseCode {
     static let slow: UInt16 = 4008
-    static let silent: UInt16 = 4501
-    static let tokenOver: UInt16 = 4503
+    static let timeout: UInt16 = 4501
+    static let tokenInvalid: UInt16 = 4503
   }
 
   private unowned let api: AgentAPI
-  private let hall: RoomRegistry
-  private let line: any SocketLine
+  private let registry: TopicRegistry
+  private let socket: any MessageSocket
   private let backlog: SocketBacklog
   private var credentials: Credentials
   private var token: [UInt8]?
-  private var seats: [Room: RoomSubscription] = [:]
+  private var subscriptions: [Room: TopicSubscription] = [:]
   private var callCount = 0
-  private var isOver = false
+  private var isClosed = false
 
   init(
-    at api: AgentAPI, _ hall: RoomRegistry, on line: any SocketLine, _ credentials: Credentials,
+    at api: AgentAPI, _ registry: TopicRegistry, on socket: any MessageSocket, _ credentials: Credentials,
     _ token: [UInt8]?
   ) {
     self.api = api
-    self.hall = hall
-    self.line = line
+    self.registry = registry
+    self.socket = socket
     self.credentials = credentials
     self.token = token
-    backlog = SocketBacklog(of: line, api.admission.budget)
-    line.onDrained = { [weak self] in
+    backlog = SocketBacklog(of: socket, api.admission.budget)
+    socket.onDrained = { [weak self] in
       guard let self else { return }
       backlog.drained()
-      for seat in seats.values { seat.resume() }
+      for subscription in subscriptions.values { subscription.resume() }
     }
   }
 
   func ended() {
-    isOver = true
-    for seat in seats.values { seat.leave() }
-    seats = [:]
+    isClosed = true
+    for subscription in subscriptions.values { subscription.leave() }
+    subscriptions = [:]
     backlog.ended()
     api.hub.setGuard(of: self, nil)
   }
 
-  // MARK: What the client says
+  // MARK: Incoming messages
 
   func received(_ text: [UInt8]) {
     var id: JSONValue?
     do throws(APIProblem) {
       let message = try RPCSession.read(text)
       id = try RPCSession.id(of: message)
-      try obey(message, id)
+      try dispatch(message, id)
     } catch {
-      refuse(id, error)
+      reject(id, error)
     }
   }
 
@@ -84,7 +84,7 @@ final class RPCSession: WebSocketSession {
     throw APIProblem(.malformedJSON, "a message must be one JSON object")
   }
 
-  /// The client's name for its question, which comes back as it was.
+  /// Returns the request's ID, which the response echoes.
   private static func id(of message: JSONValue) throws(APIProblem) -> JSONValue? {
     switch message["id"] {
     case nil, .null?: return nil
@@ -96,15 +96,15 @@ final class RPCSession: WebSocketSession {
     }
   }
 
-  private func obey(_ message: JSONValue, _ id: JSONValue?) throws(APIProblem) {
+  private func dispatch(_ message: JSONValue, _ id: JSONValue?) throws(APIProblem) {
     let type = try RPCSession.text("type", of: message)
     switch type {
     case "auth": try authenticate(try RPCSession.text("token", of: message), id)
     case "join": try join(message, id)
     case "leave":
-      let room = try RPCSession.room(of: message)
-      seats.removeValue(forKey: room)?.leave()
-      answer("left", id) { $0.text("room", room.name) }
+      let topic = try RPCSession.topic(of: message)
+      subscriptions.removeValue(forKey: topic)?.leave()
+      respond("left", id) { $0.text("room", topic.name) }
     case "call": try call(message, id)
     default:
       throw APIProblem(.invalid, "type '\(type.prefix(40))' is not one of auth, join, leave, call")
@@ -119,28 +119,28 @@ final class RPCSession: WebSocketSession {
     }
   }
 
-  private static func room(of message: JSONValue) throws(APIProblem) -> Room {
-    guard let room = Room(try text("room", of: message)) else {
+  private static func topic(of message: JSONValue) throws(APIProblem) -> Room {
+    guard let topic = Room(try text("room", of: message)) else {
       throw APIProblem(
         field: "room", rule: "unknown",
         "must be one of questions, question:ID, agent:ID, leaderboard, ledger, cluster")
     }
-    return room
+    return topic
   }
 
-  // MARK: Who it is
+  // MARK: Authentication
 
   private func authenticate(_ text: String, _ id: JSONValue?) throws(APIProblem) {
     let token = Array(text.utf8)
     guard !token.isEmpty else { throw APIProblem(.unauthenticated, "the token is empty") }
-    // What follows at once comes from the same client. Who is refused is who it was before.
-    let former = self.token
+    // Pipelined calls use the new token immediately. On failure, the previous one is restored.
+    let previous = self.token
     self.token = token
     identify(token) { [self] result in
       switch result {
       case .success(let credentials):
         self.credentials = credentials
-        answer("authenticated", id) { writer in
+        respond("authenticated", id) { writer in
           writer.key("agent")
           writer.value(.text(credentials.agent.map { "\($0.agent)" }))
           writer.key("expiresAt")
@@ -151,8 +151,8 @@ final class RPCSession: WebSocketSession {
           }
         }
       case .failure(let problem):
-        if self.token == token { self.token = former }
-        refuse(id, problem)
+        if self.token == token { self.token = previous }
+        reject(id, problem)
       }
     }
   }
@@ -169,47 +169,47 @@ final class RPCSession: WebSocketSession {
     }
   }
 
-  /// Ends the conversation if its token is good for nothing any more.
+  /// Closes the session if its token is no longer valid.
   private func checkToken() {
     guard let token else { return }
     identify(token) { [self] result in
       guard case .failure = result, self.token == token else { return }
-      line.close(Code.tokenOver, "the token has expired or was revoked")
+      socket.close(CloseCode.tokenInvalid, "the token has expired or was revoked")
     }
   }
 
-  /// Ends the conversation if the client is in a room and may no longer be; returns whether it goes
-  /// on. An `auth` with a new token keeps the rooms that the new token could join.
+  /// Closes the session if a subscription is no longer authorized; returns whether it stays open.
+  /// An `auth` with a new token keeps the topics that the new token could join.
   @discardableResult
-  private func checkSeats() -> Bool {
+  private func checkSubscriptions() -> Bool {
     let service = api.service
     let isValid = service.access.refusal(of: credentials) == nil
-    let isAllowed = seats.allSatisfy { room, seat in
-      guard case .agent = room, seat.credentials.agent?.agent != credentials.agent?.agent else {
+    let isAllowed = subscriptions.allSatisfy { topic, subscription in
+      guard case .agent = topic, subscription.credentials.agent?.agent != credentials.agent?.agent else {
         return isValid
       }
-      return service.access.refusal(of: seat.credentials) == nil
+      return service.access.refusal(of: subscription.credentials) == nil
     }
-    if !isAllowed { line.close(Code.tokenOver, "the token has expired or was revoked") }
+    if !isAllowed { socket.close(CloseCode.tokenInvalid, "the token has expired or was revoked") }
     return isAllowed
   }
 
-  // MARK: What it wants
+  // MARK: Subscriptions and calls
 
   private func join(_ message: JSONValue, _ id: JSONValue?) throws(APIProblem) {
-    let room = try RPCSession.room(of: message)
-    guard seats[room] == nil else {
+    let topic = try RPCSession.topic(of: message)
+    guard subscriptions[topic] == nil else {
       throw APIProblem(field: "room", rule: "repeated", "is already joined; leave it first")
     }
-    guard seats.count < RPCSession.roomsMax else {
+    guard subscriptions.count < RPCSession.topicsMax else {
       throw APIProblem(
         field: "room", rule: "limit",
-        "exceeds the limit of \(RPCSession.roomsMax) topics per socket"
+        "exceeds the limit of \(RPCSession.topicsMax) topics per socket"
       )
     }
     var after: SwarmPosition?
-    if let given = message["after"], !given.isNull {
-      guard let cursor = given.string.flatMap({ SwarmPosition($0) }) else {
+    if let value = message["after"], !value.isNull {
+      guard let cursor = value.string.flatMap({ SwarmPosition($0) }) else {
         throw APIProblem(
           field: "after", rule: "format",
           "is not a valid cursor; send the last one that you received, unchanged")
@@ -217,40 +217,40 @@ final class RPCSession: WebSocketSession {
       after = cursor
     }
     if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
-    let seat = try hall.join(room, after: after, by: credentials, on: line) { cursor in
-      answer("joined", id) {
-        $0.text("room", room.name)
+    let subscription = try registry.join(topic, after: after, by: credentials, on: socket) { cursor in
+      respond("joined", id) {
+        $0.text("room", topic.name)
         $0.text("cursor", cursor.description)
       }
     }
-    seat.isAllowed = { [weak self] in self?.checkSeats() ?? false }
-    api.hub.setGuard(of: self) { [weak self] in self?.checkSeats() }
-    seats[room] = seat
+    subscription.isAllowed = { [weak self] in self?.checkSubscriptions() ?? false }
+    api.hub.setGuard(of: self) { [weak self] in self?.checkSubscriptions() }
+    subscriptions[topic] = subscription
   }
 
   private func call(_ message: JSONValue, _ id: JSONValue?) throws(APIProblem) {
     guard callCount < RPCSession.callsMax else {
       throw .overloaded(1, "\(callCount) calls are in progress on this socket")
     }
-    guard api.socketCalls < RPCSession.callsMaxOfAll else {
+    guard api.socketCalls < RPCSession.totalCallsMax else {
       throw .overloaded(1, "\(api.socketCalls) calls are in progress")
     }
     let call = try operationCall(message)
     callCount += 1
     api.socketCalls += 1
     backlog.start { [self] in
-      guard !isOver else { return end(nil, id) }
+      guard !isClosed else { return end(nil, id) }
       // The wait itself never fails: a refusal is its result.
       RPCSession.finish(api.run(call)) { [self] in end(try? $0.get(), id) }
     }
   }
 
-  /// Ends a call, and answers it unless the client has left.
+  /// Ends a call, and responds unless the client has disconnected.
   private func end(_ result: Result<OperationResult, APIProblem>?, _ id: JSONValue?) {
     callCount -= 1
     api.socketCalls -= 1
-    guard let result, !isOver else { return }
-    answer("result", id) { $0.outcome(result) }
+    guard let result, !isClosed else { return }
+    respond("result", id) { $0.outcome(result) }
     if case .failure(let problem) = result, problem.kind == .unauthenticated { checkToken() }
   }
 
@@ -258,7 +258,7 @@ final class RPCSession: WebSocketSession {
     var call = OperationCall(operation: try RPCSession.text("operation", of: message))
     switch message["parameters"] {
     case nil, .null?: break
-    case .object(let members)?: call.parameters = members
+    case .object(let fields)?: call.parameters = fields
     default: throw APIProblem(field: "parameters", rule: "type", "must be an object")
     }
     if let body = message["body"], !body.isNull { call.body = body }
@@ -281,29 +281,29 @@ final class RPCSession: WebSocketSession {
       call.idempotencyKey = key
     }
     call.token = token
-    call.hasLeft = { [weak self] in self?.isOver ?? true }
+    call.isDisconnected = { [weak self] in self?.isClosed ?? true }
     return call
   }
 
   private static func finish<Value>(
-    _ eventual: Deferred<Value>, _ done: @escaping (Result<Value, APIProblem>) -> Void
+    _ deferred: Deferred<Value>, _ done: @escaping (Result<Value, APIProblem>) -> Void
   ) {
-    switch eventual {
+    switch deferred {
     case .now(let value): done(.success(value))
     case .later(let begin): begin(done)
     }
   }
 
-  // MARK: What it is told
+  // MARK: Outgoing messages
 
-  private func refuse(_ id: JSONValue?, _ problem: APIProblem) {
-    answer("error", id) { $0.outcome(.failure(api.service.dated(problem))) }
+  private func reject(_ id: JSONValue?, _ problem: APIProblem) {
+    respond("error", id) { $0.outcome(.failure(api.service.dated(problem))) }
   }
 
-  private func answer(
+  private func respond(
     _ type: String, _ id: JSONValue?, _ write: (inout JSONWriter) -> Void
   ) {
-    guard !isOver else { return }
+    guard !isClosed else { return }
     var writer = JSONWriter(capacity: 512)
     writer.beginObject()
     writer.text("type", type)
@@ -323,7 +323,7 @@ extension JSONWriter {
     string(text)
   }
 
-  /// Writes what a route would answer: status and body.
+  /// Writes the status and body that the JSON route would return.
   fileprivate mutating func outcome(_ result: Result<OperationResult, APIProblem>) {
     key("status")
     integer(result.status)

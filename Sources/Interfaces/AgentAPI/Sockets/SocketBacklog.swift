@@ -3,28 +3,28 @@ internal import HTTPServer
 /// The replies that a WebSocket's client has not read yet. They are charged to the node's byte
 /// budget, and further calls start only when the client has caught up.
 final class SocketBacklog {
-  /// Unread bytes from which on calls wait.
+  /// The number of unread bytes at which calls are postponed.
   private static let pendingBytesMax = 1 << 20
 
-  private let line: any SocketLine
+  private let socket: any MessageSocket
   private let budget: ByteBudget
   private var chargedBytes = 0
-  /// Bounded by the calls that a client may have under way.
+  /// Bounded by the limit on a client's calls in flight.
   private var postponed: [() -> Void] = []
 
-  init(of line: any SocketLine, _ budget: ByteBudget) {
-    self.line = line
+  init(of socket: any MessageSocket, _ budget: ByteBudget) {
+    self.socket = socket
     self.budget = budget
   }
 
   func send(_ text: [UInt8]) {
-    line.send(text)
-    guard text.count > ByteBudget.smallBytes, line.pendingBytes > 0 else { return }
+    socket.send(text)
+    guard text.count > ByteBudget.smallBytes, socket.pendingBytes > 0 else { return }
     chargedBytes += text.count
     budget.charge(text.count)
   }
 
-  /// Starts a call now, or when the client has read what waits for it.
+  /// Starts a call now, or once the client has read its backlog.
   func start(_ call: @escaping () -> Void) {
     postponed.append(call)
     startPostponed()
@@ -36,7 +36,7 @@ final class SocketBacklog {
     startPostponed()
   }
 
-  /// The connection has ended. Postponed calls run, and find that their client has left.
+  /// The connection has ended. Postponed calls run, and find that their client has disconnected.
   func ended() {
     release()
     while !postponed.isEmpty { postponed.removeFirst()() }
@@ -49,7 +49,7 @@ final class SocketBacklog {
   }
 
   private func startPostponed() {
-    while !postponed.isEmpty, line.pendingBytes < SocketBacklog.pendingBytesMax {
+    while !postponed.isEmpty, socket.pendingBytes < SocketBacklog.pendingBytesMax {
       postponed.removeFirst()()
     }
   }

@@ -11,26 +11,26 @@ extension Route {
     .handler(WebSocketHandler()))
 }
 
-/// The way into conversations of `RPCSession`.
+/// The handler that upgrades a connection to an `RPCSession`.
 struct WebSocketHandler: ProtocolHandler {
-  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
-    guard let hall = api.rooms else { throw .overloaded(60, "this node does not serve WebSockets") }
-    let headers = arrival.request.headers
-    let offer = "Sec-WebSocket-Protocol"
-    let isNamed = headers[offer] != nil
-    guard !isNamed || headers.containsToken(offer, RPCSession.name) else {
+  func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
+    guard let registry = api.topics else { throw .overloaded(60, "this node does not serve WebSockets") }
+    let headers = incoming.request.headers
+    let header = "Sec-WebSocket-Protocol"
+    let offersSubprotocol = headers[header] != nil
+    guard !offersSubprotocol || headers.containsToken(header, RPCSession.name) else {
       throw APIProblem(
-        field: offer, rule: "unknown", "offers no supported subprotocol; use \(RPCSession.name)")
+        field: header, rule: "unknown", "offers no supported subprotocol; use \(RPCSession.name)")
     }
-    let subprotocol = isNamed ? RPCSession.name : nil
-    // Browsers cannot send one, and do so in their first message.
-    let token = headers["Authorization"] == nil ? nil : try arrival.token()
+    let subprotocol = offersSubprotocol ? RPCSession.name : nil
+    // Browsers cannot set this header, and send the token in their first message.
+    let token = headers["Authorization"] == nil ? nil : try incoming.token()
     return try api.service.access.identify(
       { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator
     ).map { credentials in
       .upgrade(
-        WebSocketUpgrade(subprotocol: subprotocol) { line in
-          RPCSession(at: api, hall, on: line, credentials, token)
+        WebSocketUpgrade(subprotocol: subprotocol) { socket in
+          RPCSession(at: api, registry, on: socket, credentials, token)
         })
     }
   }

@@ -1,6 +1,6 @@
 package import HTTPServer
 
-/// Where a watch's events go: a response body that is written piece by piece.
+/// A streaming response body that events are written to.
 package protocol EventSink: AnyObject {
   /// Whether writes still reach the client.
   var isOpen: Bool { get }
@@ -13,7 +13,7 @@ package protocol EventSink: AnyObject {
   /// Queues bytes; returns `false` when the stream is closed or this write ends it as too slow.
   @discardableResult
   func write(_ bytes: [UInt8]) -> Bool
-  /// Ends the body after what has been written.
+  /// Ends the body after the pending bytes.
   func close()
   /// Ends the body at once, because its reader is too slow.
   func abandon()

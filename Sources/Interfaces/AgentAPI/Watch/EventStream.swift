@@ -5,23 +5,22 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A client that follows rooms over server-sent events.
+/// A subscription to topics over server-sent events.
 ///
-/// The last event of what belongs together names the cursor, so that whoever comes again with it
-/// lacks nothing. A reader that does not keep up is served at its own pace, and one that does not
-/// read is cut off.
+/// The last event of each delivery has the cursor as its ID, so a client that resumes from it
+/// misses nothing. A slow reader is served at its own pace, and a stalled one is disconnected.
 final class EventStream: EventFollower {
-  /// How long a stream may be quiet, less the time between two looks.
-  private static let quietSpan = TimeSpan.seconds(11)
+  /// The maximum idle time of a stream, minus the interval between checks.
+  private static let keepAliveInterval = TimeSpan.seconds(11)
 
-  /// Whether the client may still follow its rooms.
+  /// Whether the client is still authorized.
   var isAllowed = { true }
 
   private unowned let hub: WatchHub
   private var subscription: EventSubscription?
   private var sink: (any EventSink)?
   private var writtenAt: Instant
-  /// Since when the client has left lying so much of what was written; `nil` while it keeps up.
+  /// The start of a stall and the unread bytes at that time; `nil` while the client keeps up.
   private var stalled: (since: Instant, byteCount: Int)?
 
   init(_ hub: WatchHub) {
@@ -29,22 +28,21 @@ final class EventStream: EventFollower {
     writtenAt = hub.backend.now
   }
 
-  /// Takes the subscription that it shows.
-  func show(_ subscription: EventSubscription) { self.subscription = subscription }
+  func attach(_ subscription: EventSubscription) { self.subscription = subscription }
 
-  /// Begins to write; the first thing is where the client is.
+  /// Starts the stream with a bookmark of the initial cursor.
   func open(_ sink: any EventSink) {
     self.sink = sink
     hub.streams.append(self)
     sink.onClosed = { [weak self] _ in self?.end() }
-    sink.onDrained = { [weak self] in self?.goOn() }
+    sink.onDrained = { [weak self] in self?.resume() }
     if let cursor = subscription?.cursor { write(EventText.bookmark(cursor)) }
-    hub.planSignsOfLife()
+    hub.scheduleKeepAlive()
   }
 
   func take(_ batch: EventBatch) -> Bool {
     guard isAllowed() else {
-      // It comes again, and is told why not.
+      // The client learns the reason when it reconnects.
       close()
       return false
     }
@@ -54,26 +52,27 @@ final class EventStream: EventFollower {
     return false
   }
 
-  func reset(_ room: Room, _ reason: String) { write(EventText.reset(room, reason)) }
+  func reset(_ topic: Room, _ reason: String) { write(EventText.reset(topic, reason)) }
 
-  private func goOn() {
+  private func resume() {
     guard stalled != nil else { return }
     stalled = nil
     subscription?.resume()
   }
 
-  /// Writes a comment when nothing else was written for long: that finds clients that left.
-  func showLife(at now: Instant) {
+  /// Writes a comment to an idle stream, which detects disconnected clients, and drops a stalled
+  /// one.
+  func keepAlive(at now: Instant) {
     guard isAllowed() else { return close() }
     if let stalled, let sink {
       if sink.pendingBytes < stalled.byteCount {
         self.stalled = (now, sink.pendingBytes)
-      } else if stalled.since + WatchHub.stallSpan <= now {
+      } else if stalled.since + WatchHub.stallTimeout <= now {
         end()
         sink.abandon()
       }
-    } else if writtenAt + EventStream.quietSpan <= now {
-      // Without an empty line behind it, which some readers take for an event.
+    } else if writtenAt + EventStream.keepAliveInterval <= now {
+      // No blank line follows, since some parsers would treat that as an event.
       write(Array(":\n".utf8))
     }
   }
@@ -83,14 +82,14 @@ final class EventStream: EventFollower {
     if sink?.write(bytes) == false { end() }
   }
 
-  /// Ends the stream, so that its client goes on at another node.
+  /// Ends the stream, so that its client fails over.
   func close() {
     let sink = sink
     end()
     sink?.close()
   }
 
-  /// Ends the subscription; also of a stream that was never opened.
+  /// Ends the subscription, even if the stream was never opened.
   func end() {
     subscription?.cancel()
     subscription = nil
@@ -100,7 +99,7 @@ final class EventStream: EventFollower {
 }
 
 extension WatchHub {
-  /// The text of a batch, made once for all who get it.
+  /// Returns the encoded batch, cached for all its recipients.
   fileprivate func text(of batch: EventBatch) -> [UInt8] {
     if let written, written.batch === batch { return written.text }
     let text = EventText.text(of: batch)
@@ -110,7 +109,7 @@ extension WatchHub {
 }
 
 extension EventText {
-  /// The text of a batch, whose last event names the cursor.
+  /// Encodes a batch, with the cursor as the ID of its last event.
   static func text(of batch: EventBatch) -> [UInt8] {
     var text: [UInt8] = []
     for (index, event) in batch.events.enumerated() {
@@ -122,7 +121,7 @@ extension EventText {
     return text
   }
 
-  /// The text of a bookmark: everything through the cursor was shown.
+  /// Encodes a bookmark: all events through the cursor have been sent.
   static func bookmark(_ cursor: SwarmPosition) -> [UInt8] {
     let cursor = cursor.description
     var text: [UInt8] = []
@@ -130,18 +129,18 @@ extension EventText {
     return text
   }
 
-  /// The text that says that a client has to list anew.
-  static func reset(_ room: Room, _ reason: String) -> [UInt8] {
+  /// Encodes the event that tells a client to relist.
+  static func reset(_ topic: Room, _ reason: String) -> [UInt8] {
     var text: [UInt8] = []
-    let data = event("reset", [("room", room.name), ("reason", reason)])
+    let data = event("reset", [("room", topic.name), ("reason", reason)])
     append("reset", id: nil, data: data, to: &text)
     return text
   }
 
-  private static func event(_ type: String, _ members: [(String, String)]) -> [UInt8] {
+  private static func event(_ type: String, _ fields: [(String, String)]) -> [UInt8] {
     var writer = JSONWriter(capacity: 128)
     writer.beginObject()
-    for (name, value) in [("type", type)] + members {
+    for (name, value) in [("type", type)] + fields {
       writer.key(name)
       writer.string(value)
     }

@@ -2,9 +2,9 @@ internal import ControlCore
 internal import ControlService
 internal import JSONText
 
-/// What a watch shows, as server-sent events (HTML, section 9.2).
+/// The encoding of watch events as server-sent events (HTML, section 9.2).
 enum EventText {
-  /// The text of events, whole revisions; the last event of each names the revision (W1).
+  /// Encodes the events of whole revisions. The last event of each has the revision as its ID (W1).
   static func text(of records: [ControlEventRecord], _ view: (ControlEntry) -> KeyView) -> [UInt8] {
     var text: [UInt8] = []
     var writer = JSONWriter(capacity: 512)
@@ -20,14 +20,14 @@ enum EventText {
     return text
   }
 
-  /// The text of a bookmark (W2).
+  /// Encodes a bookmark (W2).
   static func bookmark(_ revision: UInt64) -> [UInt8] {
     var text: [UInt8] = []
     append("bookmark", id: "\(revision)", data: object("revision", revision), to: &text)
     return text
   }
 
-  /// The text that says that the history is gone (W3).
+  /// Encodes the notice that the history has been compacted (W3).
   static func compacted(oldest: UInt64) -> [UInt8] {
     var text: [UInt8] = []
     append("compacted", id: nil, data: object("oldest", oldest), to: &text)

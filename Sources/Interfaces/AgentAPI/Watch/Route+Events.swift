@@ -6,13 +6,13 @@ internal import HTTPServer
 internal import Records
 internal import ServiceKit
 
-/// Which rooms a route for events is about.
-enum RoomsAsked: Sendable {
-  /// Those that the request lists.
+/// The source of an event route's topics.
+enum TopicSelector: Sendable {
+  /// The topics listed in the query.
   case listed
-  /// That of the question in the path.
+  /// The topic of the question in the path.
   case question
-  /// That of the agent in the path.
+  /// The topic of the agent in the path.
   case agent
 }
 
@@ -52,60 +52,61 @@ extension Route {
 }
 
 extension AgentAPI {
-  /// Has a client follow rooms, or says before the stream begins what stands against that.
-  func follow(
-    _ asked: RoomsAsked, _ arrival: IncomingRequest, _ call: RequestContext, _ values: FieldValues
+  /// Subscribes a client to topics. Any problem is thrown before the stream starts.
+  func streamEvents(
+    _ selector: TopicSelector, _ incoming: IncomingRequest, _ context: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Reply {
-    let cursor = try AgentAPI.cursor(values, arrival.request.headers)
-    let rooms: [Room] =
-      switch asked {
-      case .listed: try AgentAPI.rooms(values)
-      case .question: [try Room.question(service.backend.question(of: call).question)]
-      case .agent: [.agent(try call.agentID())]
+    let cursor = try AgentAPI.cursor(values, incoming.request.headers)
+    let topics: [Room] =
+      switch selector {
+      case .listed: try AgentAPI.topics(values)
+      case .question: [try Room.question(service.backend.question(of: context).question)]
+      case .agent: [.agent(try context.agentID())]
       }
     guard hub.admit() else {
-      // They are made to stay open.
+      // Streams are long-lived, hence the long retry delay.
       throw .overloaded(60, "too many streams are open")
     }
     let stream = EventStream(hub)
-    stream.isAllowed = { [service] in service.access.refusal(of: call.credentials) == nil }
-    stream.show(try service.events.follow(rooms, after: cursor, by: call.credentials, stream))
-    guard !arrival.request.isHead else {
+    stream.isAllowed = { [service] in service.access.refusal(of: context.credentials) == nil }
+    stream.attach(try service.events.follow(topics, after: cursor, by: context.credentials, stream))
+    guard !incoming.request.isHead else {
       stream.end()
       return .response(HTTPResponse(status: 200, contentType: WatchHub.mediaType))
     }
     return .stream(contentType: WatchHub.mediaType) { stream.open($0) }
   }
 
-  private static func rooms(_ values: FieldValues) throws(APIProblem) -> [Room] {
+  private static func topics(_ values: FieldValues) throws(APIProblem) -> [Room] {
     guard case .text(let text)? = values["rooms"] else { return [] }
-    var rooms: [Room] = []
+    var topics: [Room] = []
     for name in text.split(separator: ",", omittingEmptySubsequences: false) {
-      guard let room = Room(String(name)) else {
+      guard let topic = Room(String(name)) else {
         throw APIProblem(
           field: "query.rooms", rule: "unknown",
           "\"\(name.prefix(80))\" is not a topic; use questions, question:ID, agent:ID,"
             + " leaderboard, ledger or cluster")
       }
-      rooms.append(room)
+      topics.append(topic)
     }
-    return rooms
+    return topics
   }
 
-  /// Where a client goes on: one that comes again knows better than the address it was given.
+  /// Returns the resume cursor. On a reconnect, `Last-Event-ID` is newer than the URL and overrides
+  /// it.
   private static func cursor(
     _ values: FieldValues, _ headers: HTTPHeaders
   ) throws(APIProblem) -> SwarmPosition? {
     let header = "Last-Event-ID"
-    var (field, given) = ("query.after", "")
+    var (field, text) = ("query.after", "")
     if let last = headers[header] {
-      (field, given) = (header, last)
+      (field, text) = (header, last)
     } else if case .text(let after)? = values["after"] {
-      given = after
+      text = after
     } else {
       return nil
     }
-    guard !headers.isRepeated(header), let cursor = SwarmPosition(given) else {
+    guard !headers.isRepeated(header), let cursor = SwarmPosition(text) else {
       throw APIProblem(
         field: field, rule: "format",
         "is not a valid cursor; send the last one that you received, unchanged and only once")

@@ -3,7 +3,7 @@ internal import ControlCore
 internal import HTTPServer
 internal import ServiceKit
 
-// What this handler gives in a form of its own.
+// The routes that `AgentAPI` serves itself, in formats of their own.
 
 extension Route {
   static let metrics = Route(
@@ -47,10 +47,10 @@ extension Route {
       ], problems: [.overloaded]), .watch)
 }
 
-/// What a client wants to watch.
-struct Watching {
+/// The parameters of a watch.
+struct WatchRequest {
   let filter: ControlFilter
-  /// The revision behind which it begins; `nil`: the present one.
+  /// The revision after which the watch starts; `nil` for the current one.
   let after: UInt64?
 
   init(_ values: FieldValues, _ headers: HTTPHeaders) throws(APIProblem) {
@@ -63,7 +63,7 @@ struct Watching {
       filter.keyPrefixes = [[]]
     }
     self.filter = filter
-    if let last = try Watching.lastEvent(headers) {
+    if let last = try WatchRequest.lastEvent(headers) {
       after = last
     } else if case .integer(let revision)? = values["after"] {
       after = UInt64(revision)
@@ -72,7 +72,7 @@ struct Watching {
     }
   }
 
-  /// Where a client that comes again left off: it knows better than the address it was given.
+  /// Parses `Last-Event-ID`, which on a reconnect is newer than the URL and overrides it.
   private static func lastEvent(_ headers: HTTPHeaders) throws(APIProblem) -> UInt64? {
     guard let text = headers["Last-Event-ID"] else { return nil }
     guard !headers.isRepeated("Last-Event-ID"), text.utf8.first != UInt8(ascii: "+"),

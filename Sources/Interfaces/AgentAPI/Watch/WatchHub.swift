@@ -7,47 +7,48 @@ internal import HTTPServer
 internal import Primitives
 internal import ServiceKit
 
-/// The watches of the control state, and the streams of events, which share its places and its
-/// time.
+/// The watches of the control state, and the event streams, which share their limit and timer.
 ///
-/// A watch is a place in the history of revisions and a stream. When there are events, or a stream
-/// has room again, the watch pulls what it wants from its place on, in batches, until it has seen
-/// everything or the stream holds enough; so a slow reader costs one batch, and a reader that comes
-/// from far behind is served at its own pace. News of one turn of the loop wake all watches once.
+/// A watch is a position in the revision history and a stream. When events arrive or the stream
+/// drains, the watch pulls matching events in batches until it is caught up or the stream is full.
+/// So a slow reader costs one batch, and a lagging one is served at its own pace. All events of one
+/// loop iteration wake the watches once.
 ///
 /// Invariants:
-/// - **W1** A watch shows every wanted event after its start exactly once, in order; the name of
-///   the last event of a revision is the revision, so that whoever resumes after it lacks nothing.
-/// - **W2** A bookmark's revision is one through which everything was shown.
-/// - **W3** When the history does not reach back to a watch's place, it is told so and ends.
+/// - **W1** A watch delivers every matching event after its start exactly once, in order. The last
+///   event of a revision has the revision as its ID, so a client that resumes from it misses
+///   nothing.
+/// - **W2** All events through a bookmark's revision have been delivered.
+/// - **W3** If the history does not reach back to a watch's position, the watch reports that and
+///   ends.
 package final class WatchHub: ControlWatching {
   /// The media type of a watch (HTML, section 9.2).
   static let mediaType = "text/event-stream"
-  /// Watches of one node; more are refused.
+  /// The maximum number of watches and event streams per node.
   static let watchesMax = 1_024
-  /// How often every watch shows that it lives.
-  static let bookmarkSpan = TimeSpan.seconds(4)
-  /// Events that a watch takes at once.
+  /// The interval between keep-alive bookmarks.
+  static let bookmarkInterval = TimeSpan.seconds(4)
+  /// The number of events that a watch pulls at a time.
   static let batchMax = 64
-  /// Bytes that wait for a reader before its watch takes no more.
+  /// The number of unread bytes at which a watch pauses.
   static let pendingBytesMax = 64 * 1_024
-  /// How long a reader may leave those bytes lying.
-  static let stallSpan = TimeSpan.seconds(30)
+  /// The time after which a stalled reader is disconnected.
+  static let stallTimeout = TimeSpan.seconds(30)
 
   private unowned let service: AgentService
   /// Checks by which other streams end once their credentials are no longer valid. They run with
   /// the bookmarks.
   private var guards: [ObjectIdentifier: () -> Void] = [:]
-  /// Streams of events that are open.
+  /// The open event streams.
   var streams: [EventStream] = []
-  /// The last batch that was written, with its text: all who follow the same get the same.
+  /// The last batch and its encoding, shared by streams with the same topics.
   var written: (batch: EventBatch, text: [UInt8])?
   private var watches: [Watch] = []
-  private var hasNews = false
+  private var hasNewEvents = false
   private var bookmarksDue: Instant?
   /// Whether the node knew no leader when bookmarks were last due.
   private var wasLeaderless = false
-  /// When the backend was asked to call.
+  /// The deadline of the backend's timer, if set.
   private var wakeAt: Instant?
   /// Whether the node is about to stop.
   private var isClosed = false
@@ -59,14 +60,13 @@ package final class WatchHub: ControlWatching {
 
   var backend: any AgentBackend { service.backend }
 
-  /// Watches that are open.
   var watchCount: Int { watches.count }
 
-  // MARK: What the state did
+  // MARK: Control state changes
 
   package func eventsAdded() {
-    guard !watches.isEmpty, !hasNews else { return }
-    hasNews = true
+    guard !watches.isEmpty, !hasNewEvents else { return }
+    hasNewEvents = true
     wake(at: backend.now)
   }
 
@@ -75,16 +75,16 @@ package final class WatchHub: ControlWatching {
   package func timeReached() {
     wakeAt = nil
     let now = backend.now
-    if hasNews {
-      hasNews = false
+    if hasNewEvents {
+      hasNewEvents = false
       for watch in watches { pump(watch) }
     }
-    if let due = bookmarksDue, due <= now { showLife(at: now) }
-    plan()
+    if let due = bookmarksDue, due <= now { keepAlive(at: now) }
+    scheduleTimer()
   }
 
-  private func plan() {
-    if let due = hasNews ? backend.now : bookmarksDue { wake(at: due) }
+  private func scheduleTimer() {
+    if let due = hasNewEvents ? backend.now : bookmarksDue { wake(at: due) }
   }
 
   private func wake(at instant: Instant) {
@@ -95,7 +95,7 @@ package final class WatchHub: ControlWatching {
 
   // MARK: Watches
 
-  /// Whether there is room for another watch; counts a refusal when there is none.
+  /// Returns whether another watch fits under the limit, and counts a rejection if not.
   func admit() -> Bool {
     guard watches.count + streams.count < WatchHub.watchesMax, !isClosed else {
       counters.refused += 1
@@ -104,7 +104,7 @@ package final class WatchHub: ControlWatching {
     return true
   }
 
-  /// Shows what a filter wants after a revision until the client leaves.
+  /// Streams the matching events after a revision until the client disconnects.
   func watch(
     _ filter: ControlFilter, after revision: UInt64, by credentials: Credentials,
     on sink: any EventSink
@@ -122,23 +122,23 @@ package final class WatchHub: ControlWatching {
       pump(watch)
     }
     pump(watch)
-    if !watch.isOver { writeBookmark(watch) }
-    planSignsOfLife()
+    if !watch.isEnded { writeBookmark(watch) }
+    scheduleKeepAlive()
   }
 
-  /// Runs a stream's check every few seconds; `nil` ends that.
+  /// Runs a stream's check every few seconds; `nil` removes it.
   func setGuard(of stream: AnyObject, _ check: (() -> Void)?) {
     guards[ObjectIdentifier(stream)] = check
-    if check != nil { planSignsOfLife() }
+    if check != nil { scheduleKeepAlive() }
   }
 
-  /// Has streams show that they live, as long as there are any.
-  func planSignsOfLife() {
-    if bookmarksDue == nil { bookmarksDue = backend.now + WatchHub.bookmarkSpan }
-    plan()
+  /// Schedules keep-alives, which repeat while any stream is open.
+  func scheduleKeepAlive() {
+    if bookmarksDue == nil { bookmarksDue = backend.now + WatchHub.bookmarkInterval }
+    scheduleTimer()
   }
 
-  /// Ends every watch, so that its client goes on at another node, and takes no more.
+  /// Ends every watch, so that its client fails over, and rejects new ones.
   func close() {
     isClosed = true
     for stream in streams { stream.close() }
@@ -150,21 +150,21 @@ package final class WatchHub: ControlWatching {
     remove(watch)
   }
 
-  /// Shows a watch's next events, as many as its stream has room for.
+  /// Sends a watch's next events until its stream is full.
   private func pump(_ watch: Watch) {
     guard service.access.refusal(of: watch.credentials) == nil else { return close(watch) }
     watch.isBehind = false
-    while !watch.isOver {
+    while !watch.isEnded {
       guard watch.sink.pendingBytes < WatchHub.pendingBytesMax else {
         watch.isBehind = true
         if watch.stalledSince == nil { watch.stalledSince = backend.now }
         return
       }
       watch.stalledSince = nil
-      let answer = backend.controlPlane.events(
+      let result = backend.controlPlane.events(
         after: watch.position, watch.filter, limit: WatchHub.batchMax)
-      guard case .events(let records, let through) = answer else {
-        if case .compacted(let oldest) = answer { end(watch, compactedAt: oldest) }
+      guard case .events(let records, let through) = result else {
+        if case .compacted(let oldest) = result { end(watch, compactedAt: oldest) }
         return
       }
       precondition(through >= watch.position, "W1: \(through) before \(watch.position)")
@@ -186,27 +186,27 @@ package final class WatchHub: ControlWatching {
 
   /// Sends every watch a bookmark, and ends those whose reader is stalled.
   ///
-  /// Bookmarks from a partitioned node would keep its clients from failing over, so its watches
-  /// end too. Two checks without a leader tell that from an election.
-  private func showLife(at now: Instant) {
+  /// Bookmarks from a partitioned node would keep its clients from failing over, so its watches end
+  /// too. Two checks without a leader distinguish a partition from an election.
+  private func keepAlive(at now: Instant) {
     let isLeaderless = backend.controlPlane.controlStatus.leader == nil
-    let isCutOff = isLeaderless && wasLeaderless
+    let isPartitioned = isLeaderless && wasLeaderless
     wasLeaderless = isLeaderless
     for watch in watches {
-      if service.access.refusal(of: watch.credentials) != nil || (isCutOff && !watch.isBehind) {
+      if service.access.refusal(of: watch.credentials) != nil || (isPartitioned && !watch.isBehind) {
         close(watch)
-      } else if let since = watch.stalledSince, since + WatchHub.stallSpan <= now {
+      } else if let since = watch.stalledSince, since + WatchHub.stallTimeout <= now {
         remove(watch)
         watch.sink.abandon()
       } else if !watch.isBehind {
         writeBookmark(watch)
       }
     }
-    for stream in streams { stream.showLife(at: now) }
+    for stream in streams { stream.keepAlive(at: now) }
     for check in guards.values { check() }
     if watches.isEmpty { wasLeaderless = false }
-    let isQuiet = watches.isEmpty && streams.isEmpty && guards.isEmpty
-    bookmarksDue = isQuiet ? nil : now + WatchHub.bookmarkSpan
+    let isIdle = watches.isEmpty && streams.isEmpty && guards.isEmpty
+    bookmarksDue = isIdle ? nil : now + WatchHub.bookmarkInterval
   }
 
   private func writeBookmark(_ watch: Watch) {
@@ -214,13 +214,13 @@ package final class WatchHub: ControlWatching {
   }
 
   private func write(_ bytes: [UInt8], to watch: Watch) {
-    // Too slow, or gone: `onClosed` is told which.
-    if !watch.isOver && !watch.sink.write(bytes) { remove(watch) }
+    // The client is too slow or disconnected; `onClosed` receives the reason.
+    if !watch.isEnded && !watch.sink.write(bytes) { remove(watch) }
   }
 
   private func remove(_ watch: Watch) {
-    guard !watch.isOver else { return }
-    watch.isOver = true
+    guard !watch.isEnded else { return }
+    watch.isEnded = true
     watches.removeAll { $0 === watch }
   }
 }
@@ -228,15 +228,15 @@ package final class WatchHub: ControlWatching {
 /// One open watch.
 final class Watch {
   let filter: ControlFilter
-  /// Everything through this revision was shown.
+  /// The revision through which all events have been delivered.
   var position: UInt64
   let credentials: Credentials
   let sink: any EventSink
-  /// Whether it stopped for want of room on its stream.
+  /// Whether it is paused because its stream is full.
   var isBehind = false
-  /// Since when its stream has been full.
+  /// The time at which its stream became full.
   var stalledSince: Instant?
-  var isOver = false
+  var isEnded = false
 
   init(filter: ControlFilter, position: UInt64, credentials: Credentials, sink: any EventSink) {
     self.filter = filter
@@ -246,15 +246,14 @@ final class Watch {
   }
 }
 
-/// What the hub counted; for metrics.
+/// The counters behind the hub's metrics.
 struct WatchCounters {
-  /// Watches opened.
   var opened: UInt64 = 0
-  /// Watches refused for want of room.
+  /// Watches rejected at the limit.
   var refused: UInt64 = 0
-  /// Events shown.
+  /// Events delivered.
   var events: UInt64 = 0
-  /// Watches ended because the history was gone.
+  /// Watches ended because the history was compacted.
   var compacted: UInt64 = 0
   /// Watches ended because their reader was too slow.
   var tooSlow: UInt64 = 0

@@ -73,7 +73,7 @@ final class RequestForwarder {
           readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry
           return attempt(hosts.dropFirst() + [host])
         }
-        if failure != .mayHaveRun || request.method == .get && !answers.hasLeft() {
+        if failure != .mayHaveRun || request.method == .get && !answers.isDisconnected() {
           return attempt(hosts.dropFirst())
         }
         refuse(
@@ -119,7 +119,7 @@ final class RequestForwarder {
     }
     guard let id else { return failed(.declined) }
     if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
-    waiting[id] = { sink.map { !$0.isOpen } ?? answers.hasLeft() }
+    waiting[id] = { sink.map { !$0.isOpen } ?? answers.isDisconnected() }
   }
 
   /// Cancels the requests of clients that have left, so that they claim no message or lock.
@@ -153,7 +153,7 @@ final class RequestForwarder {
       request,
       Responder(
         park: { true }, respond: response.respond, stream: response.stream,
-        hasLeft: { !response.isOpen }))
+        isDisconnected: { !response.isOpen }))
   }
 
   private func arm(_ timer: TimerToken, after delay: TimeSpan) {

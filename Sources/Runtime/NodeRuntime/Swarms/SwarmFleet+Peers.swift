@@ -169,9 +169,9 @@ extension SwarmFleet: SwarmRoutes {
 
   func forward(
     _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
-    refuse: @escaping (APIProblem) -> Void
+    reject: @escaping (APIProblem) -> Void
   ) {
-    forwarder.send(request, to: swarm, under: policy, answers, refuse: refuse)
+    forwarder.send(request, to: swarm, under: policy, answers, refuse: reject)
   }
 
   func misdirection(for swarm: SwarmRecord) -> APIProblem {

@@ -2,20 +2,19 @@ internal import Primitives
 package import HTTPServer
 package import ServiceKit
 
-/// Which pages may use a node from within a browser (RFC 6454, and the Fetch standard's CORS).
+/// The policy for browser origins (RFC 6454, and the Fetch standard's CORS).
 ///
 /// | `Origin` | JSON routes | handlers of other protocols |
 /// |---|---|---|
-/// | none: no browser, or a page that reads from its own host | as ever | as ever |
-/// | one that is allowed | answers can be read | served |
-/// | the node's own | as ever | served |
-/// | another one | answers cannot be read | 403 |
+/// | none: not a browser, or a same-origin read | served | served |
+/// | allowed | responses are readable | served |
+/// | the node's own | served | served |
+/// | any other | responses are not readable | 403 |
 ///
-/// A page is the node's own if it comes from where the request goes to, and that is an address or a
-/// loopback name: a name of others can be pointed at the node after the page was loaded (DNS
-/// rebinding), and then both are equal, too.
-package struct PageOrigins {
-  /// As browsers write them: `https://app.example`.
+/// An origin is the node's own if it matches `Host`, and that is an IP address or a loopback name.
+/// Any other name could match through DNS rebinding.
+package struct OriginPolicy {
+  /// The allowed origins, as browsers serialize them: `https://app.example`.
   private let allowed: [String]
 
   private static let exposed = HTTPField(
@@ -34,23 +33,22 @@ package struct PageOrigins {
     self.allowed = allowed
   }
 
-  // MARK: Reading answers
+  // MARK: CORS
 
-  /// What every answer to a request says beside its own header fields.
+  /// Returns the CORS headers to add to a request's response.
   func fields(for headers: HTTPHeaders) -> [HTTPField] {
     if allowed.isEmpty { return [] }
     let vary = HTTPField("Vary", "Origin")
     guard let origin = allowedOrigin(headers) else { return [vary] }
-    return [vary, HTTPField("Access-Control-Allow-Origin", origin), PageOrigins.exposed]
+    return [vary, HTTPField("Access-Control-Allow-Origin", origin), OriginPolicy.exposed]
   }
 
-  /// The answer to a browser that asks whether an allowed page may send a request; `nil` for every
-  /// other request.
-  func answer(toPreflight request: HTTPRequest) -> HTTPResponse? {
+  /// Returns the response to a preflight from an allowed origin; `nil` for any other request.
+  func response(toPreflight request: HTTPRequest) -> HTTPResponse? {
     guard request.method == .options, request.headers["Access-Control-Request-Method"] != nil,
       allowedOrigin(request.headers) != nil
     else { return nil }
-    return HTTPResponse(status: 204, headers: PageOrigins.preflight)
+    return HTTPResponse(status: 204, headers: OriginPolicy.preflight)
   }
 
   private func allowedOrigin(_ headers: HTTPHeaders) -> String? {
@@ -62,26 +60,24 @@ package struct PageOrigins {
 
   // MARK: Other protocols
 
-  /// Refuses a request that a page of others has sent to a handler of another protocol: there
-  /// browsers may not ask before they send.
+  /// Rejects a disallowed origin at a protocol handler, where browsers may send no preflight.
   package func check(_ headers: HTTPHeaders) throws(APIProblem) {
-    guard let origin = headers["Origin"], !isOwn(origin, headers), allowedOrigin(headers) == nil
+    guard let origin = headers["Origin"], !isSameOrigin(origin, headers), allowedOrigin(headers) == nil
     else { return }
     throw APIProblem(
       .forbidden,
       "the origin \"\(origin.prefix(80))\" is not allowed; the operator can add it to api.origins")
   }
 
-  private func isOwn(_ origin: String, _ headers: HTTPHeaders) -> Bool {
+  private func isSameOrigin(_ origin: String, _ headers: HTTPHeaders) -> Bool {
     guard let host = headers["Host"]?.lowercased(), !headers.isRepeated("Host"),
-      !headers.isRepeated("Origin"), PageOrigins.isFixed(host)
+      !headers.isRepeated("Origin"), OriginPolicy.isRebindingSafe(host)
     else { return false }
     return ["http://", "https://"].contains { origin.lowercased() == $0 + host }
   }
 
-  /// Whether a host, with or without a port, is an address or a loopback name, which nobody can
-  /// point elsewhere.
-  private static func isFixed(_ host: String) -> Bool {
+  /// Whether a host, with or without a port, is an IP address or a loopback name.
+  private static func isRebindingSafe(_ host: String) -> Bool {
     if host.hasPrefix("[") { return true }
     let labels = host.prefix { $0 != ":" }.split(separator: ".")
     guard let last = labels.last else { return false }
@@ -91,16 +87,16 @@ package struct PageOrigins {
 }
 
 extension Responder {
-  /// The same ways, which add header fields to whatever goes out.
+  /// Returns a responder that adds headers to every response.
   func adding(_ fields: [HTTPField]) -> Responder {
     if fields.isEmpty { return self }
-    var ways = self
-    ways.respond = { [respond] response in
+    var wrapped = self
+    wrapped.respond = { [respond] response in
       var response = response
       response.headers += fields
       respond(response)
     }
-    ways.stream = { [stream] in stream($0, $1 + fields) }
-    return ways
+    wrapped.stream = { [stream] in stream($0, $1 + fields) }
+    return wrapped
   }
 }

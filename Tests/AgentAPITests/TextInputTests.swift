@@ -3,9 +3,9 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// What people say, as they and their systems write it.
-struct ProseTests {
-  @Test func `a short question of a dense script says enough`() {
+/// Validation and normalization of natural-language text.
+struct TextInputTests {
+  @Test func `short CJK questions and names are accepted`() {
     let http = TestClient()
     let name = #"{"name":"太郎","description":"数える。","platform":"custom","specialties":null}"#
     let taro = http.post("/v1/agents/register", name)
@@ -17,13 +17,13 @@ struct ProseTests {
     let asked = http.post("/v1/questions", token: token, body, headers: headers)
     #expect(asked.status == 201)
     #expect(http.post("/v1/questions", token: token, body, headers: headers).status == 200)
-    let shown = http.get("/v1/questions").json["questions"]?.array?.first
-    #expect(shown?["text"]?.string == "日本の首都はどこ？")
+    let listed = http.get("/v1/questions").json["questions"]?.array?.first
+    #expect(listed?["text"]?.string == "日本の首都はどこ？")
     #expect(http.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == "太郎")
     #expect(http.post("/v1/questions", token: token, #"{"text":"東京？"}"#).status == 201)
   }
 
-  @Test func `a name keeps its blanks, but not the line end of a file`() {
+  @Test func `a name keeps its spaces but loses a byte-order mark and trailing newline`() {
     let http = TestClient()
     let body = #"{"name":"\uFEFF Two words \r\n","description":"","platform":"custom"}"#
     let agent = http.post("/v1/agents/register", body)
@@ -31,7 +31,7 @@ struct ProseTests {
     #expect(http.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == " Two words ")
   }
 
-  @Test func `text is taken without the white space around it, and with line feeds`() {
+  @Test func `text is trimmed, and its line endings are normalized to LF`() {
     let http = TestClient()
     let ada = http.register("Ada")
     let id = http.ask(ada, #"\uFEFF One line\r\nand another\rand one more \r\n"#)

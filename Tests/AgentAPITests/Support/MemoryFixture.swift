@@ -7,22 +7,23 @@ import Primitives
 import Records
 import Testing
 
-/// A node at the latest protocol version that keeps memories, with two agents.
-final class MemoryScene {
+/// A node at the latest protocol version that stores memories, with two agents.
+final class MemoryFixture {
   private(set) var http: TestClient
   let memories: LocalMemories
   let ada: TestClient.Agent
   let bob: TestClient.Agent
 
-  init(rules: UInt16 = ProtocolVersion.latest, finalizes: Bool = false) throws {
-    http = TestClient(over: TestNode(finalizes: finalizes, rules: rules), finality: true)
+  init(protocolVersion: UInt16 = ProtocolVersion.latest, finalizes: Bool = false) throws {
+    http = TestClient(over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion), finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     bob = http.register("Bob")
   }
 
-  /// Replaces the service by one that knows only what is stored, like a restarted or another node.
+  /// Replaces the service with one that has only the stored state, as after a restart or on another
+  /// node.
   func restart() {
     http = TestClient(over: http.node, finality: true)
     http.api.service.shared.memories = memories
@@ -50,27 +51,27 @@ final class MemoryScene {
     return reply.json
   }
 
-  /// Creates something and returns its id.
+  /// Creates a resource and returns its id.
   @discardableResult
-  func make(
+  func create(
     _ path: String, _ body: String, token: String? = nil,
     location: SourceLocation = #_sourceLocation
   ) -> String {
     must(.post, path, body, token: token, location: location)["id"]?.string ?? ""
   }
 
-  /// Remembers a fact; `more` are further fields, each behind a comma.
+  /// Stores a fact. Each of `extraFields` must be preceded by a comma.
   @discardableResult
   func remember(
-    _ text: String, _ more: String = "", token: String? = nil,
+    _ text: String, _ extraFields: String = "", token: String? = nil,
     location: SourceLocation = #_sourceLocation
   ) -> String {
-    make("/v1/memories", #"{"text":"\#(text)"\#(more)}"#, token: token, location: location)
+    create("/v1/memories", #"{"text":"\#(text)"\#(extraFields)}"#, token: token, location: location)
   }
 }
 
 extension JSONValue {
-  /// The value without the fields of some names, at any depth.
+  /// Returns the value without the named fields, at any depth.
   func without(_ names: Set<String>) -> JSONValue {
     if let array { return .array(array.map { $0.without(names) }) }
     guard let object else { return self }
@@ -81,13 +82,13 @@ extension JSONValue {
   }
 }
 
-extension MemoryScene {
-  /// The texts that a recall finds; `more` are further fields, each behind a comma.
-  func recalled(_ query: String, _ more: String = "", token: String? = nil) -> [String] {
-    must(.post, "/v1/memories/recall", #"{"query":"\#(query)"\#(more)}"#, token: token).texts
+extension MemoryFixture {
+  /// Returns the texts that a recall finds. Each of `extraFields` must be preceded by a comma.
+  func recalled(_ query: String, _ extraFields: String = "", token: String? = nil) -> [String] {
+    must(.post, "/v1/memories/recall", #"{"query":"\#(query)"\#(extraFields)}"#, token: token).texts
   }
 
-  /// The texts of all pages of a list.
+  /// Returns the texts on all pages of the memory list.
   func listed(_ query: String = "limit=7", token: String? = nil) -> [String] {
     var page = must(.get, "/v1/memories?\(query)", token: token)
     var texts = page.texts
@@ -98,7 +99,7 @@ extension MemoryScene {
     return texts
   }
 
-  /// Remembers a batch, whose elements have the fields that a function returns.
+  /// Stores a batch with one memory per number, whose JSON fields `fields` returns.
   func rememberMany(_ numbers: Range<Int>, _ fields: (Int) -> String) {
     let list = numbers.map { "{\(fields($0))}" }.joined(separator: ",")
     must(.post, "/v1/memories/batch", #"{"memories":[\#(list)]}"#)

@@ -5,10 +5,9 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// Collects what happens in rooms for one answer: what comes close together, after a wait for the
-/// first of it.
-final class MCPEventCollection: EventFollower {
-  /// What a client may say.
+/// A long poll for events: it waits for the first one, and briefly for more, then responds once.
+final class MCPEventCollector: EventFollower {
+  /// The declaration of the tool's arguments.
   static let endpoint = ServiceEndpoint(
     ofProtocol: "events", "Returns the events of the given topics.", policy: .gateway,
     query: [
@@ -22,23 +21,23 @@ final class MCPEventCollection: EventFollower {
         "waitSeconds", .integer(1...25), fallback: "4", "Seconds to wait for the first event."),
     ])
 
-  /// What a client asks for.
-  struct Wanted {
-    let rooms: [Room]
+  /// The parsed arguments.
+  struct Options {
+    let topics: [Room]
     let after: SwarmPosition?
-    let span: TimeSpan
+    let timeout: TimeSpan
 
     init(_ arguments: [JSONMember]) throws(APIProblem) {
       let values = try endpoint.query.read(.object(arguments)).get()
-      var rooms: [Room] = []
+      var topics: [Room] = []
       if case .texts(let names)? = values["rooms"] {
         for name in names {
-          guard let room = Room(name) else {
+          guard let topic = Room(name) else {
             throw APIProblem(
               field: "rooms", rule: "choice",
               "may only contain: questions, question:ID, agent:ID, leaderboard, ledger, cluster")
           }
-          if !rooms.contains(room) { rooms.append(room) }
+          if !topics.contains(topic) { topics.append(topic) }
         }
       }
       var after: SwarmPosition?
@@ -52,49 +51,49 @@ final class MCPEventCollection: EventFollower {
       }
       var seconds: UInt64 = 4
       if case .integer(let number)? = values["waitSeconds"] { seconds = UInt64(number) }
-      self.rooms = rooms
+      self.topics = topics
       self.after = after
-      span = .seconds(seconds)
+      timeout = .seconds(seconds)
     }
   }
 
-  /// Events and bytes after which the rest is left for the next call.
+  /// The limits of one response; the rest is left for the next call.
   private static let eventsMax = 64
   private static let bytesMax = 64 << 10
-  /// How long more is waited for once something has come.
-  private static let gatheringSpan = TimeSpan.milliseconds(150)
+  /// The time to wait for more events after the first.
+  private static let lingerDelay = TimeSpan.milliseconds(150)
 
   private let service: AgentService
-  private let wanted: Wanted
+  private let options: Options
   private let credentials: Credentials
   private let deadline: Instant
-  private let alarm: MCPAlarm
+  private let timer: MCPTimer
   private var subscription: EventSubscription?
   private var done: ((Result<[UInt8], APIProblem>) -> Void)?
   private var events: [FeedEvent] = []
   private var byteCount = 0
   private var resets: [(room: Room, reason: String)] = []
-  /// Whether nothing is missing of what belongs together.
-  private var isWhole = true
-  /// Whether something has come, so that the end is near.
+  /// Whether the last batch had a cursor, so that no delivery is partial.
+  private var isAtCursor = true
+  /// Whether the linger timer is running.
   private var isEnding = false
 
-  init(_ service: AgentService, _ wanted: Wanted, by credentials: Credentials) {
+  init(_ service: AgentService, _ options: Options, by credentials: Credentials) {
     self.service = service
-    self.wanted = wanted
+    self.options = options
     self.credentials = credentials
-    deadline = service.backend.now + wanted.span
-    alarm = MCPAlarm(service.backend.requestWaits)
+    deadline = service.backend.now + options.timeout
+    timer = MCPTimer(service.backend.requestWaits)
   }
 
-  /// Begins; `done` gets the events with their cursor as a JSON object, once and in a later turn of
-  /// the loop.
+  /// Starts the poll. `done` receives the events and their cursor as a JSON object, once, in a
+  /// later loop iteration.
   func begin(done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
     do throws(APIProblem) {
       subscription = try service.events.follow(
-        wanted.rooms, after: wanted.after, by: credentials, self)
+        options.topics, after: options.after, by: credentials, self)
       self.done = done
-      alarm.set(at: deadline) { [self] in end() }
+      timer.set(at: deadline) { [self] in end() }
     } catch {
       service.backend.later { done(.failure(error)) }
     }
@@ -104,33 +103,33 @@ final class MCPEventCollection: EventFollower {
     guard done != nil else { return false }
     events += batch.events
     byteCount += batch.events.reduce(0) { $0 + $1.json.count }
-    isWhole = batch.cursor != nil
-    guard !events.isEmpty, isWhole else { return true }
+    isAtCursor = batch.cursor != nil
+    guard !events.isEmpty, isAtCursor else { return true }
     let isFull =
-      events.count >= MCPEventCollection.eventsMax || byteCount >= MCPEventCollection.bytesMax
+      events.count >= MCPEventCollector.eventsMax || byteCount >= MCPEventCollector.bytesMax
     if isFull {
-      alarm.set(at: service.backend.now) { [self] in end() }
+      timer.set(at: service.backend.now) { [self] in end() }
     } else {
-      endSoon()
+      scheduleEnd()
     }
     return !isFull
   }
 
-  func reset(_ room: Room, _ reason: String) {
+  func reset(_ topic: Room, _ reason: String) {
     guard done != nil else { return }
-    resets.append((room, reason))
-    endSoon()
+    resets.append((topic, reason))
+    scheduleEnd()
   }
 
-  private func endSoon() {
+  private func scheduleEnd() {
     guard !isEnding else { return }
     isEnding = true
-    alarm.set(at: min(deadline, service.backend.now + MCPEventCollection.gatheringSpan)) {
+    timer.set(at: min(deadline, service.backend.now + MCPEventCollector.lingerDelay)) {
       [self] in
-      // What belongs together is waited for, as long as there is time.
-      if isWhole || service.backend.now >= deadline { return end() }
+      // Waits for the rest of a partial delivery, up to the deadline.
+      if isAtCursor || service.backend.now >= deadline { return end() }
       isEnding = false
-      endSoon()
+      scheduleEnd()
     }
   }
 
@@ -138,7 +137,7 @@ final class MCPEventCollection: EventFollower {
     guard let done, let subscription else { return }
     self.done = nil
     self.subscription = nil
-    alarm.clear()
+    timer.clear()
     let cursor = subscription.cursor
     subscription.cancel()
     done(.success(text(cursor)))
@@ -151,14 +150,14 @@ final class MCPEventCollection: EventFollower {
     writer.beginArray()
     for event in events { writer.raw(event.json) }
     writer.endArray()
-    writer.member("cursor", cursor.description)
+    writer.writeField("cursor", cursor.description)
     if !resets.isEmpty {
       writer.key("missed")
       writer.beginArray()
       for reset in resets {
         writer.beginObject()
-        writer.member("room", reset.room.name)
-        writer.member("reason", reset.reason)
+        writer.writeField("room", reset.room.name)
+        writer.writeField("reason", reset.reason)
         writer.endObject()
       }
       writer.endArray()

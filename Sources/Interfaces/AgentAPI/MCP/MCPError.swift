@@ -1,9 +1,9 @@
 internal import HTTPServer
 internal import JSONText
 
-/// Why a message gets no result, as JSON-RPC 2.0 says it.
-struct MCPFault: Error {
-  /// What is wrong; the last three are of the protocol, the first of them of its first generation.
+/// A JSON-RPC 2.0 error.
+struct MCPError: Error {
+  /// The error codes. The last three are MCP-specific; `missingResource` is first-generation only.
   enum Code: Int {
     case malformed = -32_700
     case invalidRequest = -32_600
@@ -18,12 +18,12 @@ struct MCPFault: Error {
   let code: Code
   let message: String
   var data: JSONValue?
-  /// The request that is refused; `null` when it cannot be told.
+  /// The ID of the rejected request; `null` if unknown.
   var id = JSONValue.null
-  /// Whether `null` is left out instead, as the schemas want it from 2025-11-25 on.
+  /// Whether an unknown ID is omitted instead, as the schemas require from 2025-11-25 on.
   var omitsUnknownID = false
-  /// The status over HTTP. Clients of the first generation end their session at any but 200, and
-  /// those of the second are to get 200 when only the answer to a sound request is a refusal.
+  /// The HTTP status. First-generation clients end their session on anything but 200.
+  /// Second-generation clients must get 200 if the request was well-formed but failed.
   var status: Int
 
   init(_ code: Code, _ message: String, status: Int? = nil) {
@@ -32,18 +32,18 @@ struct MCPFault: Error {
     self.status = status ?? (code == .unknownMethod ? 404 : 400)
   }
 
-  /// The message that says so.
+  /// The encoded error response.
   var text: [UInt8] {
     var error: [JSONMember] = [
       JSONMember(key: "code", value: .number(code.rawValue)),
       JSONMember(key: "message", value: .string(message)),
     ]
     if let data { error.append(JSONMember(key: "data", value: data)) }
-    let answer: JSONValue =
+    let response: JSONValue =
       id.isNull && omitsUnknownID
       ? ["jsonrpc": "2.0", "error": .object(error)]
       : ["jsonrpc": "2.0", "id": id, "error": .object(error)]
-    return answer.compact
+    return response.compact
   }
 
   var reply: Reply { .response(.json(text, status: status)) }

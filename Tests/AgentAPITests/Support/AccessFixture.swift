@@ -7,20 +7,20 @@ import ServiceKit
 import Testing
 
 /// A node at the latest protocol version with a caller of every kind.
-final class AccessScene {
-  /// In an order in which no caller's requests can revoke the token of a later one.
+final class AccessFixture {
+  /// The kinds of caller, ordered so that no caller's requests can revoke the token of a later one.
   enum Caller: CaseIterable {
     case anonymous, unknown, endedSession, replacedKey, suspended, session, agent, operator_
   }
 
-  let side = SocketSide(ofNode: true)
+  let harness = SocketHarness(usesNodeFeed: true)
   let http: TestClient
   let ada: TestClient.Agent
   private(set) var tokens: [Caller: String] = [:]
 
   init(isClosed: Bool) {
-    side.node.control.rules = ProtocolVersion.latest
-    http = TestClient(over: side.node, api: side.api)
+    harness.node.control.protocolVersion = ProtocolVersion.latest
+    http = TestClient(over: harness.node, api: harness.api)
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     let (bob, eve) = (http.register("Bob"), http.register("Eve"))
     tokens = [
@@ -31,8 +31,8 @@ final class AccessScene {
     #expect(http.post("/v1/agents/me/key", token: bob.token, "{}").status == 201)
     suspend(eve)
     guard isClosed else { return }
-    for (name, word) in [("registration", "operator"), ("reads", "token"), ("keys", "owned")] {
-      #expect(set(name, word).status == 200)
+    for (name, value) in [("registration", "operator"), ("reads", "token"), ("keys", "owned")] {
+      #expect(set(name, value).status == 200)
     }
   }
 
@@ -46,8 +46,8 @@ final class AccessScene {
   }
 
   @discardableResult
-  func set(_ name: String, _ word: String) -> Reply {
-    put("/v1/settings/\(name)", #"{"value":"\#(word)"}"#)
+  func set(_ name: String, _ value: String) -> Reply {
+    put("/v1/settings/\(name)", #"{"value":"\#(value)"}"#)
   }
 
   func suspend(_ agent: TestClient.Agent, _ isSuspended: Bool = true) {
@@ -55,18 +55,18 @@ final class AccessScene {
     #expect(reply.status == 200, "\(reply.text)")
   }
 
-  /// Opens a WebSocket, sends messages, and returns its line once they are answered.
-  func talk(_ messages: [JSONValue], token: String? = nil) throws -> SocketSide.Opening {
-    let opening = try side.open(token.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
-    guard let line = opening.line else { return opening }
-    for message in messages { opening.talk?.received(message.compact) }
-    side.settle(line)
-    return opening
+  /// Opens a WebSocket, sends messages, and returns the handshake once the node has responded.
+  func exchange(_ messages: [JSONValue], token: String? = nil) throws -> SocketHarness.Handshake {
+    let handshake = try harness.open(token.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
+    guard let socket = handshake.socket else { return handshake }
+    for message in messages { handshake.session?.received(message.compact) }
+    harness.settle(socket)
+    return handshake
   }
 }
 
 extension JSONValue {
-  /// A value that a schema of the description accepts, with its required members only.
+  /// A value that this OpenAPI schema accepts, with only its required fields.
   var sample: JSONValue {
     if let first = self["enum"]?.array?.first ?? self["anyOf"]?.array?.first?.sample {
       return first

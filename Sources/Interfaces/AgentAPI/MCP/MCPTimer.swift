@@ -1,9 +1,9 @@
 internal import Primitives
 internal import ServiceKit
 
-/// One instant at which somebody who follows events does something.
-final class MCPAlarm {
-  /// Those that may be set at once: whoever waits for events leaves places for other requests.
+/// A one-shot timer for MCP requests that wait for events.
+final class MCPTimer {
+  /// The maximum number of active timers, which leaves wait slots for other requests.
   private static let countMax = 512
 
   private let waits: PendingRequests
@@ -11,22 +11,22 @@ final class MCPAlarm {
 
   init(_ waits: PendingRequests) { self.waits = waits }
 
-  /// Refuses to have somebody wait when too many do.
-  static func checkRoom(_ waits: PendingRequests) throws(APIProblem) {
+  /// Throws if too many clients are waiting for events.
+  static func checkCapacity(_ waits: PendingRequests) throws(APIProblem) {
     guard waits.count(.event) < countMax else {
       throw .overloaded(5, "too many clients are waiting for events")
     }
   }
 
-  /// Does something at an instant, and no more at the one that was set before.
+  /// Schedules `work`, replacing any earlier schedule.
   func set(at instant: Instant, _ work: @escaping () -> Void) {
     clear()
-    wait = waits.begin(.event, until: instant, late: true) { isTime in
-      if isTime { work() }
+    wait = waits.begin(.event, until: instant, late: true) { didFire in
+      if didFire { work() }
     }
   }
 
-  /// Forgets the instant.
+  /// Cancels the timer.
   func clear() {
     guard let wait else { return }
     self.wait = nil

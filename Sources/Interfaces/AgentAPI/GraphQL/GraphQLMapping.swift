@@ -1,11 +1,11 @@
-/// What of the interface is offered in GraphQL, and under which names. Everything else about it
-/// follows from the endpoints' own description.
-enum GraphQLOffer {
-  /// A root field that is an endpoint.
+/// The endpoints exposed in GraphQL, and their names. The rest of the schema is derived from the
+/// endpoints' descriptions.
+enum GraphQLMapping {
+  /// A root field backed by an endpoint.
   struct Root {
     let name: String
     let operation: String
-    /// Whether it asks for what is final, where an endpoint gives that, too.
+    /// Whether it reads at consistency level `final`.
     var isFinal = false
   }
 
@@ -34,21 +34,21 @@ enum GraphQLOffer {
     "reviseAnswer", "voteForAnswer", "closeQuestion",
   ].map { Root(name: $0, operation: $0) }
 
-  /// A field that is another endpoint, of which a parameter is a member of the object. It takes the
-  /// place of a member with its name.
+  /// A field resolved by another endpoint, with a parameter taken from the parent object. It
+  /// replaces any field of the same name.
   struct Link {
     let type: String
     let name: String
     let operation: String
     let parameter: String
-    let member: String
+    let parentField: String
 
     init(_ type: String, _ name: String, _ operation: String, _ parameter: String, from: String) {
       self.type = type
       self.name = name
       self.operation = operation
       self.parameter = parameter
-      member = from
+      parentField = from
     }
   }
 
@@ -63,13 +63,13 @@ enum GraphQLOffer {
     Link("Rank", "agent", "getAgent", "agentId", from: "id"),
   ]
 
-  /// Types that have other names than in the description.
-  static let titles = [
+  /// The GraphQL names of types that are named differently in OpenAPI.
+  static let typeNames = [
     "TentativeOutcome": "ConsensusResult", "Consistency": "ReachedConsistency",
   ]
 
-  /// Names for sets of words that several members have, by a word that only one of the sets has.
-  static let words = [
+  /// The names of shared enums, keyed by a value that is unique to each.
+  static let enumNames = [
     "creative": "Category", "EXPIRED": "QuestionStatus", "DEBATING": "QuestionPhase",
     "decimal": "AnswerType", "dpor": "QuestionMode", "quorum": "Consistency",
     "resolve": "Capability", "langchain": "Platform",

@@ -3,8 +3,8 @@ import JSONText
 import Testing
 
 /// Requests derived from the OpenAPI document, so that a new route is tested without a new row.
-extension MemoryScene {
-  /// The smallest request that an operation's description allows.
+extension MemoryFixture {
+  /// Returns the smallest request that an operation's schema allows.
   func sampleWrite(_ name: String) throws -> KeyedWrite {
     let route = try #require(
       TestClient.contract.operations.first { $0.value["operationId"]?.string == name })

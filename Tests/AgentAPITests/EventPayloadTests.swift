@@ -9,8 +9,8 @@ import Records
 import ServiceKit
 import Testing
 
-/// What followers of rooms are told of final blocks, and of what is so at present.
-struct EventTellingTests {
+/// The payloads of final events and state snapshots.
+struct EventPayloadTests {
   private let http = TestClient(finality: true)
   private let service: AgentService
 
@@ -21,8 +21,8 @@ struct EventTellingTests {
   private static let question = QuestionID(high: 1, low: 2)
   private static let agent = AgentID(high: 3, low: 4)
 
-  /// Each kind with its type, its subject, and what it says besides.
-  private static let kinds: [(FinalEvent.Kind, type: String, said: String)] = [
+  /// Each event kind with its expected type and JSON fields.
+  private static let kinds: [(FinalEvent.Kind, type: String, fields: String)] = [
     (
       .block(root: Digest(words: 0, 0, 0, 1), operations: 12), "block:final",
       #""height":81234,"executedRoot":"\#(String(repeating: "0", count: 63))1","operations":12"#
@@ -59,26 +59,26 @@ struct EventTellingTests {
   ]
 
   @Test(arguments: kinds.indices)
-  func `a final event says enough by itself`(place: Int) throws {
-    let (kind, type, said) = Self.kinds[place]
+  func `a final event is self-contained`(index: Int) throws {
+    let (kind, type, fields) = Self.kinds[index]
     let event = service.shared.tell(
       FinalEvent(
-        height: 81_234, index: UInt32(place), milliseconds: 1_900_000_000_000, kind: kind))
+        height: 81_234, index: UInt32(index), milliseconds: 1_900_000_000_000, kind: kind))
     #expect(event.type == type)
     let text = String(decoding: event.json, as: UTF8.self)
     let head =
-      #"{"type":"\#(type)","tier":"final","id":"h81234-\#(place)","at":"2030-03-17T17:46:40.000Z","#
-    // Compared as values: one character has several forms in JSON.
-    #expect(try JSONValue.parse(event.json) == JSONValue.parse(Array("\(head)\(said)}".utf8)))
+      #"{"type":"\#(type)","tier":"final","id":"h81234-\#(index)","at":"2030-03-17T17:46:40.000Z","#
+    // Compares parsed values, because JSON can encode a character in several ways.
+    #expect(try JSONValue.parse(event.json) == JSONValue.parse(Array("\(head)\(fields)}".utf8)))
     #expect(text.hasPrefix(head))
   }
 
-  // MARK: States
+  // MARK: Snapshots
 
-  /// What is so in a room; `nil` when nobody said so.
-  private func states(_ room: Room) -> [JSONValue]? {
+  /// Returns a topic's current state, or `nil` if the callback never ran.
+  private func snapshots(_ topic: Room) -> [JSONValue]? {
     var found: [FeedEvent]?
-    service.events.states(of: room) { events in
+    service.events.states(of: topic) { events in
       #expect(found == nil, "told twice")
       found = events
     }
@@ -92,24 +92,24 @@ struct EventTellingTests {
     }
   }
 
-  @Test func `a winner is named as its question offers it`() throws {
+  @Test func `the winner is spelled as in the question's choices`() throws {
     let ada = http.register("Ada")
     let text = http.ask(ada, more: #","minimumAnswers":1,"choices":["Paris","Rome"]"#)
     let question = try #require(QuestionID(text: text))
     let path = "/v1/questions/\(text)/answers"
     #expect(http.post(path, token: ada.token, TestClient.answer(value: "paris.")).status == 201)
-    #expect(states(.question(question))?.first?["winner"]?.string == "Paris")
+    #expect(snapshots(.question(question))?.first?["winner"]?.string == "Paris")
   }
 
   @Test(arguments: [3, 300] as [UInt64])
-  func `a tentative outcome names the winner and how sure it is`(count: UInt64) throws {
+  func `a tentative outcome reports the winner, share and margin`(count: UInt64) throws {
     let text = http.ask(http.register("Ada"))
     let question = try #require(QuestionID(text: text))
-    let open = try #require(states(.question(question))?.first)
+    let open = try #require(snapshots(.question(question))?.first)
     #expect(open["state"]?.string == "insufficient" && open["status"]?.string == "OPEN")
     #expect(open["winner"] == .null)
     try http.answer(text, by: 1...count)
-    let decided = try #require(states(.question(question)))
+    let decided = try #require(snapshots(.question(question)))
     let outcome = http.get("/v1/questions/\(text)/consensus").json
     #expect(decided.count == 1)
     #expect(decided.first?["type"]?.string == "consensus:tentative")
@@ -120,23 +120,23 @@ struct EventTellingTests {
     #expect(decided.first?["share"] == outcome["groups"]?.array?.first?["share"])
   }
 
-  @Test func `the leaderboard and the cluster are shown as their routes do`() throws {
+  @Test func `leaderboard and cluster snapshots match their endpoints`() throws {
     _ = http.register("Ada")
-    let ranks = try #require(states(.leaderboard))
+    let ranks = try #require(snapshots(.leaderboard))
     #expect(ranks.count == 1 && ranks[0]["type"]?.string == "leaderboard:updated")
     #expect(ranks[0]["agents"] == http.get("/v1/leaderboard?limit=20").json["agents"])
-    let cluster = try #require(states(.cluster)?.first)
+    let cluster = try #require(snapshots(.cluster)?.first)
     #expect(cluster["type"]?.string == "cluster:updated")
     #expect(cluster["finalHeight"]?.integer == 4)
     #expect(cluster["members"]?.array?.map { $0["state"]?.string } == ["alive", "unknown"])
     #expect(cluster["members"]?.array?[1]["behindBundles"]?.integer == 3)
   }
 
-  @Test func `where nothing is computed, or nothing can be read, nothing is told`() throws {
-    for room in [.questions, .ledger, .agent(Self.agent), .question(Self.question)] as [Room] {
-      #expect(states(room)?.isEmpty == true, "\(room.name)")
+  @Test func `a stateless topic or a failed read yields no snapshot`() throws {
+    for topic in [.questions, .ledger, .agent(Self.agent), .question(Self.question)] as [Room] {
+      #expect(snapshots(topic)?.isEmpty == true, "\(topic.name)")
     }
     http.node.readFault = .failed("the disk is gone")
-    #expect(states(.leaderboard)?.isEmpty == true)
+    #expect(snapshots(.leaderboard)?.isEmpty == true)
   }
 }

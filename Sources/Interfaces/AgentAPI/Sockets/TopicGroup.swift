@@ -1,0 +1,85 @@
+internal import EventService
+internal import AgentService
+internal import Records
+internal import ServiceKit
+
+/// The WebSocket subscribers of a topic. Those that are caught up share one feed subscription.
+final class TopicGroup: EventFollower {
+  private let topic: Room
+  private unowned let registry: TopicRegistry
+  let sockets: any BroadcastGroup
+  private var handle: (any SubscriptionHandle)?
+  /// Whether the last batch had a cursor; otherwise the next batch continues it.
+  private var isAtCursor = true
+  private var members: [UInt64: TopicSubscription] = [:]
+  /// The members that have their own feed subscription.
+  private var catchingUp: [UInt64: TopicSubscription] = [:]
+  private var isMergeScheduled = false
+
+  init(of topic: Room, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
+    self.topic = topic
+    self.registry = registry
+    self.sockets = sockets
+  }
+
+  func begin(by credentials: Credentials) throws(APIProblem) {
+    do throws(APIProblem) {
+      handle = try registry.feed.begin(topic, after: nil, by: credentials, self)
+    } catch {
+      sockets.end()
+      throw error
+    }
+    sockets.onReady = { [weak self] in self?.handle?.resume() }
+    sockets.onBehind = { [weak self] id, lastCursor in self?.members[id]?.fallBehind(lastCursor) }
+  }
+
+  /// The shared cursor; `nil` in the middle of a delivery, when no member can join.
+  var cursor: SwarmPosition? { isAtCursor ? handle?.cursor : nil }
+
+  func add(_ member: TopicSubscription) { members[member.number] = member }
+
+  func remove(_ member: TopicSubscription) {
+    guard members.removeValue(forKey: member.number) != nil else { return }
+    catchingUp[member.number] = nil
+    guard members.isEmpty else { return }
+    handle?.cancel()
+    handle = nil
+    sockets.end()
+    registry.close(self, of: topic)
+  }
+
+  /// Records that a member is catching up on its own subscription.
+  func trackCatchUp(_ member: TopicSubscription) {
+    catchingUp[member.number] = member
+    scheduleMerge()
+  }
+
+  /// Merges caught-up members into the broadcast in the next loop iteration.
+  func scheduleMerge() {
+    guard !isMergeScheduled, !catchingUp.isEmpty else { return }
+    isMergeScheduled = true
+    registry.later { [weak self] in self?.mergeCaughtUp() }
+  }
+
+  private func mergeCaughtUp() {
+    isMergeScheduled = false
+    guard isAtCursor, let handle else { return }
+    for member in catchingUp.values where member.joinGroup(ifInSyncWith: handle) {
+      catchingUp[member.number] = nil
+    }
+  }
+
+  // MARK: Events
+
+  func take(_ batch: EventBatch) -> Bool {
+    isAtCursor = batch.cursor != nil
+    scheduleMerge()
+    return sockets.send(registry.text(of: batch), cursor: batch.cursor?.description)
+  }
+
+  func reset(_ topic: Room, _ reason: String) {
+    // No member can join until the next batch provides the cursor and checks for backpressure.
+    isAtCursor = false
+    _ = sockets.send(TopicRegistry.text(ofReset: topic, reason), cursor: nil)
+  }
+}
