@@ -357,7 +357,7 @@ package final class AgentAPI {
   }
 
   private func response(of problem: APIProblem) -> HTTPResponse {
-    let problem = service.dated(problem)
+    let problem = service.withRetryDelay(problem)
     var headers = problem.headers.map { HTTPField($0.name, $0.value) }
     if problem.kind == .unauthenticated, headers.isEmpty {
       headers = [IncomingRequest.challenge(error: "invalid_token")]

@@ -1,10 +1,10 @@
 internal import ServiceKit
 
-/// A change that the operator asked for.
+/// An audit record of a change that the operator requested.
 package struct OperatorAction: Hashable, Sendable {
   /// The name of the endpoint.
   package let operation: String
-  /// The names in the request's path.
+  /// The name of the created resource, or else the request's path parameters.
   package let subject: String
   /// The start of the request's body; empty where that may hold a secret or a stored value.
   package let body: String
@@ -18,16 +18,16 @@ extension AgentService {
 
   /// Runs an endpoint for the operator, and reports the outcome to `onOperatorAction`.
   func audited(
-    _ endpoint: ServiceEndpoint, _ call: RequestContext,
+    _ endpoint: ServiceEndpoint, _ context: RequestContext,
     _ run: () throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
     var body = ""
     if endpoint.policy.audit == .body {
-      body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
+      body = String(decoding: context.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
     return try Deferred.attempt(run).map {
-      [self, body, names = call.names] result throws(APIProblem) in
-      let (outcome, made): (String, String?) =
+      [self, body, names = context.names] result throws(APIProblem) in
+      let (outcome, createdName): (String, String?) =
         switch result {
         case .success(let output): ("done", output.newName)
         case .failure(let problem): (problem.kind.rawValue, nil)
@@ -35,7 +35,7 @@ extension AgentService {
       onOperatorAction(
         OperatorAction(
           operation: endpoint.name,
-          subject: made ?? (names.count == 1 ? names[0] : names.joined(separator: "/")), body: body,
+          subject: createdName ?? (names.count == 1 ? names[0] : names.joined(separator: "/")), body: body,
           outcome: outcome))
       return try result.get()
     }

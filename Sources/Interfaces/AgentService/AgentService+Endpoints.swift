@@ -10,11 +10,11 @@ internal import ControlService
 internal import MemoryService
 package import ServiceKit
 
-/// An endpoint as an API runs it.
+/// An endpoint bound to the service, ready for any API to run.
 package typealias ServiceEndpoint = Endpoint<(service: AgentService, context: RequestContext)>
 
 extension ServiceEndpoint {
-  /// Every endpoint that all APIs have, in the order of the description.
+  /// The endpoints common to all APIs, in the order of the OpenAPI document.
   package static let all: [ServiceEndpoint] = Array(
     [
       serve(Endpoint<AgentHandler>.all) { AgentHandler(shared: $0.shared, context: $1) },

@@ -4,17 +4,17 @@ internal import Primitives
 package import Records
 package import ServiceKit
 
-/// Reading one's own writes at any node: a request that names a position is served by a node that
-/// is that far.
+/// Read-your-writes at any node: a request with a position is served only once the node has reached
+/// it.
 extension AgentService {
-  /// Waits until this node is as far as a client has seen.
+  /// Waits until this node has caught up to a client's position.
   package func reach(
-    _ position: SwarmPosition, withinMilliseconds patience: Int
+    _ position: SwarmPosition, withinMilliseconds timeout: Int
   ) throws(APIProblem) -> Deferred<Void> {
     try shared.checkSwarm(of: position, field: "X-Position")
     if position.isOrigin || backend.covers(position) { return .now(()) }
     let reached: Deferred<Void?> = .later { [self] done in
-      backend.wait(for: .position, until: backend.now + .milliseconds(UInt64(patience))) {
+      backend.wait(for: .position, until: backend.now + .milliseconds(UInt64(timeout))) {
         [self] in
         backend.covers(position) ? () : nil
       } completion: {

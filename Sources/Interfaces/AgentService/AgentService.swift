@@ -18,11 +18,11 @@ internal import SwarmState
 
 /// The node's API, independent of any transport.
 ///
-/// This module joins the services of all subjects in one table of endpoints, behind one
+/// This module combines all domain services in one table of endpoints, behind one
 /// `RequestPipeline`.
 ///
-/// An API finds the endpoint that is asked for, and turns its message into the endpoint's request;
-/// the service judges that, reads or writes, and says what came of it. It knows no messages.
+/// An API finds the endpoint and decodes its message into the endpoint's request. The service
+/// validates and executes the request, and returns the result. It knows no wire formats.
 ///
 /// ```
 /// API  ── request ──► Endpoint ──► handler ──► backend
@@ -30,26 +30,24 @@ internal import SwarmState
 /// ```
 ///
 /// Invariants:
-/// - **A1** Every request is answered once: see `Deferred`.
-/// - **A2** Of several requests that would write one object, one is under way at a time; the others
-///   wait for it and are then handled anew, so that they find what it wrote.
+/// - **A1** Every request gets exactly one response: see `Deferred`.
+/// - **A2** Of several requests that would write one object, one is in flight at a time; the others
+///   wait for it and are then retried, so that they observe its write.
 /// - **A3** "Unknown" is never reported as "failed": a write whose deadline passes ends with the
-///   names of its operations.
+///   IDs of its operations.
 ///
 /// Confined to the loop thread of the node, which must outlive it.
 package final class AgentService {
-  /// The node behind the service.
   package unowned let backend: any AgentBackend
   package let shared: SharedServices
   let outcomes: OutcomeService
-  /// What happens, for those who follow it.
   package private(set) lazy var events = EventFeed(shared, outcomes)
   /// Whether every request that writes the lane or the control state is rejected.
   package var isReadOnly = false
 
-  /// Told of every change that the operator asks for, once it has an outcome.
+  /// Called with every change that the operator requests, once it has an outcome.
   package var onOperatorAction: (OperatorAction) -> Void = { _ in }
-  /// Told of every response to a request with a trace ID.
+  /// Called for every response to a request with a trace ID.
   package var onTraced:
     (_ trace: String, _ operation: String, _ status: Int, _ milliseconds: UInt64) -> Void = {
       _, _, _, _ in
@@ -57,10 +55,10 @@ package final class AgentService {
   /// Called by `suspend`, to close the connections that waited for events.
   package var onSuspend: () -> Void = {}
 
-  /// Delivers webhooks, where a node does that.
+  /// `nil` if the node does not deliver webhooks.
   package var webhooks: WebhookDispatcher?
 
-  /// Serves a node, with its final ledger if it keeps one, which is held weakly.
+  /// Creates the service for a node. The ledger backend is optional, and held weakly.
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
     self.backend = backend
     shared = SharedServices(backend: backend, finality: finality)
@@ -68,7 +66,7 @@ package final class AgentService {
     backend.feedWatch = events
   }
 
-  /// Ends all event subscriptions, and refuses requests for the swarm's data until `resume`.
+  /// Ends all event subscriptions, and rejects requests for the swarm's data until `resume`.
   package func suspend() {
     shared.isSuspended = true
     onSuspend()
@@ -110,12 +108,12 @@ package final class AgentService {
     return backend.finalSummary.panels.panels(askableBy: agent).map(\.name)
   }
 
-  /// A refusal as it is sent: it says truly when to come back.
-  package func dated(_ problem: APIProblem) -> APIProblem {
+  /// Returns the problem with its retry delay adjusted for the active health conditions.
+  package func withRetryDelay(_ problem: APIProblem) -> APIProblem {
     problem.prolonged(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
   }
 
-  /// Adds what the service and its node count.
+  /// Writes the metrics of the service and its node.
   package func writeMetrics(into text: inout MetricsText) {
     text.write(shared.writer.metrics)
     text.write(access)

@@ -20,16 +20,16 @@ package struct RequestPipeline: EndpointCaller {
   private var backend: any AgentBackend { service.backend }
 
   /// Runs an endpoint; `values` have passed its validation.
-  package func run(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+  package func run(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
-    try check(endpoint, call, values)
-    // The control plane keeps its own deadlines, and needs no disk of a follower.
+    try check(endpoint, context, values)
+    // The control plane has its own deadlines, and does not depend on a follower's disk.
     if endpoint.use == .command || endpoint.use == .control {
-      return try admit(endpoint, call, values)
+      return try admit(endpoint, context, values)
     }
-    return try DiskDeadline(call, isWrite: endpoint.takesKey, on: backend).run {
-      () throws(APIProblem) in try admit(endpoint, call, values)
+    return try DiskDeadline(context, isWrite: endpoint.takesKey, on: backend).run {
+      () throws(APIProblem) in try admit(endpoint, context, values)
     }
   }
 
@@ -45,8 +45,8 @@ package struct RequestPipeline: EndpointCaller {
     }
   }
 
-  /// Applies the checks up to the rights. That is all for a stream, which has no handler.
-  package func check(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+  /// Applies the checks up to and including rights. A stream has no handler, and needs no more.
+  package func check(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem)
   {
     let policy = endpoint.policy.resolved(for: values)
@@ -55,24 +55,24 @@ package struct RequestPipeline: EndpointCaller {
         .forbidden, "\(endpoint.name) is an operation of the cluster; call it without a swarm")
     }
     if policy.availability == .swarm { try service.shared.requireSwarm() }
-    if call.isInternal { return }
-    if endpoint.isWrite, let node = call.readOnlyEntry ?? service.entryPolicy.readOnlyNode {
+    if context.isInternal { return }
+    if endpoint.isWrite, let node = context.readOnlyEntry ?? service.entryPolicy.readOnlyNode {
       throw APIProblem(
         readOnlyAt: node,
         among: backend.controlPlane.members.filter {
           backend.swarmID == nil || backend.isMember($0.node)
         })
     }
-    guard let agent = call.credentials.agent else { return }
+    guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.note(agent.agent, at: backend.now)
-    // In `main`, agents without capabilities have been released with the right to write.
+    // For compatibility with earlier releases, agents without capabilities may write in `main`.
     if policy.right == .write,
       agent.capabilities == .readOnly || agent.capabilities.isEmpty && backend.swarmID != nil
     {
       throw APIProblem(
         .forbidden, "agent \(agent.agent) can only read; use an agent that has a capability")
     }
-    guard policy.sessions != .all, let session = call.credentials.session else { return }
+    guard policy.sessions != .all, let session = context.credentials.session else { return }
     guard policy.sessions == .unrestricted else {
       throw APIProblem(.forbidden, "a session cannot call \(endpoint.name); use the API key")
     }
@@ -83,36 +83,36 @@ package struct RequestPipeline: EndpointCaller {
         + " delete by filter; use the API key")
   }
 
-  private func admit(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+  private func admit(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
-    guard let budget = service.shared.budget else { return try serve(endpoint, call, values) }
-    var call = call
-    call.position.swarm = service.shared.positionTag
-    guard endpoint.use == .lane else { return try serve(endpoint, call, values) }
-    return try budget.admit(endpoint.policy.resolved(for: values).quota, call, values) {
-      [call] () throws(APIProblem) in
-      // It may have waited.
+    guard let budget = service.shared.budget else { return try serve(endpoint, context, values) }
+    var context = context
+    context.position.swarm = service.shared.positionTag
+    guard endpoint.use == .lane else { return try serve(endpoint, context, values) }
+    return try budget.admit(endpoint.policy.resolved(for: values).quota, context, values) {
+      [context] () throws(APIProblem) in
+      // The swarm may have been suspended during the wait.
       try service.shared.requireSwarm()
-      return try serve(endpoint, call, values)
+      return try serve(endpoint, context, values)
     }
   }
 
-  private func serve(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+  private func serve(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
-    if endpoint.use == .lane, call.options.level == .final {
+    if endpoint.use == .lane, context.options.level == .final {
       _ = try service.shared.runningFinality()
     }
-    if call.credentials.isOperator, endpoint.policy.audit != .none {
-      return try service.audited(endpoint, call) { () throws(APIProblem) in
-        try endpoint.run((service, call), values)
+    if context.credentials.isOperator, endpoint.policy.audit != .none {
+      return try service.audited(endpoint, context) { () throws(APIProblem) in
+        try endpoint.run((service, context), values)
       }
     }
-    guard backend.hasUnloaded, let question = call.names.first.flatMap({ QuestionID(text: $0) })
-    else { return try endpoint.run((service, call), values) }
+    guard backend.hasUnloaded, let question = context.names.first.flatMap({ QuestionID(text: $0) })
+    else { return try endpoint.run((service, context), values) }
     return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
-      try endpoint.run((service, call), values)
+      try endpoint.run((service, context), values)
     }
   }
 }

@@ -67,7 +67,7 @@ struct GraphQLHandler: ProtocolHandler {
       }
       return try GraphQLRun.response(to: plan, for: caller, at: api).map { reply($0, 200) }
     } catch {
-      let problem = api.service.dated(error)
+      let problem = api.service.withRetryDelay(error)
       return .now(reply(GraphQLRefusal([GraphQLError(problem)]).response, problem.kind.status))
     }
   }

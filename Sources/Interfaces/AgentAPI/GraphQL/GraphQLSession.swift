@@ -182,7 +182,7 @@ package final class GraphQLSession: WebSocketSession {
       }
     } catch {
       operations[id] = nil
-      reject(id, GraphQLRefusal([GraphQLError(api.service.dated(error))]))
+      reject(id, GraphQLRefusal([GraphQLError(api.service.withRetryDelay(error))]))
     }
   }
 

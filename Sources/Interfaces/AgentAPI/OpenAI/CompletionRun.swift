@@ -63,7 +63,7 @@ final class CompletionRun {
       return done(.failure(OpenAIError(status: 408, code: "cancelled", message: "the client left")))
     }
     let receive = { [self] (result: Result<ConsultationView, APIProblem>) in
-      switch result.mapError(api.service.dated) {
+      switch result.mapError(api.service.withRetryDelay) {
       case .success(let next):
         if sink != nil, !next.isFinished {
           send(

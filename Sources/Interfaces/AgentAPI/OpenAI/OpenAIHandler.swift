@@ -45,7 +45,7 @@ enum OpenAIHandler: ProtocolHandler {
         }
       }
     } onProblem: {
-      OpenAIError(api.service.dated($0)).reply
+      OpenAIError(api.service.withRetryDelay($0)).reply
     }
   }
 

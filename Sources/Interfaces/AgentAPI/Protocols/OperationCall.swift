@@ -47,7 +47,7 @@ extension AgentAPI {
         let statuses = Route.all[routeIndex].statuses
         return OperationResult(
           status: output.isNew ? statuses[0] : statuses.last ?? 200, output: output)
-      }.mapError { service.dated($0) }
+      }.mapError { service.withRetryDelay($0) }
       count(routeIndex, status: result.status, since: start)
       return result
     }
@@ -88,7 +88,7 @@ extension AgentAPI {
     }.map { [self] result throws(APIProblem) in
       let status = if case .failure(let problem) = result { problem.kind.status } else { 200 }
       count(routeIndex, status: status, since: start)
-      return try result.mapError(service.dated).get()
+      return try result.mapError(service.withRetryDelay).get()
     }
   }
 

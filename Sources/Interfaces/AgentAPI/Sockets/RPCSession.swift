@@ -297,7 +297,7 @@ final class RPCSession: WebSocketSession {
   // MARK: Outgoing messages
 
   private func reject(_ id: JSONValue?, _ problem: APIProblem) {
-    respond("error", id) { $0.outcome(.failure(api.service.dated(problem))) }
+    respond("error", id) { $0.outcome(.failure(api.service.withRetryDelay(problem))) }
   }
 
   private func respond(

@@ -29,7 +29,7 @@ extension Endpoint<NodeHandler> {
       "Creates a join token for a new node.", .operator_,
       policy: .command(needing: .swarm, scope: .cluster, audit: .body), isSecret: true,
       changesNode: true,
-      problems: [.storageFailed], NodeHandler.createTicket),
+      problems: [.storageFailed], NodeHandler.createJoinToken),
   ]
 }
 
@@ -64,12 +64,12 @@ private struct ReadyRequest: Request {
   ]
 }
 
-private struct TicketOrder: Request {
+private struct CreateJoinTokenRequest: Request {
   var role = "learner"
   var validSeconds = 3_600
 
   static var title: String? { "TicketRequest" }
-  static let fields: [Field<TicketOrder>] = [
+  static let fields: [Field<CreateJoinTokenRequest>] = [
     Field(
       "role", .word(["voter", "learner"]), \.role, fallback: "learner",
       "The new node's role. A voter starts as a learner until it has caught up."),
@@ -114,23 +114,23 @@ extension NodeHandler {
   }
 
   fileprivate func getReady(_ request: ReadyRequest) throws(APIProblem) -> Deferred<ReadyView> {
-    let troubles = backend.troubles
-    let hindrances = troubles.hindrances + (request.quorum ? hindrancesOfQuorum(troubles) : [])
-    guard hindrances.isEmpty else {
-      throw APIProblem(notReady: hindrances, atMilliseconds: backend.wallMilliseconds)
+    let conditions = backend.troubles
+    let blockers = conditions.blockers + (request.quorum ? quorumBlockers(conditions) : [])
+    guard blockers.isEmpty else {
+      throw APIProblem(notReady: blockers, atMilliseconds: backend.wallMilliseconds)
     }
-    return .now(ReadyView(troubles: troubles))
+    return .now(ReadyView(conditions: conditions))
   }
 
-  /// What the cluster lacks to decide anything at this moment, however short that may be.
-  private func hindrancesOfQuorum(_ troubles: [TroubleReport]) -> [TroubleReport] {
+  /// Returns the conditions that prevent consensus right now, however briefly.
+  private func quorumBlockers(_ conditions: [TroubleReport]) -> [TroubleReport] {
     let status = backend.status
     var missing: [(trouble: Trouble, reason: String?)] = []
     if !status.isQuorumInReach { missing.append((.noQuorum, status.votersInReach)) }
     if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
-    return missing.map { trouble, reason in
-      troubles.first { $0.trouble == trouble }
-        ?? TroubleReport(trouble, reason, sinceMilliseconds: backend.wallMilliseconds)
+    return missing.map { condition, reason in
+      conditions.first { $0.trouble == condition }
+        ?? TroubleReport(condition, reason, sinceMilliseconds: backend.wallMilliseconds)
     }
   }
 
@@ -146,9 +146,9 @@ extension NodeHandler {
     .now(LaneList(lanes: backend.lanes, lanesRoot: backend.lanesRoot))
   }
 
-  fileprivate func createTicket(_ order: TicketOrder) throws(APIProblem) -> Deferred<Ticketing> {
+  fileprivate func createJoinToken(_ input: CreateJoinTokenRequest) throws(APIProblem) -> Deferred<Ticketing> {
     let request = TicketRequest(
-      role: order.role == "voter" ? .voter : .learner, validSeconds: order.validSeconds,
+      role: input.role == "voter" ? .voter : .learner, validSeconds: input.validSeconds,
       idempotencyKey: context.options.idempotencyKey)
     return .later { done in
       backend.makeTicket(request) { result in

@@ -24,12 +24,12 @@ extension NodeHealth: DescribedObject {
 }
 
 extension [TroubleReport] {
-  /// Those that keep a node from serving agents.
-  package var hindrances: [TroubleReport] { filter { $0.trouble.readiness == .lost } }
-  /// What somebody should see to although the node serves, with the remedy.
+  /// The conditions that prevent a node from serving agents.
+  package var blockers: [TroubleReport] { filter { $0.trouble.readiness == .lost } }
+  /// The conditions that need attention but do not affect readiness, with their remedies.
   var warnings: [String] { filter { $0.trouble.readiness != .lost }.map(\.text) }
 
-  /// What is said of them wherever a node speaks of itself.
+  /// The health fields shared by the readiness and status responses.
   static let properties: [Property<[TroubleReport]>] = [
     Property("warnings", note: "Problems that need attention but do not stop the node serving.") {
       $0.warnings
@@ -39,22 +39,22 @@ extension [TroubleReport] {
 }
 
 extension JSONWriter {
-  /// Writes the states that keep a node from serving as it should.
-  package mutating func write(_ troubles: [TroubleReport]) { troubles.write(to: &self) }
+  /// Writes a list of health conditions.
+  package mutating func write(_ conditions: [TroubleReport]) { conditions.write(to: &self) }
 }
 
-/// What a node says that is ready.
+/// The readiness response of a ready node.
 struct ReadyView: DescribedObject {
-  let troubles: [TroubleReport]
+  let conditions: [TroubleReport]
 
   static var title: String? { "Ready" }
   static let properties: [Property<ReadyView>] = [
     Property("status", as: .word(["ready"])) { _ in "ready" },
-    Property(all: [TroubleReport].properties) { $0.troubles },
+    Property(all: [TroubleReport].properties) { $0.conditions },
   ]
 }
 
-/// What a node says about itself, its control plane included.
+/// The status of a node, including its control plane.
 struct StatusView: DescribedObject {
   let status: NodeStatus
   let decisions: DecisionStatus
@@ -63,9 +63,9 @@ struct StatusView: DescribedObject {
 
   static var title: String? { "NodeStatus" }
   static let properties: [Property<StatusView>] = [
-    Property(all: NodeStatus.names) { $0.status },
+    Property(all: NodeStatus.identityProperties) { $0.status },
     Property("now", note: "The current cluster time.") { Timestamp($0.nowMilliseconds) },
-    Property(all: NodeStatus.state) { $0.status }, Property("decisions") { $0.decisions },
+    Property(all: NodeStatus.stateProperties) { $0.status }, Property("decisions") { $0.decisions },
     Property("control") { ControlSummary(status: $0.control) },
   ]
 
@@ -80,7 +80,7 @@ struct StatusView: DescribedObject {
 }
 
 extension NodeStatus {
-  fileprivate static let names: [Property<NodeStatus>] = [
+  fileprivate static let identityProperties: [Property<NodeStatus>] = [
     Property("node") { $0.node },
     Property("name", note: "The name in node.json.") { $0.name },
     Property("cluster") { $0.cluster.digest },
@@ -88,7 +88,7 @@ extension NodeStatus {
     Property("startedAt") { Timestamp($0.startedMilliseconds) },
   ]
 
-  fileprivate static let state: [Property<NodeStatus>] = [
+  fileprivate static let stateProperties: [Property<NodeStatus>] = [
     Property("frontier", note: "The number of the last applied bundle of each lane.") {
       $0.frontier
     },
@@ -110,9 +110,9 @@ extension NodeStatus {
     Property("votersReachable", note: "The number of live, connected voters, including this node.")
     { $0.votersReachable },
     Property("quorum", note: "The number of voters that form a majority.") { $0.quorum },
-    Property("ready") { $0.troubles.hindrances.isEmpty },
+    Property("ready") { $0.troubles.blockers.isEmpty },
     Property("notReady", note: "The reasons why the node is not ready.") {
-      $0.troubles.hindrances.map(\.reason)
+      $0.troubles.blockers.map(\.reason)
     },
     Property(all: [TroubleReport].properties) { $0.troubles },
     Property(
@@ -166,7 +166,7 @@ extension LaneStatus: DescribedObject {
   ]
 }
 
-/// The lanes and what they come to.
+/// The lanes and their Merkle root.
 struct LaneList: DescribedObject {
   let lanes: [LaneStatus]
   let lanesRoot: Digest

@@ -118,7 +118,7 @@ final class HostDuties {
     }
     tenant.hosted.lookForTroubles(atOnce: true)
     report.isReady =
-      tenant.hosted.troubles.hindrances.isEmpty
+      tenant.hosted.troubles.blockers.isEmpty
       && !tenant.hosted.troubles.contains { $0.trouble == .catchingUp }
     (report.isValidator, report.validatorQuorum) = (
       finality.engine.isValidator, UInt64(finality.engine.validators.quorum)

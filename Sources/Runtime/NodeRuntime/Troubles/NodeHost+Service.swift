@@ -28,7 +28,7 @@ extension NodeHost {
     let troubles = troubles
     let now = ask { $0.time.time(at: Moment(of: loop)) }
     service.report(
-      isReady: troubles.hindrances.isEmpty
+      isReady: troubles.blockers.isEmpty
         || now > startedMilliseconds + NodeHost.startMillisecondsMax,
       status: ServiceStatus.text(
         troubles, isLeader: ask { $0.control.raft.isLeader },
@@ -45,8 +45,8 @@ package enum ServiceStatus {
     func meanings(_ troubles: [TroubleReport]) -> String {
       troubles.map { "\($0.trouble.meaning)" }.joined(separator: "; ")
     }
-    guard troubles.hindrances.isEmpty else {
-      return "not serving: \(meanings(troubles.hindrances))"
+    guard troubles.blockers.isEmpty else {
+      return "not serving: \(meanings(troubles.blockers))"
     }
     var text = isLeader ? "serving as leader" : "serving"
     if isWritingSnapshot { text += ", writing a snapshot" }
