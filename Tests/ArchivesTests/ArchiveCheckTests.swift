@@ -6,25 +6,25 @@ import Records
 import SnapshotCore
 import Testing
 
-/// What archives show offline, and that nothing in them can be changed.
+/// Offline verification of archives, and tamper detection.
 struct ArchiveCheckTests {
   private static func check(
     _ records: [ArchiveRecord], trust chain: FixedChain? = nil
   ) throws -> ArchiveReport {
-    var check = ArchiveCheck(trust: chain?.genesis)
-    for record in records { try check.take(record) }
+    var check = ArchiveVerifier(trust: chain?.genesis)
+    for record in records { try check.verify(record) }
     return try check.finish()
   }
 
   @Test(arguments: [false, true])
-  func `a chain is accepted from its beginning and from a snapshot`(isLate: Bool) throws {
+  func `a chain is accepted from genesis and from a snapshot`(startsAtSnapshot: Bool) throws {
     let folder = try Folder()
     let chain = try FixedChain()
     let first = try folder.write(
-      chain.beginning + (isLate ? chain.snapshotRecords() : chain.records(1...4)), chain.heading())
+      chain.preamble + (startsAtSnapshot ? chain.snapshotRecords() : chain.records(1...4)), chain.header())
     _ = try folder.write(
-      chain.beginning + chain.records(5...8), chain.heading(after: first, seconds: 1))
-    let report = try ArchiveCheck.check(try ArchiveSet([folder.path]), trust: chain.genesis)
+      chain.preamble + chain.records(5...8), chain.header(after: first, seconds: 1))
+    let report = try ArchiveVerifier.check(try ArchiveSet([folder.path]), trust: chain.genesis)
     let last = chain.blocks[7].final.block
     #expect(report.name == "fixed")
     #expect(report.cluster == chain.genesis.cluster)
@@ -33,37 +33,37 @@ struct ArchiveCheckTests {
     #expect(report.epoch == 2)
     #expect(report.executedHeight == 7)
     #expect(report.executedRoot == last.header.executedRoot)
-    #expect(report.snapshotHeight == (isLate ? 4 : 0))
-    #expect(report.blocks == (isLate ? 4 : 8))
-    #expect(report.bundles == (isLate ? 6 : 12))
+    #expect(report.snapshotHeight == (startsAtSnapshot ? 4 : 0))
+    #expect(report.blocks == (startsAtSnapshot ? 4 : 8))
+    #expect(report.bundles == (startsAtSnapshot ? 6 : 12))
     #expect(report.controlIndex == 0)
   }
 
-  @Test func `a snapshot alone shows its own root`() throws {
+  @Test func `a snapshot without blocks proves its own root`() throws {
     let chain = try FixedChain()
-    let report = try Self.check(chain.beginning + chain.snapshotRecords(), trust: chain)
+    let report = try Self.check(chain.preamble + chain.snapshotRecords(), trust: chain)
     #expect(report.height == 4)
     #expect(report.executedHeight == 4)
     #expect(report.executedRoot == chain.blocks[4].final.block.header.executedRoot)
     #expect(report.rows > 8)
   }
 
-  @Test func `another cluster than the one that is trusted is refused`() throws {
+  @Test func `an archive of a cluster other than the trusted one is rejected`() throws {
     let chain = try FixedChain()
     let other = try FixedChain(name: "other")
-    let records = chain.beginning + chain.records(1...8)
+    let records = chain.preamble + chain.records(1...8)
     #expect(try Self.check(records).cluster == chain.genesis.cluster)
     #expect(
-      refusal { _ = try Self.check(records, trust: other) }?.contains(
+      errorMessage { _ = try Self.check(records, trust: other) }?.contains(
         "it belongs to another cluster")
         == true)
-    #expect(refusal { _ = try Self.check(chain.beginning + other.records(1...8)) } != nil)
-    #expect(refusal { _ = try Self.check(chain.beginning + other.snapshotRecords()) } != nil)
+    #expect(errorMessage { _ = try Self.check(chain.preamble + other.records(1...8)) } != nil)
+    #expect(errorMessage { _ = try Self.check(chain.preamble + other.snapshotRecords()) } != nil)
   }
 
-  /// Blocks of which one thing was changed, by what it was.
+  /// Returns chains with one defect each, named by the defect.
   private static func altered(_ chain: FixedChain) -> [(name: String, records: [ArchiveRecord])] {
-    let start = chain.beginning + chain.records(1...4)
+    let start = chain.preamble + chain.records(1...4)
     let rest = chain.records(6...8)
     let (final, bundles) = chain.blocks[4]
     let later = chain.blocks[5]
@@ -74,11 +74,11 @@ struct ArchiveCheckTests {
       signedHeader: SignedHeader(
         header: bundles[0].header, signature: bundles[1].signature),
       operations: bundles[0].operations)
-    let reworded = SignedBundle(
+    let tampered = SignedBundle(
       signedHeader: bundles[0].signedHeader,
       operations: bundles[0].operations.map { $0.reversed() })
     let certificate = chain.certificate(.finalize, final.block.header)
-    let thin = Certificate(
+    let incomplete = Certificate(
       statement: certificate.statement, signers: Array(certificate.signers.dropLast()),
       signatures: certificate.signatures.dropLast())
     let forged = Certificate(
@@ -90,13 +90,13 @@ struct ArchiveCheckTests {
       ("a bundle stands there twice", fifth(bundles + [bundles[0]])),
       ("a bundle of the next block", fifth(bundles + later.bundles)),
       ("the signature of another bundle", fifth([resigned, bundles[1]])),
-      ("other operations", fifth([reworded, bundles[1]])),
-      ("too few signatures", fifth(bundles, FinalBlock(block: final.block, certificate: thin))),
+      ("other operations", fifth([tampered, bundles[1]])),
+      ("too few signatures", fifth(bundles, FinalBlock(block: final.block, certificate: incomplete))),
       ("wrong signatures", fifth(bundles, FinalBlock(block: final.block, certificate: forged))),
       ("a block is missing", start + rest),
       (
         "no handover",
-        chain.beginning + chain.records(1...3)
+        chain.preamble + chain.records(1...3)
           + [.block(chain.blocks[3].final, chain.blocks[3].bundles)] + chain.records(5...8)
       ),
       ("nobody vouches for the end", start + [.block(final, bundles)]),
@@ -105,21 +105,21 @@ struct ArchiveCheckTests {
     ]
   }
 
-  @Test func `whatever is changed in blocks is noticed`() throws {
+  @Test func `tampering with blocks is detected`() throws {
     let chain = try FixedChain()
     let (final, bundles) = chain.blocks[4]
     // Bundles may come in any order, and a block may have its own certificate.
-    let own = FinalBlock(
+    let certified = FinalBlock(
       block: final.block, certificate: chain.certificate(.finalize, final.block.header))
     _ = try Self.check(
-      chain.beginning + chain.records(1...4) + [.block(own, bundles.reversed())]
+      chain.preamble + chain.records(1...4) + [.block(certified, bundles.reversed())]
         + chain.records(6...8), trust: chain)
     for (name, records) in Self.altered(chain) {
-      #expect(refusal { _ = try Self.check(records, trust: chain) } != nil, "\(name)")
+      #expect(errorMessage { _ = try Self.check(records, trust: chain) } != nil, "\(name)")
     }
   }
 
-  @Test func `whatever is changed in a snapshot is noticed`() throws {
+  @Test func `tampering with a snapshot is detected`() throws {
     let chain = try FixedChain()
     let records = try chain.snapshotRecords()
     for (index, record) in records.enumerated() {
@@ -128,24 +128,24 @@ struct ArchiveCheckTests {
         guard case .part(_, let others) = records[altered] else { continue }
         var changed = records
         changed[index] = .part(index: part, rows: others)
-        #expect(refusal { _ = try Self.check(chain.beginning + changed, trust: chain) } != nil)
+        #expect(errorMessage { _ = try Self.check(chain.preamble + changed, trust: chain) } != nil)
       }
       rows[rows.count / 2] ^= 1
       var changed = records
       changed[index] = .part(index: part, rows: rows)
-      #expect(refusal { _ = try Self.check(chain.beginning + changed, trust: chain) } != nil)
+      #expect(errorMessage { _ = try Self.check(chain.preamble + changed, trust: chain) } != nil)
     }
     guard case .manifest(let manifest) = records[0] else {
       Issue.record("a snapshot begins with its manifest")
       return
     }
-    let thin = SnapshotManifest(
+    let incomplete = SnapshotManifest(
       block: manifest.block, lanesRoot: manifest.lanesRoot, links: manifest.links,
       certificate: manifest.certificate, epochs: [], parts: manifest.parts)
     #expect(
-      refusal { _ = try Self.check(chain.beginning + [.manifest(thin)] + records.dropFirst()) }
+      errorMessage { _ = try Self.check(chain.preamble + [.manifest(incomplete)] + records.dropFirst()) }
         != nil)
-    // Blocks that follow another height do not follow this one.
-    #expect(refusal { _ = try Self.check(chain.beginning + records + chain.records(6...8)) } != nil)
+    // The blocks must continue from the snapshot's height.
+    #expect(errorMessage { _ = try Self.check(chain.preamble + records + chain.records(6...8)) } != nil)
   }
 }

@@ -4,12 +4,12 @@ import Foundation
 import Primitives
 import Testing
 
-/// Files of archives: what is written is what is read, and nothing else passes.
+/// The archive file format: round trips and corruption detection.
 struct ArchiveFileTests {
-  /// What the sealed file beside the tests was sealed for.
+  /// The secret key that decrypts the encrypted golden file.
   private static let secret = "sos1_aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypql3za"
 
-  private static func noise(
+  private static func randomBytes(
     _ random: inout Xoshiro256, words count: Int, _ mask: UInt64 = .max
   ) -> [UInt8] {
     var words = [UInt64](repeating: 0, count: count)
@@ -17,124 +17,125 @@ struct ArchiveFileTests {
     return words.withUnsafeBytes { Array($0) }
   }
 
-  /// Records of all kinds, many of them larger than a piece or not to be compressed.
+  /// Returns records of all kinds, many of them incompressible or larger than a chunk.
   private static func records(_ chain: FixedChain, seed: UInt64) throws -> [ArchiveRecord] {
     var random = Xoshiro256(seed: seed)
-    func others() -> [ArchiveRecord] {
+    func opaqueRecords() -> [ArchiveRecord] {
       (0..<random.next(below: 4)).map { _ in
         let count = [5, 700, 60_000][random.next(below: 3)]
         let mask: UInt64 = random.next(below: 2) == 0 ? 0x0101_0101_0101_0101 : .max
         return .other(
-          kind: UInt8(100 + random.next(below: 100)), Self.noise(&random, words: count, mask))
+          kind: UInt8(100 + random.next(below: 100)), Self.randomBytes(&random, words: count, mask))
       }
     }
-    return try chain.beginning + others() + chain.snapshotRecords() + others()
-      + chain.records(5...6) + others() + chain.records(7...8) + others()
+    return try chain.preamble + opaqueRecords() + chain.snapshotRecords() + opaqueRecords()
+      + chain.records(5...6) + opaqueRecords() + chain.records(7...8) + opaqueRecords()
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `what was written is read, sealed or not`(seed: UInt64) throws {
+  func `records round-trip with and without encryption`(seed: UInt64) throws {
     let folder = try Folder()
     let chain = try FixedChain()
     let records = try Self.records(chain, seed: seed)
     let secret = ArchiveSecret.make()
     let others = [ArchiveSecret.make().recipient, secret.recipient, secret.recipient]
     for recipients in [[], others] {
-      let mark = try folder.write(records, chain.heading(), to: recipients)
-      #expect(try ArchiveMark(path: mark.path) == mark)
-      #expect(mark.link.height == 8)
-      #expect(mark.isSealed == !recipients.isEmpty)
-      let set = try ArchiveSet([mark.path], secret: recipients.isEmpty ? nil : secret)
+      let summary = try folder.write(records, chain.header(), to: recipients)
+      #expect(try ArchiveSummary(path: summary.path) == summary)
+      #expect(summary.link.height == 8)
+      #expect(summary.isEncrypted == !recipients.isEmpty)
+      let set = try ArchiveSet([summary.path], secret: recipients.isEmpty ? nil : secret)
       #expect(try set.records == records)
     }
-    // Both were begun in one second.
+    // Both archives were started in the same second.
     #expect(
       try folder.names == [
         "fixed-20300317T174640Z-full.soar", "fixed-20300317T174641Z-full.soar",
       ])
   }
 
-  private static func small(_ folder: Folder, sealed: Bool) throws -> ArchiveMark {
+  private static func writeSmallArchive(_ folder: Folder, encrypted: Bool) throws -> ArchiveSummary {
     let chain = try FixedChain()
     return try folder.write(
-      chain.beginning + chain.records(1...1), chain.heading(),
-      to: sealed ? [ArchiveSecret(text: secret).recipient] : [])
+      chain.preamble + chain.records(1...1), chain.header(),
+      to: encrypted ? [ArchiveSecret(text: secret).recipient] : [])
   }
 
   @Test(arguments: [false, true])
-  func `no part of an archive and no changed byte passes`(isSealed: Bool) throws {
+  func `any truncation or changed byte is rejected`(isEncrypted: Bool) throws {
     let folder = try Folder()
-    let mark = try Self.small(folder, sealed: isSealed)
+    let summary = try Self.writeSmallArchive(folder, encrypted: isEncrypted)
     let secret = try ArchiveSecret(text: Self.secret)
-    let path = mark.path
-    let whole = try Data(contentsOf: URL(filePath: path))
+    let path = summary.path
+    let original = try Data(contentsOf: URL(filePath: path))
     let file = try FileHandle(forUpdating: URL(filePath: path))
-    func isRefused(_ byte: UInt8, at place: Int) throws -> Bool {
-      try file.seek(toOffset: UInt64(place))
+    func isRejected(_ byte: UInt8, at offset: Int) throws -> Bool {
+      try file.seek(toOffset: UInt64(offset))
       try file.write(contentsOf: [byte])
-      return refusal { _ = try ArchiveSet([path], secret: secret).records } != nil
+      return errorMessage { _ = try ArchiveSet([path], secret: secret).records } != nil
     }
-    // Opening a key takes a while, and what a digest covers is the same.
-    let places = stride(from: 0, to: whole.count, by: isSealed ? 9 : 1)
-    for place in places {
-      #expect(try isRefused(whole[place] ^ 1 << (place % 8), at: place), "byte \(place)")
-      try file.seek(toOffset: UInt64(place))
-      try file.write(contentsOf: [whole[place]])
+    // Encrypted files are only sampled: unwrapping the key is slow, and the digests cover the same
+    // ranges.
+    let offsets = stride(from: 0, to: original.count, by: isEncrypted ? 9 : 1)
+    for offset in offsets {
+      #expect(try isRejected(original[offset] ^ 1 << (offset % 8), at: offset), "byte \(offset)")
+      try file.seek(toOffset: UInt64(offset))
+      try file.write(contentsOf: [original[offset]])
     }
-    #expect(try isRefused(whole[0], at: 0) == false)
-    #expect(try isRefused(0, at: whole.count))
-    for count in places.reversed() {
+    #expect(try isRejected(original[0], at: 0) == false)
+    #expect(try isRejected(0, at: original.count))
+    for count in offsets.reversed() {
       try file.truncate(atOffset: UInt64(count))
-      let reason = refusal { _ = try ArchiveSet([path], secret: secret).records }
+      let reason = errorMessage { _ = try ArchiveSet([path], secret: secret).records }
       #expect(reason?.hasPrefix(path) == true, "\(count) bytes")
     }
   }
 
-  @Test func `the bytes are what they were`() throws {
+  @Test func `the format matches the golden files`() throws {
     let folder = try Folder()
     let golden = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden")
-    let clear = golden.appending(path: "clear.soar")
-    let sealed = golden.appending(path: "sealed.soar")
-    let mark = try Self.small(folder, sealed: false)
+    let plaintext = golden.appending(path: "clear.soar")
+    let encrypted = golden.appending(path: "sealed.soar")
+    let summary = try Self.writeSmallArchive(folder, encrypted: false)
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
-      try Data(contentsOf: URL(filePath: mark.path)).write(to: clear)
-      try Data(contentsOf: URL(filePath: try Self.small(folder, sealed: true).path))
-        .write(to: sealed)
+      try Data(contentsOf: URL(filePath: summary.path)).write(to: plaintext)
+      try Data(contentsOf: URL(filePath: try Self.writeSmallArchive(folder, encrypted: true).path))
+        .write(to: encrypted)
     }
-    #expect(try Data(contentsOf: clear) == Data(contentsOf: URL(filePath: mark.path)))
+    #expect(try Data(contentsOf: plaintext) == Data(contentsOf: URL(filePath: summary.path)))
     let secret = try ArchiveSecret(text: Self.secret)
-    let records = try ArchiveSet([sealed.path], secret: secret).records
-    #expect(try records == ArchiveSet([clear.path]).records)
+    let records = try ArchiveSet([encrypted.path], secret: secret).records
+    #expect(try records == ArchiveSet([plaintext.path]).records)
   }
 
-  @Test func `a refusal names the file and the cause`() throws {
+  @Test func `an error names the file and the cause`() throws {
     let folder = try Folder()
-    let path = try Self.small(folder, sealed: true).path
+    let path = try Self.writeSmallArchive(folder, encrypted: true).path
     #expect(
-      refusal { _ = try ArchiveSet([path]).records }?.hasPrefix(
+      errorMessage { _ = try ArchiveSet([path]).records }?.hasPrefix(
         "\(path): it is encrypted, and no secret key was given; its recipients are sor1_") == true)
     let other = ArchiveSecret.make()
-    let reason = refusal { _ = try ArchiveSet([path], secret: other).records }
+    let reason = errorMessage { _ = try ArchiveSet([path], secret: other).records }
     #expect(reason?.hasPrefix("\(path): it is encrypted to other recipients") == true)
     #expect(reason?.hasSuffix(other.recipient.text) == true)
-    let whole = try Data(contentsOf: URL(filePath: path))
+    let original = try Data(contentsOf: URL(filePath: path))
     for (bytes, expected) in [
       (Data(), "the file is empty"), (Data("PK".utf8), "not a backup file"),
-      (Data("SOARCH03".utf8) + whole.dropFirst(8), "it was written by a newer release"),
-      (whole.dropLast(9), "it is truncated"),
+      (Data("SOARCH03".utf8) + original.dropFirst(8), "it was written by a newer release"),
+      (original.dropLast(9), "it is truncated"),
     ] {
       let file = folder.file("wrong.soar")
       try bytes.write(to: URL(filePath: file))
-      let reason = refusal { _ = try ArchiveSet([file]) }
+      let reason = errorMessage { _ = try ArchiveSet([file]) }
       #expect(reason?.hasPrefix("\(file): \(expected)") == true, "\(reason ?? "")")
     }
   }
 
-  @Test func `records come in order or not at all`() throws {
+  @Test func `the writer rejects missing or misordered records and leaves no file`() throws {
     let chain = try FixedChain()
     let snapshot = try chain.snapshotRecords()
-    let start = chain.beginning
-    let wrong: [[ArchiveRecord]] = [
+    let start = chain.preamble
+    let invalid: [[ArchiveRecord]] = [
       [], start, chain.records(1...3), start + start + chain.records(1...3),
       start + chain.records(2...3), start + chain.records(1...1) + chain.records(3...3),
       // Block 2 has no certificate of its own.
@@ -143,20 +144,20 @@ struct ArchiveFileTests {
       start + snapshot.dropFirst(), start + chain.records(1...4) + snapshot,
       start + [snapshot[0], snapshot[2]],
     ]
-    for (index, records) in wrong.enumerated() {
+    for (index, records) in invalid.enumerated() {
       let folder = try Folder()
-      #expect(refusal { _ = try folder.write(records, chain.heading()) } != nil, "\(index)")
+      #expect(errorMessage { _ = try folder.write(records, chain.header()) } != nil, "\(index)")
       #expect(try folder.names.isEmpty)
     }
   }
 
-  @Test func `what a crash has left is removed, and what is being written stays`() throws {
+  @Test func `partial files from a crash are removed, and those of active writers are kept`() throws {
     let folder = try Folder()
     let chain = try FixedChain()
     try Data("half".utf8).write(to: URL(filePath: folder.file("a.soar.part")))
     try Data("mine".utf8).write(to: URL(filePath: folder.file("notes.part")))
-    let first = try ArchiveWriter(directory: folder.path, heading: chain.heading())
-    let second = try ArchiveWriter(directory: folder.path, heading: chain.heading())
+    let first = try ArchiveWriter(directory: folder.path, header: chain.header())
+    let second = try ArchiveWriter(directory: folder.path, header: chain.header())
     #expect(
       try folder.names == [
         "fixed-20300317T174640Z-full.soar.part", "fixed-20300317T174641Z-full.soar.part",
@@ -167,20 +168,20 @@ struct ArchiveFileTests {
     #expect(try folder.names == ["notes.part"])
   }
 
-  @Test func `who waits between pieces can give up`() throws {
-    struct GivenUp: Error {}
+  @Test func `the callback between chunks can cancel a write`() throws {
+    struct Cancelled: Error {}
     let folder = try Folder()
     let chain = try FixedChain()
     var syncs = 0
-    let writer = try ArchiveWriter(directory: folder.path, heading: chain.heading()) {
+    let writer = try ArchiveWriter(directory: folder.path, header: chain.header()) {
       syncs += 1
-      if syncs == 2 { throw GivenUp() }
+      if syncs == 2 { throw Cancelled() }
     }
     try writer.append(.genesis(chain.genesis.json))
     var random = Xoshiro256(seed: 1)
-    let noise = Self.noise(&random, words: 1 << 17)
-    #expect(throws: GivenUp.self) {
-      for _ in 0..<32 { try writer.append(.other(kind: 200, noise)) }
+    let randomBytes = Self.randomBytes(&random, words: 1 << 17)
+    #expect(throws: Cancelled.self) {
+      for _ in 0..<32 { try writer.append(.other(kind: 200, randomBytes)) }
     }
     #expect(syncs == 2)
   }

@@ -4,120 +4,120 @@ import Configuration
 import Foundation
 import Testing
 
-/// Which archives are read, of those that lie about.
+/// Selection of the archives to read among the available files.
 struct ArchiveSetTests {
-  /// A full archive and increments after it, each a minute later.
+  /// Writes a full archive followed by incremental ones, a minute apart.
   private static func write(
     _ chain: FixedChain, in folder: Folder, from minute: UInt64 = 0,
     _ parts: [ClosedRange<UInt64>] = [1...3, 4...4, 5...6, 7...8]
-  ) throws -> [ArchiveMark] {
-    var marks: [ArchiveMark] = []
+  ) throws -> [ArchiveSummary] {
+    var summaries: [ArchiveSummary] = []
     for (index, heights) in parts.enumerated() {
-      marks.append(
+      summaries.append(
         try folder.write(
-          chain.beginning + chain.records(heights),
-          chain.heading(after: marks.last, seconds: (minute + UInt64(index)) * 60)))
+          chain.preamble + chain.records(heights),
+          chain.header(after: summaries.last, seconds: (minute + UInt64(index)) * 60)))
     }
-    return marks
+    return summaries
   }
 
-  @Test func `increments follow their full archive, in whatever order they are named`() throws {
+  @Test func `incremental archives follow their full archive, whatever the order of paths`() throws {
     let folder = try Folder()
     let chain = try FixedChain()
-    let marks = try Self.write(chain, in: folder)
-    for paths in [[folder.path], marks.reversed().map(\.path), marks.map(\.path) + [folder.path]] {
+    let summaries = try Self.write(chain, in: folder)
+    for paths in [[folder.path], summaries.reversed().map(\.path), summaries.map(\.path) + [folder.path]] {
       let set = try ArchiveSet(paths)
-      #expect(set.marks.map(\.link) == marks.map(\.link))
+      #expect(set.chain.map(\.link) == summaries.map(\.link))
       #expect(set.height == 8)
       #expect(
         try set.records
-          == marks.indices.flatMap { index in
-            chain.beginning + chain.records([1...3, 4...4, 5...6, 7...8][index])
+          == summaries.indices.flatMap { index in
+            chain.preamble + chain.records([1...3, 4...4, 5...6, 7...8][index])
           })
     }
-    #expect(try ArchiveSet([marks[1].path, marks[0].path]).height == 4)
+    #expect(try ArchiveSet([summaries[1].path, summaries[0].path]).height == 4)
   }
 
-  @Test func `the attribute files of macOS are not taken for archives`() throws {
+  @Test func `macOS attribute files are ignored`() throws {
     let folder = try Folder()
-    let marks = try Self.write(try FixedChain(), in: folder)
+    let summaries = try Self.write(try FixedChain(), in: folder)
     try Files.create("\(folder.path)/._a-full.soar", [0, 5, 22, 7])
-    #expect(try ArchiveSet([folder.path]).marks == marks)
+    #expect(try ArchiveSet([folder.path]).chain == summaries)
   }
 
   @Test func `copies count once`() throws {
     let folder = try Folder()
-    let marks = try Self.write(try FixedChain(), in: folder)
-    for mark in marks {
-      try FileManager.default.copyItem(atPath: mark.path, toPath: "\(mark.path)-copy.soar")
+    let summaries = try Self.write(try FixedChain(), in: folder)
+    for summary in summaries {
+      try FileManager.default.copyItem(atPath: summary.path, toPath: "\(summary.path)-copy.soar")
     }
-    #expect(try ArchiveSet([folder.path]).marks.count == 4)
+    #expect(try ArchiveSet([folder.path]).chain.count == 4)
   }
 
-  @Test func `of two full archives it is the one that leads further, then the newer`() throws {
+  @Test func `the chain that reaches the greater height wins, then the newer one`() throws {
     let folder = try Folder()
     let chain = try FixedChain()
     let old = try Self.write(chain, in: folder)
     let short = try Self.write(chain, in: folder, from: 60, [1...6])
-    #expect(try ArchiveSet([folder.path]).marks == old)
+    #expect(try ArchiveSet([folder.path]).chain == old)
     let new = try Self.write(chain, in: folder, from: 120, [1...6, 7...8])
-    #expect(try ArchiveSet([folder.path]).marks == new)
-    // What nothing leads to any more does not matter once there is something newer.
+    #expect(try ArchiveSet([folder.path]).chain == new)
+    // Orphaned incremental archives are ignored once there is a newer chain.
     try FileManager.default.removeItem(atPath: old[0].path)
-    #expect(try ArchiveSet([folder.path]).marks == new)
-    #expect(try ArchiveSet([short[0].path]).marks == short)
+    #expect(try ArchiveSet([folder.path]).chain == new)
+    #expect(try ArchiveSet([short[0].path]).chain == short)
   }
 
-  @Test func `a gap is named, with what can be done without it`() throws {
+  @Test func `a missing archive is reported with a workaround`() throws {
     let folder = try Folder()
-    let marks = try Self.write(try FixedChain(), in: folder)
-    try FileManager.default.removeItem(atPath: marks[1].path)
+    let summaries = try Self.write(try FixedChain(), in: folder)
+    try FileManager.default.removeItem(atPath: summaries[1].path)
     #expect(
-      refusal { _ = try ArchiveSet([folder.path]) }
-        == "\(marks[2].path): it follows a missing backup that ends at height 4; to skip "
-        + "the newer backups, specify the files up to \(marks[0].path)")
+      errorMessage { _ = try ArchiveSet([folder.path]) }
+        == "\(summaries[2].path): it follows a missing backup that ends at height 4; to skip "
+        + "the newer backups, specify the files up to \(summaries[0].path)")
     #expect(
-      refusal { _ = try ArchiveSet([marks[3].path]) }
-        == "\(marks[3].path): it follows a missing backup that ends at height 6; start "
+      errorMessage { _ = try ArchiveSet([summaries[3].path]) }
+        == "\(summaries[3].path): it follows a missing backup that ends at height 6; start "
         + "with a full backup")
     let catalog = try ArchiveCatalog([folder.path])
-    #expect(catalog.marks.indices.filter(catalog.isReached) == [0])
-    #expect(catalog.mark(before: 2) == marks[2])
+    #expect(catalog.archives.indices.filter(catalog.isRestorable) == [0])
+    #expect(catalog.archive(predecessors: 2) == summaries[2])
   }
 
   @Test func `clusters are not mixed`() throws {
     let folder = try Folder()
     _ = try Self.write(try FixedChain(), in: folder)
     _ = try Self.write(try FixedChain(name: "other"), in: folder)
-    let reason = refusal { _ = try ArchiveSet([folder.path]) }
+    let reason = errorMessage { _ = try ArchiveSet([folder.path]) }
     #expect(reason?.contains("specify files of one cluster") == true)
   }
 
-  @Test func `places without an archive are refused, and so is a damaged one`() throws {
+  @Test func `paths without an archive and corrupt archives are rejected`() throws {
     let folder = try Folder()
-    #expect(refusal { _ = try ArchiveSet([folder.path]) }?.contains("no backups found") == true)
-    #expect(refusal { _ = try ArchiveSet([folder.file("none")]) }?.contains("No such file") == true)
-    let marks = try Self.write(try FixedChain(), in: folder)
-    let last = URL(filePath: marks[3].path)
+    #expect(errorMessage { _ = try ArchiveSet([folder.path]) }?.contains("no backups found") == true)
+    #expect(errorMessage { _ = try ArchiveSet([folder.file("none")]) }?.contains("No such file") == true)
+    let summaries = try Self.write(try FixedChain(), in: folder)
+    let last = URL(filePath: summaries[3].path)
     try Data(contentsOf: last).dropLast(100).write(to: last)
-    #expect(refusal { _ = try ArchiveSet([folder.path]) }?.hasPrefix(last.path) == true)
+    #expect(errorMessage { _ = try ArchiveSet([folder.path]) }?.hasPrefix(last.path) == true)
   }
 
-  @Test func `one file that cannot be opened hides no other`() throws {
+  @Test func `an unreadable file does not hide the others`() throws {
     let folder = try Folder()
-    let marks = try Self.write(try FixedChain(), in: folder)
-    let lost = folder.file("lost.soar")
+    let summaries = try Self.write(try FixedChain(), in: folder)
+    let danglingLink = folder.file("lost.soar")
     try FileManager.default.createSymbolicLink(
-      atPath: lost, withDestinationPath: folder.file("none"))
+      atPath: danglingLink, withDestinationPath: folder.file("none"))
     let catalog = try ArchiveCatalog([folder.path])
-    #expect(catalog.marks == marks)
-    #expect(catalog.refused.map(\.path) == [lost])
-    #expect(catalog.hasUnread)
-    // Whoever wants all of them hears of it.
-    #expect(refusal { _ = try ArchiveSet([folder.path]) }?.contains("No such file") == true)
+    #expect(catalog.archives == summaries)
+    #expect(catalog.rejected.map(\.path) == [danglingLink])
+    #expect(catalog.hasUnreadable)
+    // An `ArchiveSet` needs every file, so it reports the error.
+    #expect(errorMessage { _ = try ArchiveSet([folder.path]) }?.contains("No such file") == true)
   }
 
-  @Test func `slips in keys are noticed`() throws {
+  @Test func `typos in keys are detected`() throws {
     let secret = ArchiveSecret.make()
     let recipient = secret.recipient.text
     #expect(try ArchiveRecipient(text: " \(recipient)\r\n") == secret.recipient)
@@ -125,26 +125,26 @@ struct ArchiveSetTests {
     for index in recipient.indices {
       var changed = recipient
       changed.replaceSubrange(index...index, with: recipient[index] == "a" ? "b" : "a")
-      #expect(refusal { _ = try ArchiveRecipient(text: changed) } != nil)
+      #expect(errorMessage { _ = try ArchiveRecipient(text: changed) } != nil)
     }
     for text in ["", "sor1_", String(recipient.dropLast()), recipient + "a"] {
-      #expect(refusal { _ = try ArchiveRecipient(text: text) } != nil)
+      #expect(errorMessage { _ = try ArchiveRecipient(text: text) } != nil)
     }
-    let mixed = refusal { _ = try ArchiveRecipient(text: secret.text, source: "node.json") }
-    #expect(mixed?.hasPrefix("node.json: this is a secret") == true)
-    #expect(mixed?.contains(secret.text) == false)
+    let mixUpError = errorMessage { _ = try ArchiveRecipient(text: secret.text, source: "node.json") }
+    #expect(mixUpError?.hasPrefix("node.json: this is a secret") == true)
+    #expect(mixUpError?.contains(secret.text) == false)
     #expect(
-      refusal { _ = try ArchiveSecret(text: recipient) }?.contains("this is a public key") == true)
+      errorMessage { _ = try ArchiveSecret(text: recipient) }?.contains("this is a public key") == true)
   }
 
-  @Test func `a secret is its owner's alone`() throws {
+  @Test func `a secret key file must be readable only by its owner`() throws {
     let folder = try Folder()
     let secret = ArchiveSecret.make()
     let path = folder.file("secret")
     try secret.create(at: path)
     #expect(try ArchiveSecret(contentsOf: path).recipient == secret.recipient)
-    #expect(refusal { try secret.create(at: path) } != nil)
+    #expect(errorMessage { try secret.create(at: path) } != nil)
     try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
-    #expect(refusal { _ = try ArchiveSecret(contentsOf: path) }?.contains("chmod 600") == true)
+    #expect(errorMessage { _ = try ArchiveSecret(contentsOf: path) }?.contains("chmod 600") == true)
   }
 }

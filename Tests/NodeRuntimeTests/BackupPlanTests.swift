@@ -14,7 +14,7 @@ import Testing
   /// Archives that a node could have made.
   private struct Shelf {
     private let genesis: Genesis
-    private(set) var marks: [ArchiveMark] = []
+    private(set) var marks: [ArchiveSummary] = []
     private var count: UInt64 = 0
 
     init() throws {
@@ -27,20 +27,20 @@ import Testing
 
     @discardableResult
     mutating func add(
-      after previous: ArchiveMark?, at now: UInt64, for recipients: [ArchiveRecipient] = []
-    ) -> ArchiveMark {
+      after previous: ArchiveSummary?, at now: UInt64, for recipients: [ArchiveRecipient] = []
+    ) -> ArchiveSummary {
       count += 1
-      let mark = ArchiveMark(
+      let mark = ArchiveSummary(
         path: "/archives/\(count).soar",
-        heading: ArchiveHeading(
-          genesis: genesis, madeMilliseconds: now, previous: previous?.link),
+        header: ArchiveHeader(
+          genesis: genesis, createdMilliseconds: now, previous: previous?.link),
         link: ArchiveLink(digest: Digest(words: count, 0, 0, 0), height: 10 * count), bytes: 1,
         recipients: recipients)
       marks.append(mark)
       return mark
     }
 
-    mutating func remove(_ obsolete: [ArchiveMark]) {
+    mutating func remove(_ obsolete: [ArchiveSummary]) {
       marks.removeAll { obsolete.contains($0) }
     }
 
@@ -48,7 +48,7 @@ import Testing
     var restorable: [UInt64] {
       marks.filter { mark in
         var mark = mark
-        while let previous = mark.heading.previous {
+        while let previous = mark.header.previous {
           guard let found = marks.first(where: { $0.link == previous }) else { return false }
           mark = found
         }
@@ -149,14 +149,14 @@ import Testing
       let made = shelf.add(after: plan.previous(in: shelf.marks, at: now), at: now)
       if made.isFull { fullDays.insert(now / Self.day) }
       let obsolete = plan.obsolete(in: shelf.marks, at: now)
-      #expect(obsolete.allSatisfy { now - $0.madeMilliseconds >= Self.day })
+      #expect(obsolete.allSatisfy { now - $0.createdMilliseconds >= Self.day })
       shelf.remove(obsolete)
       // Everything that stays is of use, what was made last among it.
       #expect(shelf.restorable == shelf.marks.map(\.link.height))
       #expect(shelf.marks.contains(made))
       #expect(shelf.marks.filter(\.isFull).count <= days + weeks + 2)
     }
-    let kept = Set(shelf.marks.filter(\.isFull).map { $0.madeMilliseconds / Self.day })
+    let kept = Set(shelf.marks.filter(\.isFull).map { $0.createdMilliseconds / Self.day })
     let today = now / Self.day
     for day in fullDays where today - day < UInt64(days) { #expect(kept.contains(day)) }
     for week in Set(fullDays.map { $0 / 7 }) where today / 7 - week < UInt64(weeks) {

@@ -17,7 +17,7 @@ struct BackupTests {
 
   /// Checks everything that archives hold against what the cluster began with.
   private func check(_ swarm: TestSwarm) throws -> ArchiveReport {
-    try ArchiveCheck.check(ArchiveSet([Self.archives(swarm)]), trust: swarm.genesis)
+    try ArchiveVerifier.check(ArchiveSet([Self.archives(swarm)]), trust: swarm.genesis)
   }
 
   private func order(_ swarm: TestSwarm, isFull: Bool = false) -> BackupOrder {
@@ -56,7 +56,7 @@ struct BackupTests {
     _ = try swarm.ask("What is in the second one?", token: token, level: "final")
     stop(node)
     let increment = try #require(try archive(swarm, at: 3_000).made)
-    #expect(increment.heading.previous == full.link)
+    #expect(increment.header.previous == full.link)
     let report = try check(swarm)
     #expect(report.height == increment.link.height)
     #expect(report.snapshotHeight == 0)
@@ -112,7 +112,7 @@ struct BackupTests {
     }
     func controlIndex() throws -> UInt64 {
       let archives = try ArchiveSet([Self.archives(swarm)], secret: secret)
-      return try #require(try ArchiveCheck.check(archives, trust: swarm.genesis).controlIndex)
+      return try #require(try ArchiveVerifier.check(archives, trust: swarm.genesis).controlIndex)
     }
     let before = try controlIndex()
     #expect(try swarm.send("PUT", "/v1/kv/a", token: token, #"{"value":"1"}"#).status < 300)

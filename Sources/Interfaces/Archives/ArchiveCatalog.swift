@@ -1,103 +1,102 @@
 internal import Platform
 internal import Primitives
 
-/// The archives that are found in files and directories, as much of them as can be known without
-/// reading them.
+/// The archives found in files and directories, by their metadata only.
 package struct ArchiveCatalog {
-  /// The archives in the order of their making, each once, however many copies there are.
-  package let marks: [ArchiveMark]
-  /// Files of directories that are named like archives and are none, or cannot be read.
-  package let refused: [ArchiveError]
-  /// Whether one of them may be an archive: the system does not let it be read.
-  package let hasUnread: Bool
-  /// Files that somebody is writing, or has left half-written.
+  /// The archives in creation order, without duplicates.
+  package let archives: [ArchiveSummary]
+  /// The errors of files in the directories that are named like archives but invalid or unreadable.
+  package let rejected: [ArchiveError]
+  /// Whether a rejected file had an I/O error, and so may be a valid archive.
+  package let hasUnreadable: Bool
+  /// The files that are being written, or were left incomplete.
   package let unfinished: [String]
-  /// For each increment the place of the archive that it goes on from, where that is here.
-  private let before: [Int: Int]
-  /// The places of archives that can be read: they are full, or all that they go on from is here.
-  private let reached: Set<Int>
+  /// The index of each incremental archive's predecessor, if present.
+  private let predecessors: [Int: Int]
+  /// The indices of the archives that are full, or whose predecessors are all present.
+  private let restorable: Set<Int>
 
-  /// Looks into files, and into directories for files that end in `.soar`.
+  /// Scans files, and the `.soar` files of directories.
   package init(_ paths: [String]) throws {
-    var marks: [ArchiveMark] = []
-    var refused: [ArchiveError] = []
+    var archives: [ArchiveSummary] = []
+    var rejected: [ArchiveError] = []
     var unfinished: [String] = []
-    var hasUnread = false
+    var hasUnreadable = false
     for path in paths {
       guard Files.isDirectory(path) else {
-        marks.append(try ArchiveMark(path: path))
+        archives.append(try ArchiveSummary(path: path))
         continue
       }
       // macOS keeps the attributes of a copied file beside it, as `._NAME`.
       for name in try Files.names(in: path) where !name.hasPrefix("._") {
         let file = Files.resolve(name, in: path)
-        if name.hasSuffix(ArchiveForm.suffix + ArchiveForm.unfinishedSuffix) {
+        if name.hasSuffix(ArchiveFormat.suffix + ArchiveFormat.unfinishedSuffix) {
           unfinished.append(file)
-        } else if name.hasSuffix(ArchiveForm.suffix) {
+        } else if name.hasSuffix(ArchiveFormat.suffix) {
           do {
-            marks.append(try ArchiveMark(path: file))
+            archives.append(try ArchiveSummary(path: file))
           } catch let error as ArchiveError {
-            refused.append(error)
+            rejected.append(error)
           } catch {
-            refused.append(ArchiveError(path: file, reason: "it cannot be read: \(error)"))
-            hasUnread = true
+            rejected.append(ArchiveError(path: file, reason: "it cannot be read: \(error)"))
+            hasUnreadable = true
           }
         }
       }
     }
     var seen = Set<Digest>()
-    marks = marks.filter { seen.insert($0.link.digest).inserted }
-    marks.sort { ($0.madeMilliseconds, $0.link.height) < ($1.madeMilliseconds, $1.link.height) }
-    self.marks = marks
-    self.refused = refused
+    archives = archives.filter { seen.insert($0.link.digest).inserted }
+    archives.sort { ($0.createdMilliseconds, $0.link.height) < ($1.createdMilliseconds, $1.link.height) }
+    self.archives = archives
+    self.rejected = rejected
     self.unfinished = unfinished
-    self.hasUnread = hasUnread
-    before = ArchiveCatalog.before(marks)
-    reached = ArchiveCatalog.reached(marks, before)
+    self.hasUnreadable = hasUnreadable
+    predecessors = ArchiveCatalog.predecessors(archives)
+    restorable = ArchiveCatalog.restorable(archives, predecessors)
   }
 
-  private static func before(_ marks: [ArchiveMark]) -> [Int: Int] {
-    var places: [ArchiveLink: Int] = [:]
-    for (place, mark) in marks.enumerated() { places[mark.link] = place }
-    var before: [Int: Int] = [:]
-    for (place, mark) in marks.enumerated() {
-      before[place] = mark.heading.previous.flatMap { places[$0] }
+  private static func predecessors(_ archives: [ArchiveSummary]) -> [Int: Int] {
+    var indices: [ArchiveLink: Int] = [:]
+    for (index, archive) in archives.enumerated() { indices[archive.link] = index }
+    var predecessors: [Int: Int] = [:]
+    for (index, archive) in archives.enumerated() {
+      predecessors[index] = archive.header.previous.flatMap { indices[$0] }
     }
-    return before
+    return predecessors
   }
 
-  /// Goes from the full archives to those that follow them: links that were made up lead nowhere.
-  private static func reached(_ marks: [ArchiveMark], _ before: [Int: Int]) -> Set<Int> {
-    var followers: [Int: [Int]] = [:]
-    for (place, previous) in before { followers[previous, default: []].append(place) }
-    var open = marks.indices.filter { marks[$0].isFull }
-    var reached = Set<Int>()
-    while let place = open.popLast() {
-      reached.insert(place)
-      open += followers[place] ?? []
+  /// Traverses forward from the full archives, so forged links are never followed.
+  private static func restorable(_ archives: [ArchiveSummary], _ predecessors: [Int: Int]) -> Set<Int> {
+    var successors: [Int: [Int]] = [:]
+    for (index, previous) in predecessors { successors[previous, default: []].append(index) }
+    var pending = archives.indices.filter { archives[$0].isFull }
+    var restorable = Set<Int>()
+    while let index = pending.popLast() {
+      restorable.insert(index)
+      pending += successors[index] ?? []
     }
-    return reached
+    return restorable
   }
 
-  /// Whether the archive at a place can be read.
-  package func isReached(_ place: Int) -> Bool { reached.contains(place) }
+  /// Whether the archive at an index is full, or has all its predecessors.
+  package func isRestorable(_ index: Int) -> Bool { restorable.contains(index) }
 
-  /// The archive that the one at a place goes on from, where that is here.
-  package func mark(before place: Int) -> ArchiveMark? { before[place].map { marks[$0] } }
+  /// Returns the predecessor of the archive at an index, if present.
+  package func archive(predecessors index: Int) -> ArchiveSummary? { predecessors[index].map { archives[$0] } }
 
-  /// The places of a full archive and of those that lead on from it to the greatest height. Of
-  /// several such rows it is the one whose last archive is the newest, for its control state.
-  package var best: [Int] {
-    func row(_ last: Int) -> [Int] {
-      var row = [last]
-      while let place = before[row[row.count - 1]] { row.append(place) }
-      return row.reversed()
+  /// The indices of the chain from a full archive to the greatest height. Ties go to the chain
+  /// whose last archive is newest, since it has the latest control state.
+  package var bestChain: [Int] {
+    func chain(_ last: Int) -> [Int] {
+      var chain = [last]
+      while let index = predecessors[chain[chain.count - 1]] { chain.append(index) }
+      return chain.reversed()
     }
-    guard let height = reached.map({ marks[$0].link.height }).max() else { return [] }
-    // An increment without blocks has the height of the archive before it.
-    let followed = Set(before.values)
-    let ends = reached.filter { marks[$0].link.height == height }
-    let lasts = ends.subtracting(followed)
-    return (lasts.isEmpty ? ends : lasts).max().map(row) ?? []
+    guard let height = restorable.map({ archives[$0].link.height }).max() else { return [] }
+    // An incremental archive without blocks has the height of its predecessor.
+    let withSuccessor = Set(predecessors.values)
+    let ends = restorable.filter { archives[$0].link.height == height }
+    let tips = ends.subtracting(withSuccessor)
+    return (tips.isEmpty ? ends : tips).max().map(chain) ?? []
   }
 }

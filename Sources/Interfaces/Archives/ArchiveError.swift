@@ -1,15 +1,15 @@
-/// Why a file is not taken as an archive, or a row of archives does not lead anywhere.
+/// An invalid archive file, or a broken chain of archives.
 package struct ArchiveError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The file or directory.
   package let path: String
-  /// What is wrong, and what would help where that is known.
+  /// The problem, and its remedy if known.
   package let reason: String
 
   /// One line: `x.soar: it ends too early`.
   package var description: String { "\(path): \(reason)" }
 }
 
-/// What is wrong inside an archive, for whoever knows which one it is.
+/// An error inside an archive. The caller adds the path to make an `ArchiveError`.
 struct ArchiveFault: Error {
   let reason: String
 

@@ -8,37 +8,38 @@ internal import Wire
 /// (`docs/protocol/archives.md`).
 ///
 /// ```
-/// magic | heading | records... | end        each of them a piece: length 4 | content | digest 32
+/// magic | header | records... | end        each of them a piece: length 4 | content | digest 32
 /// ```
-enum ArchiveForm {
+enum ArchiveFormat {
   /// The first bytes of an archive without memories; the digits are the format version.
   static let magic = Array("SOARCH01".utf8)
-  /// The first bytes of one with memories. Programs that would restore it without them refuse it.
+  /// The magic of an archive with memories. Releases that cannot restore memories reject it.
   static let memoriesMagic = Array("SOARCH02".utf8)
-  /// How names of archives end.
+  /// The file extension of archives.
   static let suffix = ".soar"
-  /// What follows the name while an archive is written.
+  /// The extra suffix of an archive that is being written.
   static let unfinishedSuffix = ".part"
-  /// Bytes of records in a piece, but for the last one.
+  /// The bytes of records in each piece except the last.
   static let recordBytes = 262_144
-  /// Bytes of a piece's content.
+  /// The maximum size of a piece's content.
   static let pieceBytesMax = recordBytes + 64
-  /// The greatest number of recipients: those of the cluster and those of the node together.
+  /// The maximum number of recipients: the cluster's plus the node's.
   static let recipientsMax = 2 * BackupSettings.recipientsMax
   /// The bit of a length that marks the last piece.
-  static let endMark: UInt32 = 1 << 31
-  /// The greatest size of the last piece's content: the gaps of some three million spaces.
+  static let endFlag: UInt32 = 1 << 31
+  /// The maximum size of the last piece's content: enough for the gaps of about three million
+  /// spaces.
   static let endBytesMax = 64 << 20
-  /// Fewer bytes of records stay as they are.
+  /// The minimum size at which records are compressed, in bytes.
   private static let compressedMin = 4_096
 
-  /// The content of a piece with these records.
+  /// Encodes records as the content of a piece, compressed if that saves space.
   static func packed(_ records: [UInt8]) -> [UInt8] {
     var writer = WireWriter(capacity: records.count + 8)
-    if records.count >= compressedMin, let shorter = Zstandard.compressed(records) {
+    if records.count >= compressedMin, let compressed = Zstandard.compressed(records) {
       writer.write(UInt8(1))
       writer.write(UInt32(records.count))
-      writer.writeRaw(shorter)
+      writer.writeRaw(compressed)
     } else {
       writer.write(UInt8(0))
       writer.writeRaw(records)
@@ -46,7 +47,7 @@ enum ArchiveForm {
     return writer.bytes
   }
 
-  /// The records of a piece with this content.
+  /// Decodes the content of a piece into its records.
   static func unpacked(_ content: [UInt8]) throws(WireError) -> [UInt8] {
     let span = content.span.bytes
     var cursor = WireCursor()
@@ -60,14 +61,14 @@ enum ArchiveForm {
         throw .invalid("compressed records that are none")
       }
       return records
-    case let form: throw .unknownTag(form)
+    case let tag: throw .unknownTag(tag)
     }
   }
 }
 
-/// The digest of everything up to a place, by which each piece of an archive names all before it.
+/// The hash chain over an archive: the digest of each piece covers all preceding bytes.
 struct PieceDigest {
-  /// What stands before the next piece: the magic, then digests.
+  /// The bytes that precede the next piece: the magic, or the previous digest.
   private(set) var bytes: [UInt8]
 
   init(after bytes: [UInt8]) { self.bytes = bytes }
@@ -78,22 +79,22 @@ struct PieceDigest {
     return value
   }
 
-  /// The next piece as it is written.
+  /// Frames `content` as the next piece.
   mutating func piece(_ content: [UInt8], isEnd: Bool = false) -> [UInt8] {
     let head = PieceDigest.head(content.count, isEnd)
     return head + content + advance(head, content)
   }
 
-  /// Goes on over a piece, and returns the digest that belongs behind it.
+  /// Extends the chain by a piece, and returns the digest that follows the piece.
   mutating func advance(_ head: [UInt8], _ content: [UInt8]) -> [UInt8] {
     bytes = Blake2b.hash(bytes + head + content, .archive).bytes
     return bytes
   }
 
-  /// The first four bytes of a piece.
+  /// Returns the four-byte length prefix of a piece.
   private static func head(_ count: Int, _ isEnd: Bool) -> [UInt8] {
     var writer = WireWriter(capacity: 4)
-    writer.write(UInt32(count) | (isEnd ? ArchiveForm.endMark : 0))
+    writer.write(UInt32(count) | (isEnd ? ArchiveFormat.endFlag : 0))
     return writer.bytes
   }
 }
@@ -116,7 +117,7 @@ struct ArchiveEnd {
     var cursor = WireCursor()
     do throws(WireError) {
       memories = hasMemories ? try MemoryTrailer(from: span, at: &cursor) : nil
-      if hasMemories, try cursor.readUInt32(span) != UInt32(content.count) | ArchiveForm.endMark {
+      if hasMemories, try cursor.readUInt32(span) != UInt32(content.count) | ArchiveFormat.endFlag {
         throw .notCanonical
       }
       height = try cursor.readUInt64(span)
@@ -130,31 +131,30 @@ struct ArchiveEnd {
     var writer = WireWriter()
     if let memories {
       memories.encode(into: &writer)
-      writer.write(UInt32(writer.bytes.count + 4 + 8) | ArchiveForm.endMark)
+      writer.write(UInt32(writer.bytes.count + 4 + 8) | ArchiveFormat.endFlag)
     }
     writer.write(height)
     return writer.bytes
   }
 }
 
-/// The first piece: the heading, and for a sealed archive what its recipients need.
+/// The first piece: the header and, if the archive is encrypted, its wrapped keys.
 struct ArchiveEnvelope {
-  /// Bytes that the key of an archive takes when it is sealed to a recipient.
+  /// The size of the archive key when encrypted to one recipient.
   private static let keyBytes = Digest.byteCount + BoxKey.overheadByteCount
 
-  let heading: ArchiveHeading
+  let header: ArchiveHeader
   /// The archive's key for each recipient, in ascending order of recipient.
   let keys: [(recipient: ArchiveRecipient, sealed: [UInt8])]
-  /// What opening the stream of pieces needs beside the key; empty when the archive is not sealed.
+  /// The header of the encrypted stream of pieces; empty if the archive is not encrypted.
   let streamHeader: [UInt8]
 
-  /// Whether its records are sealed.
-  var isSealed: Bool { !keys.isEmpty }
+  var isEncrypted: Bool { !keys.isEmpty }
 }
 
 extension ArchiveEnvelope: WireCodable {
   func encode(into writer: inout WireWriter) {
-    heading.encode(into: &writer)
+    header.encode(into: &writer)
     writer.writeVariable(UInt64(keys.count))
     for (recipient, sealed) in keys {
       writer.write(recipient.key)
@@ -164,9 +164,9 @@ extension ArchiveEnvelope: WireCodable {
   }
 
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    heading = try ArchiveHeading(from: span, at: &cursor)
+    header = try ArchiveHeader(from: span, at: &cursor)
     let count = try cursor.readCount(
-      span, limit: ArchiveForm.recipientsMax, bytesEach: Digest.byteCount + Self.keyBytes)
+      span, limit: ArchiveFormat.recipientsMax, bytesEach: Digest.byteCount + Self.keyBytes)
     var keys: [(recipient: ArchiveRecipient, sealed: [UInt8])] = []
     for _ in 0..<count {
       let recipient = ArchiveRecipient(key: try cursor.readDigest(span))

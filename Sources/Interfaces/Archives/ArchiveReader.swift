@@ -3,55 +3,55 @@ internal import Crypto
 internal import Primitives
 internal import Wire
 
-/// Reads an archive record by record, in little memory.
+/// A streaming reader of an archive's records.
 ///
-/// What it gives is what was written, in this order; only after the last record is it known that
-/// nothing is missing at the end.
+/// Records are checked against their digests and returned in the order written. Truncation is ruled
+/// out only after the last record.
 final class ArchiveReader {
-  /// What the archive says of itself.
-  let heading: ArchiveHeading
-  /// What the next archive names this one by; `nil` before the last record was read.
+  let header: ArchiveHeader
+  /// The reference that the next archive stores; `nil` until the last record has been read.
   private(set) var link: ArchiveLink?
 
   private let path: String
   private let file: ArchiveInput
-  private var opening: StreamDecryptor?
-  private let isSealed: Bool
+  private var decryptor: StreamDecryptor?
+  private let isEncrypted: Bool
   private var sawLast = false
-  private var order: ArchiveOrder
-  private var items = ArchiveItems()
-  /// Items that were not given yet, from `start` on.
+  private var order: ArchiveOrderChecker
+  private var assembler = ArchiveRecordAssembler()
+  /// The unconsumed items, from `start` on.
   private var buffer: [UInt8] = []
   private var start = 0
 
-  /// Opens an archive; a sealed one with the secret of one of its recipients.
+  /// Opens an archive. An encrypted one requires the secret key of one of its recipients.
   init(path: String, secret: ArchiveSecret?) throws {
     self.path = path
     file = try ArchiveInput(path)
     do {
       let envelope = try file.readEnvelope()
-      heading = envelope.heading
-      order = ArchiveOrder(envelope.heading)
-      isSealed = envelope.isSealed
-      opening = envelope.isSealed ? try envelope.opening(secret) : nil
+      header = envelope.header
+      order = ArchiveOrderChecker(envelope.header)
+      isEncrypted = envelope.isEncrypted
+      decryptor = envelope.isEncrypted ? try envelope.makeDecryptor(secret) : nil
     } catch let fault as ArchiveFault {
       throw fault.at(path)
     }
   }
 
-  /// The next record; `nil` behind the last one, once the archive has proven whole.
+  /// Returns the next record, or `nil` after the last one, once the archive is verified as
+  /// complete.
   func next() throws -> ArchiveRecord? {
     do {
       while link == nil {
         guard let item = try nextItem() else { return nil }
         let record: ArchiveRecord?
         do throws(WireError) {
-          record = try items.take(item.kind, item.bytes)
+          record = try assembler.add(item.kind, item.bytes)
         } catch {
           throw ArchiveFault("a record of kind \(item.kind) cannot be read: \(error)")
         }
         guard let record else { continue }
-        try order.take(record)
+        try order.accept(record)
         return record
       }
       return nil
@@ -71,7 +71,7 @@ final class ArchiveReader {
     }
   }
 
-  /// The next item when all of it is in the buffer; throws `truncated` otherwise.
+  /// Returns the next item if it is fully buffered; throws `truncated` otherwise.
   private func bufferedItem() throws(WireError) -> (kind: UInt8, bytes: [UInt8]) {
     let bytes = buffer
     let span = bytes.span.bytes
@@ -94,26 +94,26 @@ final class ArchiveReader {
     }
     guard !sawLast else { throw ArchiveFault("unexpected data after its last record") }
     do throws(WireError) {
-      buffer += try ArchiveForm.unpacked(try opened(piece.content, beside: context))
+      buffer += try ArchiveFormat.unpacked(try decrypted(piece.content, authenticating: context))
     } catch {
       throw ArchiveFault("its records cannot be read: \(error)")
     }
     return true
   }
 
-  private func opened(
-    _ content: [UInt8], beside context: [UInt8]
+  private func decrypted(
+    _ content: [UInt8], authenticating context: [UInt8]
   ) throws(WireError) -> [UInt8] {
-    guard isSealed else { return content }
-    guard let found = opening?.decrypt(content, authenticating: context) else {
+    guard isEncrypted else { return content }
+    guard let result = decryptor?.decrypt(content, authenticating: context) else {
       throw .invalid("they are not what was sealed")
     }
-    sawLast = found.isLast
-    return found.message
+    sawLast = result.isLast
+    return result.message
   }
 
   private func finish(_ content: [UInt8]) throws {
-    guard buffer.isEmpty, items.isBetweenRecords, sawLast == isSealed else {
+    guard buffer.isEmpty, assembler.isBetweenRecords, sawLast == isEncrypted else {
       throw ArchiveFault("its last record is incomplete")
     }
     let end = try ArchiveEnd(content, hasMemories: file.hasMemories)
@@ -127,8 +127,8 @@ final class ArchiveReader {
 }
 
 extension ArchiveEnvelope {
-  /// What opens the records, for one of the recipients.
-  fileprivate func opening(_ secret: ArchiveSecret?) throws -> StreamDecryptor {
+  /// Returns the decryptor for the records, given a recipient's secret key.
+  fileprivate func makeDecryptor(_ secret: ArchiveSecret?) throws -> StreamDecryptor {
     let names = keys.map(\.recipient.text).joined(separator: ", ")
     guard let secret else {
       throw ArchiveFault(

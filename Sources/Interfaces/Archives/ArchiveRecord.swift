@@ -2,35 +2,35 @@ package import Records
 package import SnapshotCore
 internal import Wire
 
-/// One thing that an archive holds.
+/// A record of an archive.
 ///
-/// They come in this order: the genesis; the manifest and all parts with rows, ascending, in a full
-/// archive that does not begin with the chain's first block; blocks without gaps, each epoch's
-/// handover before its first block. The last block has a certificate of its own. Control states,
-/// keys, texts and kinds of later programs stand anywhere behind the genesis.
+/// The order is: the genesis; the manifest and all non-empty parts, ascending, in a full archive
+/// that does not begin with the chain's first block; consecutive blocks, with each epoch's handover
+/// before its first block. The last block has its own certificate. Control states, keys, memory
+/// contents and kinds from newer releases may appear anywhere after the genesis.
 package enum ArchiveRecord: Hashable, Sendable {
-  /// `genesis.json` as the node has it.
+  /// The node's `genesis.json`, verbatim.
   case genesis([UInt8])
-  /// The control state as `ControlState.snapshotBytes`; the newest one counts.
+  /// The control state as `ControlState.snapshotBytes`; the newest one wins.
   case control([UInt8])
-  /// Why the parts that follow are to be believed.
+  /// The manifest that authenticates the following parts.
   case manifest(SnapshotManifest)
   /// The rows of a part, as `SnapshotRowCodec.encode` writes them.
   case part(index: Int, rows: [UInt8])
-  /// How the epoch of the next block was handed over to.
+  /// The handover to the next block's epoch.
   case handover(EpochHandover)
-  /// A block and the bundles that it takes, in any order.
+  /// A block and the bundles that it finalizes, in any order.
   case block(FinalBlock, [SignedBundle])
   /// A key of a space.
   case key(ArchivedKey)
-  /// The encrypted text of a memory.
+  /// The encrypted content of a memory.
   case text(EncryptedContent)
-  /// A record of a later program.
+  /// A record of a kind from a newer release.
   case other(kind: UInt8, [UInt8])
 }
 
-/// The kinds of items that records are written as: a block is followed by its bundles, so that no
-/// item is longer than one of them.
+/// The kinds of items that records are encoded as. A block's bundles follow it as separate items,
+/// which bounds the item size.
 enum ArchiveItem: UInt8 {
   case genesis = 1
   case control = 2
@@ -42,10 +42,10 @@ enum ArchiveItem: UInt8 {
   case key = 8
   case text = 9
 
-  /// Bundles that one block can take.
+  /// The maximum number of bundles that one block finalizes.
   static let bundlesMax = UInt64(BlockLimits.entriesMax) * BlockLimits.laneAdvanceMax
 
-  /// Bytes that an item may have; those of later programs have 16 MiB at most.
+  /// Returns the size limit of an item; 16 MiB for unknown kinds.
   static func bytesMax(ofKind number: UInt8) -> Int {
     switch ArchiveItem(rawValue: number) {
     case .genesis: 1 << 20
@@ -56,14 +56,14 @@ enum ArchiveItem: UInt8 {
     case .block: BlockLimits.bodyBytesMax + 16_384
     case .bundle: BundleLimits.bytesMax
     case .key: ArchivedKey.bytesMax
-    case .text: ArchivedText.bytesMax
+    case .text: ArchivedContent.bytesMax
     case nil: 16 << 20
     }
   }
 }
 
 extension ArchiveRecord {
-  /// Hands over the items that the record is written as.
+  /// Calls `body` with each item of the record's encoding.
   func forEachItem(_ body: (_ kind: UInt8, _ bytes: [UInt8]) throws -> Void) throws {
     switch self {
     case .genesis(let bytes): try body(ArchiveItem.genesis.rawValue, bytes)
@@ -90,8 +90,8 @@ extension ArchiveRecord {
       for bundle in bundles { try body(ArchiveItem.bundle.rawValue, bundle.encoded) }
     case .key(let key): try body(ArchiveItem.key.rawValue, key.encoded)
     case .text(let text):
-      var writer = WireWriter(capacity: ArchivedText.headBytes + text.bytes.count)
-      ArchivedText.write(text, into: &writer)
+      var writer = WireWriter(capacity: ArchivedContent.headBytes + text.bytes.count)
+      ArchivedContent.write(text, into: &writer)
       try body(ArchiveItem.text.rawValue, writer.bytes)
     case .other(let kind, let bytes):
       precondition(ArchiveItem(rawValue: kind) == nil, "kind \(kind) is known")
@@ -100,18 +100,18 @@ extension ArchiveRecord {
   }
 }
 
-/// Joins items to records.
-struct ArchiveItems {
+/// A decoder that reassembles records from items.
+struct ArchiveRecordAssembler {
   /// A block whose bundles are still to come.
-  private var open: (block: FinalBlock, bundles: [SignedBundle], missing: UInt64)?
+  private var pending: (block: FinalBlock, bundles: [SignedBundle], missing: UInt64)?
 
-  /// Whether no record is unfinished.
-  var isBetweenRecords: Bool { open == nil }
+  /// Whether no record is partially assembled.
+  var isBetweenRecords: Bool { pending == nil }
 
-  /// Takes the next item; `nil` while its record is not whole.
-  mutating func take(_ number: UInt8, _ bytes: [UInt8]) throws(WireError) -> ArchiveRecord? {
+  /// Adds the next item, and returns its record once that is complete.
+  mutating func add(_ number: UInt8, _ bytes: [UInt8]) throws(WireError) -> ArchiveRecord? {
     let kind = ArchiveItem(rawValue: number)
-    guard (kind == .bundle) == (open != nil) else {
+    guard (kind == .bundle) == (pending != nil) else {
       throw .invalid("bundles that are not those of a block")
     }
     guard let kind else { return .other(kind: number, bytes) }
@@ -134,27 +134,27 @@ struct ArchiveItems {
       return .handover(
         EpochHandover(boundary: boundary, validators: validators, certificate: certificate))
     case .block:
-      let (block, count) = try ArchiveItems.block(bytes)
+      let (block, count) = try ArchiveRecordAssembler.block(bytes)
       guard count > 0 else { return .block(block, []) }
-      open = (block, [], count)
+      pending = (block, [], count)
       return nil
-    case .bundle: return try take(try SignedBundle(decoding: bytes))
+    case .bundle: return try add(try SignedBundle(decoding: bytes))
     case .key: return .key(try ArchivedKey(decoding: bytes))
     case .text:
-      let text = try ArchivedText.read(span, at: &cursor)
+      let text = try ArchivedContent.read(span, at: &cursor)
       try cursor.expectEnd(span)
       return .text(text)
     }
   }
 
-  private mutating func take(_ bundle: SignedBundle) throws(WireError) -> ArchiveRecord? {
-    guard var block = open else { return nil }
-    // Nothing else may hold the list while it grows.
-    open = nil
+  private mutating func add(_ bundle: SignedBundle) throws(WireError) -> ArchiveRecord? {
+    guard var block = pending else { return nil }
+    // Keeps the array uniquely referenced, so that appending does not copy it.
+    pending = nil
     block.bundles.append(bundle)
     block.missing -= 1
     if block.missing == 0 { return .block(block.block, block.bundles) }
-    open = block
+    pending = block
     return nil
   }
 
@@ -168,13 +168,13 @@ struct ArchiveItems {
     switch try cursor.readUInt8(span) {
     case 0: break
     case 1:
-      let found = try Certificate(from: span, at: &cursor)
+      let decoded = try Certificate(from: span, at: &cursor)
       let header = block.header
       let expected = Statement(
         kind: .finalize, chain: header.chain, epoch: header.epoch, view: header.view,
         hash: block.hash)
-      guard found.statement == expected else { throw .invalid("the certificate of another block") }
-      certificate = found
+      guard decoded.statement == expected else { throw .invalid("the certificate of another block") }
+      certificate = decoded
     case let tag: throw .unknownTag(tag)
     }
     let count = try cursor.readVariable(span, limit: ArchiveItem.bundlesMax)

@@ -1,34 +1,34 @@
 package import Primitives
 package import Records
 
-/// What a row of archives has shown.
+/// The result of verifying a chain of archives.
 package struct ArchiveReport: Hashable, Sendable {
-  /// The cluster's name for people.
+  /// The cluster's display name.
   package internal(set) var name = ""
-  /// The cluster: compare it with what you know when you have no genesis to trust.
+  /// The cluster ID. Without a trusted genesis, the caller must compare it with a known ID.
   package internal(set) var cluster: ClusterID
-  /// The height of the snapshot that they begin with; 0 for the chain's beginning.
+  /// The height of the initial snapshot; 0 if the archives start at genesis.
   package internal(set) var snapshotHeight: UInt64 = 0
-  /// Rows of the snapshot.
+  /// The number of rows in the snapshot.
   package internal(set) var rows: UInt64 = 0
-  /// Blocks above it.
+  /// The number of blocks after the snapshot.
   package internal(set) var blocks: UInt64 = 0
-  /// Bundles that these take.
+  /// The number of bundles that these blocks finalize.
   package internal(set) var bundles: UInt64 = 0
-  /// Operations in these.
+  /// The number of operations in these bundles.
   package internal(set) var operations: UInt64 = 0
   /// The last height.
   package internal(set) var height: UInt64 = 0
-  /// The last block.
+  /// The hash of the last block.
   package internal(set) var hash: Digest = .zero
-  /// When its leader proposed it, in milliseconds since 1970 in UTC.
+  /// The proposal time of the last block, in Unix milliseconds.
   package internal(set) var timestamp: UInt64 = 0
-  /// Its epoch.
+  /// The epoch of the last block.
   package internal(set) var epoch: UInt64 = 0
-  /// The last height whose execution validators vouch for.
+  /// The last height whose execution the validators have certified.
   package internal(set) var executedHeight: UInt64 = 0
   /// The execution root at that height.
   package internal(set) var executedRoot: Digest = .zero
-  /// The control log's last entry that the newest control state reflects; `nil` without one.
+  /// The last Raft log index applied to the newest control state; `nil` without one.
   package internal(set) var controlIndex: UInt64?
 }

@@ -2,111 +2,110 @@ package import Configuration
 internal import Primitives
 internal import Records
 
-/// A full archive and the increments that follow it: all that is needed for the last height.
+/// A full archive and the incremental ones that follow it: enough to restore the last height.
 package struct ArchiveSet {
   /// The archives, the full one first.
-  package let marks: [ArchiveMark]
-  /// The cluster's other archives in the same places, the newest first.
-  let others: [ArchiveMark]
+  package let chain: [ArchiveSummary]
+  /// The cluster's other archives at the same paths, newest first.
+  let others: [ArchiveSummary]
   let secret: ArchiveSecret?
 
-  /// The cluster's name for people.
-  package var name: String { marks[0].heading.name }
-  /// The last height in it.
-  package var height: UInt64 { marks[marks.count - 1].link.height }
+  /// The cluster's display name.
+  package var name: String { chain[0].header.name }
+  /// The last height of the chain.
+  package var height: UInt64 { chain[chain.count - 1].link.height }
 
-  /// Finds the archives that lead to the greatest height among files and directories. It refuses to
-  /// choose between clusters, and to pass over something newer that cannot be used.
+  /// Finds the chain of archives that reaches the greatest height. Fails rather than choose between
+  /// clusters or skip a newer archive that is unusable.
   ///
   /// - Parameters:
-  ///   - paths: files, and directories whose files that end in `.soar` count.
-  ///   - secret: what opens them when they are sealed.
-  /// - Throws: `ArchiveError`, which names the file; what the disk says.
+  ///   - paths: files, and directories to search for `.soar` files.
+  ///   - secret: the secret key, if the archives are encrypted.
+  /// - Throws: `ArchiveError`, which names the file, or an I/O error.
   package init(_ paths: [String], secret: ArchiveSecret? = nil) throws {
     let catalog = try ArchiveCatalog(paths)
-    if let error = catalog.refused.first { throw error }
-    let place = paths.joined(separator: ", ")
-    guard let first = catalog.marks.first else {
+    if let error = catalog.rejected.first { throw error }
+    let location = paths.joined(separator: ", ")
+    guard let first = catalog.archives.first else {
       throw ArchiveError(
-        path: place,
-        reason: "no backups found; backup file names end in \(ArchiveForm.suffix), "
+        path: location,
+        reason: "no backups found; backup file names end in \(ArchiveFormat.suffix), "
           + "and subdirectories are not searched")
     }
-    if let other = catalog.marks.first(where: { $0.heading.chain != first.heading.chain }) {
-      guard other.heading.cluster != first.heading.cluster else {
+    if let other = catalog.archives.first(where: { $0.header.chain != first.header.chain }) {
+      guard other.header.cluster != first.header.cluster else {
         throw ArchiveError(
           path: other.path,
           reason: "it belongs to another swarm than \(first.path); specify files of one swarm")
       }
       throw ArchiveError(
         path: other.path,
-        reason: "it belongs to cluster \(other.heading.title), but \(first.path) belongs to "
-          + "\(first.heading.title); specify files of one cluster")
+        reason: "it belongs to cluster \(other.header.title), but \(first.path) belongs to "
+          + "\(first.header.title); specify files of one cluster")
     }
-    let row = catalog.best.map { catalog.marks[$0] }
-    let end = (row.last?.link.height ?? 0, row.last?.madeMilliseconds ?? 0)
-    // What is newest is missed most.
-    let lost = catalog.marks.indices.last {
-      let mark = catalog.marks[$0]
-      return !catalog.isReached($0) && (mark.link.height, mark.madeMilliseconds) > end
+    let selected = catalog.bestChain.map { catalog.archives[$0] }
+    let end = (selected.last?.link.height ?? 0, selected.last?.createdMilliseconds ?? 0)
+    // Reports the newest orphaned archive, as it matters most.
+    let orphan = catalog.archives.indices.last {
+      let archive = catalog.archives[$0]
+      return !catalog.isRestorable($0) && (archive.link.height, archive.createdMilliseconds) > end
     }
-    if let lost { throw ArchiveSet.gap(before: catalog.marks[lost], in: catalog, after: row.last) }
-    marks = row
-    let used = Set(row.map(\.link))
-    others = catalog.marks.filter { !used.contains($0.link) }.reversed()
+    if let orphan { throw ArchiveSet.missingArchiveError(before: catalog.archives[orphan], in: catalog, after: selected.last) }
+    chain = selected
+    let used = Set(selected.map(\.link))
+    others = catalog.archives.filter { !used.contains($0.link) }.reversed()
     self.secret = secret
   }
 
-  /// Says which archive is missing.
-  private static func gap(
-    before last: ArchiveMark, in catalog: ArchiveCatalog, after end: ArchiveMark?
+  /// Returns an error that identifies the missing predecessor.
+  private static func missingArchiveError(
+    before last: ArchiveSummary, in catalog: ArchiveCatalog, after end: ArchiveSummary?
   ) -> ArchiveError {
     var first = last
-    // Bounded: what is named by digests could be made up to go in circles.
-    for _ in catalog.marks {
-      guard let mark = catalog.marks.first(where: { $0.link == first.heading.previous }) else {
+    // Bounded, because forged links could form a cycle.
+    for _ in catalog.archives {
+      guard let archive = catalog.archives.first(where: { $0.link == first.header.previous }) else {
         break
       }
-      first = mark
+      first = archive
     }
-    let height = first.heading.previous?.height ?? 0
-    let rest =
+    let height = first.header.previous?.height ?? 0
+    let advice =
       end.map { "; to skip the newer backups, specify the files up to \($0.path)" }
       ?? "; start with a full backup"
     return ArchiveError(
       path: first.path,
-      reason: "it follows a missing backup that ends at height \(height)\(rest)")
+      reason: "it follows a missing backup that ends at height \(height)\(advice)")
   }
 
-  /// Hands over all records of all archives in order, holding one at a time.
+  /// Streams the records of all archives to `body`, in order.
   ///
-  /// What comes is what was written; whether it is true is for `ArchiveCheck` to say. Something
-  /// that is missing at the end shows behind the last record: until this function has returned,
-  /// nothing that it gave is to count.
+  /// This checks integrity only; `ArchiveVerifier` checks authenticity. Truncation is detected
+  /// after the last record, so the caller must not commit any record until this function returns.
   package func read(_ body: (ArchiveRecord) throws -> Void) throws {
     try read { record, _ in try body(record) }
   }
 
-  func read(_ body: (ArchiveRecord, ArchiveMark) throws -> Void) throws {
-    for mark in marks { try read(mark) { try body($0, mark) } }
+  func read(_ body: (ArchiveRecord, ArchiveSummary) throws -> Void) throws {
+    for archive in chain { try read(archive) { try body($0, archive) } }
   }
 
-  /// Hands over the records of one archive. One of `others` is read as far as it can be: a restore
-  /// does not depend on it, so it may be corrupt or encrypted to somebody else.
-  func read(_ mark: ArchiveMark, _ body: (ArchiveRecord) throws -> Void) throws {
+  /// Streams the records of one archive. Reading one of `others` is best effort: a restore does not
+  /// depend on it, so it may be corrupt or encrypted to another recipient.
+  func read(_ archive: ArchiveSummary, _ body: (ArchiveRecord) throws -> Void) throws {
     do {
-      let reader = try ArchiveReader(path: mark.path, secret: secret)
+      let reader = try ArchiveReader(path: archive.path, secret: secret)
       while let record = try reader.next() { try body(record) }
-      guard reader.heading == mark.heading, reader.link == mark.link else {
-        throw ArchiveError(path: mark.path, reason: "it changed while it was being read")
+      guard reader.header == archive.header, reader.link == archive.link else {
+        throw ArchiveError(path: archive.path, reason: "it changed while it was being read")
       }
-    } catch is ArchiveError where !marks.contains(mark) {
+    } catch is ArchiveError where !chain.contains(archive) {
       return
     }
   }
 }
 
-extension ArchiveHeading {
-  /// The cluster's name and the beginning of its digest.
+extension ArchiveHeader {
+  /// The cluster's name and a prefix of its ID.
   package var title: String { "\(name) (\(cluster.digest.hexadecimal.prefix(12)))" }
 }

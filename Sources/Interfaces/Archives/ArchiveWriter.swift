@@ -3,70 +3,70 @@ internal import Crypto
 internal import Primitives
 internal import Wire
 
-/// Writes an archive, of any size in little memory.
+/// A streaming writer of an archive.
 ///
-/// Every 8 MiB are made durable by themselves: one large sync at the end would have a node that
-/// writes to the same disk wait for seconds. The file has its name once all is on disk; a crash
-/// leaves a `.part` that the next writer in the directory removes.
+/// It syncs every 8 MiB, because one large fsync at the end would stall a node on the same disk for
+/// seconds. The file gets its final name once it is durable; a crash leaves a `.part` file, which
+/// the next writer in the directory removes.
 package final class ArchiveWriter {
   /// Bytes between two syncs.
   package static let syncBytes: UInt64 = 8 << 20
 
   private let file: UnfinishedFile
-  private let heading: ArchiveHeading
-  private let waitBetween: () throws -> Void
+  private let header: ArchiveHeader
+  private let afterSync: () throws -> Void
   private let recipients: [ArchiveRecipient]
-  private var sealing: StreamEncryptor?
-  private var order: ArchiveOrder
+  private var encryptor: StreamEncryptor?
+  private var order: ArchiveOrderChecker
   private let hasMemories: Bool
   private var digest: PieceDigest
-  /// Records that fill no piece yet.
+  /// Encoded records that do not fill a piece yet.
   private var pending: [UInt8] = []
   private var syncedByteCount: UInt64 = 0
 
-  /// Begins an archive in a directory that exists.
+  /// Starts an archive.
   ///
   /// - Parameters:
-  ///   - directory: where it is to be.
-  ///   - heading: what it is.
-  ///   - recipients: who can read it, at most 32; everybody when there is none.
-  ///   - hasMemories: whether it takes keys and texts; it then needs a trailer to finish.
-  ///   - afterSync: called after each sync; it may take its time, to leave the disk to others, or
-  ///     throw, to give up.
-  /// - Throws: what the disk says.
+  ///   - directory: the destination, which must exist.
+  ///   - header: the archive's metadata.
+  ///   - recipients: at most 32 public keys to encrypt to; empty for no encryption.
+  ///   - hasMemories: whether it includes keys and memory contents; `finish` then requires a
+  ///     trailer.
+  ///   - afterSync: called after each sync; it may block to throttle I/O, or throw to cancel.
+  /// - Throws: an I/O error.
   package init(
-    directory: String, heading: ArchiveHeading, recipients: [ArchiveRecipient] = [],
-    hasMemories: Bool = false, waitBetween: @escaping () throws -> Void = {}
+    directory: String, header: ArchiveHeader, recipients: [ArchiveRecipient] = [],
+    hasMemories: Bool = false, afterSync: @escaping () throws -> Void = {}
   ) throws {
-    self.heading = heading
-    self.waitBetween = waitBetween
+    self.header = header
+    self.afterSync = afterSync
     self.hasMemories = hasMemories
-    let magic = hasMemories ? ArchiveForm.memoriesMagic : ArchiveForm.magic
+    let magic = hasMemories ? ArchiveFormat.memoriesMagic : ArchiveFormat.magic
     digest = PieceDigest(after: magic)
-    order = ArchiveOrder(heading)
+    order = ArchiveOrderChecker(header)
     let key = Entropy.digest()
     var streamHeader: [UInt8] = []
     if !recipients.isEmpty {
       let stream = StreamEncryptor(key: key)
       streamHeader = stream.header
-      sealing = consume stream
+      encryptor = consume stream
     }
     let envelope = ArchiveEnvelope(
-      heading: heading, keys: try ArchiveWriter.sealed(key, to: recipients),
+      header: header, keys: try ArchiveWriter.encrypted(key, to: recipients),
       streamHeader: streamHeader)
     self.recipients = envelope.keys.map(\.recipient)
-    // Another archive of the same second has its name: the file's time is for people.
+    // On a name collision, try the next second: the time in the name is only informational.
     file = try UnfinishedFile(in: directory) { number in
-      heading.fileName(milliseconds: heading.madeMilliseconds + 1_000 * number)
+      header.fileName(milliseconds: header.createdMilliseconds + 1_000 * number)
     }
     try file.write(magic)
     try file.write(digest.piece(envelope.encoded))
   }
 
-  /// Adds a record; they come in the order that `ArchiveRecord` says. After an error nothing but
-  /// `abandon` makes sense.
+  /// Appends a record, in the order that `ArchiveRecord` defines. After an error, call only
+  /// `abandon`.
   package func append(_ record: ArchiveRecord) throws {
-    do throws(ArchiveFault) { try order.take(record) } catch { throw error.at(file.path) }
+    do throws(ArchiveFault) { try order.accept(record) } catch { throw error.at(file.path) }
     try record.forEachItem { kind, bytes in
       guard bytes.count <= ArchiveItem.bytesMax(ofKind: kind) else {
         throw ArchiveError(
@@ -81,66 +81,66 @@ package final class ArchiveWriter {
     }
   }
 
-  /// Ends the archive: when it returns, the file has its name and will keep it.
-  package func finish(_ memories: MemoryTrailer? = nil) throws -> ArchiveMark {
+  /// Completes the archive. On return, the file is durable under its final name.
+  package func finish(_ memories: MemoryTrailer? = nil) throws -> ArchiveSummary {
     precondition(hasMemories == (memories != nil), "the trailer does not fit the format")
     do throws(ArchiveFault) { try order.checkEnd(memories?.inventory) } catch {
       throw error.at(file.path)
     }
     let end = ArchiveEnd(height: order.height, memories: memories).content
-    guard end.count <= ArchiveForm.endBytesMax else {
+    guard end.count <= ArchiveFormat.endBytesMax else {
       throw ArchiveError(path: file.path, reason: "too many spaces are missing to list them")
     }
     try write(pending, isLast: true)
     pending = []
     try file.write(digest.piece(end, isEnd: true))
     try file.finish()
-    return ArchiveMark(
-      path: file.path, heading: heading,
+    return ArchiveSummary(
+      path: file.path, header: header,
       link: ArchiveLink(digest: digest.value, height: order.height), bytes: file.byteCount,
       recipients: recipients, inventory: memories?.inventory)
   }
 
-  /// Removes what there is; so does the end of the writer's life.
+  /// Removes the unfinished file, as deinitialization also does.
   package func abandon() { file.discard() }
 
-  /// Writes records that fill pieces.
+  /// Writes as many full pieces as `pending` holds.
   private func writePieces() throws {
     var start = 0
-    while pending.count - start >= ArchiveForm.recordBytes {
-      try write(Array(pending[start..<(start + ArchiveForm.recordBytes)]), isLast: false)
-      start += ArchiveForm.recordBytes
+    while pending.count - start >= ArchiveFormat.recordBytes {
+      try write(Array(pending[start..<(start + ArchiveFormat.recordBytes)]), isLast: false)
+      start += ArchiveFormat.recordBytes
     }
     if start > 0 { pending.removeFirst(start) }
   }
 
   private func write(_ records: [UInt8], isLast: Bool) throws {
-    var content = ArchiveForm.packed(records)
-    if let sealed = sealing?.encrypt(content, authenticating: digest.bytes, isLast: isLast) {
-      content = sealed
+    var content = ArchiveFormat.packed(records)
+    if let encrypted = encryptor?.encrypt(content, authenticating: digest.bytes, isLast: isLast) {
+      content = encrypted
     }
     try file.write(digest.piece(content))
     guard file.byteCount - syncedByteCount >= ArchiveWriter.syncBytes else { return }
     try file.sync()
     syncedByteCount = file.byteCount
-    try waitBetween()
+    try afterSync()
   }
 
-  private static func sealed(
+  private static func encrypted(
     _ key: Digest, to recipients: [ArchiveRecipient]
   ) throws -> [(recipient: ArchiveRecipient, sealed: [UInt8])] {
     let recipients = Set(recipients).sorted()
-    guard recipients.count <= ArchiveForm.recipientsMax else {
+    guard recipients.count <= ArchiveFormat.recipientsMax else {
       throw ConfigurationError(
         source: "recipients", value: "a list of \(recipients.count)",
-        reason: "expected \(ArchiveForm.recipientsMax) at most")
+        reason: "expected \(ArchiveFormat.recipientsMax) at most")
     }
     return try recipients.map { recipient in
-      guard let sealed = BoxKey.encrypt(key.bytes, to: recipient.key) else {
+      guard let encrypted = BoxKey.encrypt(key.bytes, to: recipient.key) else {
         throw ConfigurationError(
           source: "recipients", value: recipient.text, reason: "it is not a valid public key")
       }
-      return (recipient, sealed)
+      return (recipient, encrypted)
     }
   }
 }

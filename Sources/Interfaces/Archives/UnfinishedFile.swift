@@ -1,45 +1,46 @@
 internal import Platform
 
-/// A file that has its name only once it is whole.
+/// A file that gets its final name only once it is complete.
 ///
-/// While it is written, `.part` follows its name, and its maker holds a lock on it: so the next
-/// maker knows what a crash has left, and removes it.
+/// Until then it has the suffix `.part` and its writer holds a lock on it, so the next writer can
+/// identify and remove files left by a crash.
 final class UnfinishedFile {
-  /// The path that it is to have.
+  /// The final path.
   let path: String
   /// Bytes written so far.
   private(set) var byteCount: UInt64 = 0
   private let file: DiskFile
   private var isPending = true
 
-  /// Begins a file under the first name that is free of those that `name` gives for 0, 1, 2….
+  /// Creates a file under the first unused name that `name` returns for 0, 1, 2….
   init(in directory: String, name: (UInt64) -> String) throws {
-    // Held while names are compared: of two makers one comes after the other.
+    // Serializes concurrent writers while they choose names.
     let lock = try Directory(directory).lock()
     defer { lock.unlock() }
-    try UnfinishedFile.removeRemains(in: directory)
+    try UnfinishedFile.removeStaleFiles(in: directory)
     var number: UInt64 = 0
     var path = Files.resolve(name(number), in: directory)
     // In this order: a file that is finished meanwhile is found under one of its names.
-    while Files.exists(path + ArchiveForm.unfinishedSuffix) || Files.exists(path) {
+    while Files.exists(path + ArchiveFormat.unfinishedSuffix) || Files.exists(path) {
       number += 1
       path = Files.resolve(name(number), in: directory)
     }
     self.path = path
-    file = try DiskFile(creating: path + ArchiveForm.unfinishedSuffix)
-    // Where files cannot be locked, none is taken for the remains of a crash either.
+    file = try DiskFile(creating: path + ArchiveFormat.unfinishedSuffix)
+    // On a file system without locks, no file is considered stale either.
     _ = try? file.lock(waiting: false)
   }
 
   deinit { discard() }
 
-  /// Removes what interrupted makers have left.
-  private static func removeRemains(in directory: String) throws {
-    let suffix = ArchiveForm.suffix + ArchiveForm.unfinishedSuffix
+  /// Removes the files left by interrupted writers.
+  private static func removeStaleFiles(in directory: String) throws {
+    let suffix = ArchiveFormat.suffix + ArchiveFormat.unfinishedSuffix
     for name in try Files.names(in: directory) where name.hasSuffix(suffix) {
       let path = Files.resolve(name, in: directory)
-      // A file that cannot be locked or removed is another maker's, or stays for the operator.
-      guard let found = try? DiskFile(updating: path), (try? found.lock(waiting: false)) == true
+      // A file that cannot be locked or removed belongs to another writer, or is left to the
+      // operator.
+      guard let stale = try? DiskFile(updating: path), (try? stale.lock(waiting: false)) == true
       else { continue }
       try? Files.removeIfPresent(path)
     }
@@ -50,10 +51,9 @@ final class UnfinishedFile {
     byteCount += UInt64(bytes.count)
   }
 
-  /// Makes durable what was written.
   func sync() throws { try file.sync() }
 
-  /// Gives the file its name, durably.
+  /// Durably renames the file to its final path.
   func finish() throws {
     try sync()
     try Files.move(file.path, to: path)
@@ -64,7 +64,8 @@ final class UnfinishedFile {
   func discard() {
     guard isPending else { return }
     isPending = false
-    // The next maker removes what stays. Truncating frees the space while the file is still open.
+    // On failure, the next writer removes it. Truncating frees the space while the file is still
+    // open.
     if (try? Files.remove(file.path)) != nil { try? file.truncate() }
   }
 

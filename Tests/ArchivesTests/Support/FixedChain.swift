@@ -12,10 +12,10 @@ import SnapshotCore
 import Testing
 import Wire
 
-/// Eight blocks in two epochs, made from fixed keys and executed as a node does it.
+/// Eight blocks in two epochs, built from fixed keys and executed as on a node.
 ///
-/// Blocks 2 and 5 are final by those after them; epoch 1 ends with block 3. Each block vouches for
-/// the one before, and three lanes move in turn.
+/// Blocks 2 and 5 are finalized by their successors' certificates; epoch 1 ends with block 3. Each
+/// block carries its parent's state root, and three lanes advance in rotation.
 struct FixedChain {
   private static let keys = (1...4).map { SigningKey(seed: Digest(words: 0, 0, 0, UInt64($0))) }
   private static let start: UInt64 = 1_900_000_000_000
@@ -57,7 +57,7 @@ struct FixedChain {
           epoch: block.header.epoch, height: height, timestamp: block.header.timestamp,
           endsEpoch: height == 3, body: block.body, bundles: bundles), into: &changes)
       if let next = executed.nextValidators { handOver(after: block, to: next) }
-      keep(&changes)
+      apply(&changes)
       if height == FixedChain.snapshotHeight {
         snapshot = (rows.entries.map(\.value), ledger.lanesRoot)
       }
@@ -110,9 +110,9 @@ struct FixedChain {
   }
 
   private func certificate(_ statement: Statement) -> Certificate {
-    let votes = validators.members.prefix(3).enumerated().compactMap { place, node in
+    let votes = validators.members.prefix(3).enumerated().compactMap { index, node in
       FixedChain.keys.first { $0.publicKey == node.key }.map {
-        Vote(signing: statement, as: UInt16(place), with: $0)
+        Vote(signing: statement, as: UInt16(index), with: $0)
       }
     }
     return Certificate(
@@ -125,7 +125,7 @@ struct FixedChain {
       EpochHandover(boundary: block.hash, validators: next, certificate: certificate(statement)))
   }
 
-  private mutating func keep(_ changes: inout LedgerChanges) {
+  private mutating func apply(_ changes: inout LedgerChanges) {
     for row in changes.rows {
       guard let schema = Ledger.schemas.first(where: { $0.number == row.table }) else { continue }
       rows[row.trieKey(schema)] = row.isRemoval ? nil : row
@@ -137,10 +137,10 @@ struct FixedChain {
 
   var control: [UInt8] { ControlState(founders: genesis.voters.map(\.node)).snapshotBytes }
 
-  /// What every archive begins with.
-  var beginning: [ArchiveRecord] { [.genesis(genesis.json), .control(control)] }
+  /// The first records of every archive.
+  var preamble: [ArchiveRecord] { [.genesis(genesis.json), .control(control)] }
 
-  /// Blocks with the handover between them.
+  /// Returns the block records for `heights`, with the epoch handover before block 4.
   func records(_ heights: ClosedRange<UInt64>) -> [ArchiveRecord] {
     heights.flatMap { height -> [ArchiveRecord] in
       let entry = blocks[Int(height) - 1]
@@ -149,19 +149,19 @@ struct FixedChain {
     }
   }
 
-  /// The state after block 4 in four parts, and what vouches for it.
+  /// Returns the state after block 4 in four parts, with the manifest that certifies it.
   func snapshotRecords() throws -> [ArchiveRecord] {
     let depth = 2
-    let form = SnapshotRowCodec(Ledger.schemas)
+    let codec = SnapshotRowCodec(Ledger.schemas)
     var groups = Array(repeating: [[UInt8]](), count: 1 << depth)
-    // They are in the order of their places in the tree.
+    // The rows are sorted by trie key.
     for row in snapshot.rows {
-      groups[try form.key(of: row.encoded).leadingBits(depth)].append(row.encoded)
+      groups[try codec.key(of: row.encoded).leadingBits(depth)].append(row.encoded)
     }
     let parts = try groups.enumerated().map { index, rows in
       SnapshotManifest.Part(
         rowCount: UInt64(rows.count),
-        hash: try form.part(of: rows, index: index, depth: depth).hash)
+        hash: try codec.part(of: rows, index: index, depth: depth).hash)
     }
     let manifest = SnapshotManifest(
       block: blocks[3].final.block, lanesRoot: snapshot.lanesRoot,
@@ -178,11 +178,11 @@ struct FixedChain {
       }
   }
 
-  func heading(
-    after previous: ArchiveMark? = nil, seconds: UInt64 = 0
-  ) -> ArchiveHeading {
-    ArchiveHeading(
-      genesis: genesis, madeMilliseconds: FixedChain.start + seconds * 1_000,
+  func header(
+    after previous: ArchiveSummary? = nil, seconds: UInt64 = 0
+  ) -> ArchiveHeader {
+    ArchiveHeader(
+      genesis: genesis, createdMilliseconds: FixedChain.start + seconds * 1_000,
       previous: previous?.link)
   }
 }

@@ -24,16 +24,15 @@ final class Folder {
 
   /// Writes an archive.
   func write(
-    _ records: [ArchiveRecord], _ heading: ArchiveHeading, to recipients: [ArchiveRecipient] = []
-  ) throws -> ArchiveMark {
-    let writer = try ArchiveWriter(directory: path, heading: heading, recipients: recipients)
+    _ records: [ArchiveRecord], _ header: ArchiveHeader, to recipients: [ArchiveRecipient] = []
+  ) throws -> ArchiveSummary {
+    let writer = try ArchiveWriter(directory: path, header: header, recipients: recipients)
     for record in records { try writer.append(record) }
     return try writer.finish()
   }
 }
 
 extension ArchiveSet {
-  /// All records.
   var records: [ArchiveRecord] {
     get throws {
       var records: [ArchiveRecord] = []
@@ -43,8 +42,8 @@ extension ArchiveSet {
   }
 }
 
-/// Why archives are refused; `nil` when they are not.
-func refusal(_ body: () throws -> Void) -> String? {
+/// Returns the description of the error that `body` throws, or `nil` if it succeeds.
+func errorMessage(_ body: () throws -> Void) -> String? {
   do {
     try body()
     return nil

@@ -4,11 +4,10 @@ package import Primitives
 package import Records
 package import Wire
 
-/// The name of a key: its space and its public half.
-package struct SpaceKeyName: Hashable, Sendable {
-  /// The space.
+/// The identifier of a space's key: the space and the public key.
+package struct SpaceKeyID: Hashable, Sendable {
   package let space: SpaceID
-  /// The public half, as the space's description has it.
+  /// The public key, as listed in the space's description.
   package let publicKey: Digest
 
   package init(space: SpaceID, publicKey: Digest) {
@@ -22,19 +21,18 @@ package struct SpaceKeyName: Hashable, Sendable {
 /// This is the only form in which a key reaches the node that makes a backup, so that node cannot
 /// read the spaces that it does not hold.
 package struct ArchivedKey: Hashable, Sendable {
-  /// The encoded size with the greatest number of recipients, in bytes.
+  /// The encoded size with the maximum number of recipients, in bytes.
   static let bytesMax = 64 + BackupSettings.recipientsMax * (Digest.byteCount + boxBytes)
   private static let boxBytes = Digest.byteCount + BoxKey.overheadByteCount
 
-  /// Which key it is.
-  package let name: SpaceKeyName
-  /// The encrypted seed for each recipient's public key. Without any, the value only says that the
-  /// node has the key.
+  package let name: SpaceKeyID
+  /// The encrypted seed by recipient public key. If empty, the value only indicates that the node
+  /// has the key.
   private var boxes = [Digest: [UInt8]]()
 
   /// Encrypts a key to each of the recipients.
   package init(_ secret: SpaceSecret, of space: SpaceID, to recipients: [ArchiveRecipient]) {
-    name = SpaceKeyName(space: space, publicKey: secret.publicKey)
+    name = SpaceKeyID(space: space, publicKey: secret.publicKey)
     for recipient in recipients {
       boxes[recipient.key] = BoxKey.encrypt(secret.seed.bytes, to: recipient.key)
     }
@@ -45,7 +43,7 @@ package struct ArchivedKey: Hashable, Sendable {
     !recipients.isEmpty && recipients.allSatisfy { boxes[$0.key] != nil }
   }
 
-  /// The key; `nil` when `box` is no recipient's, or the content is not the key that is named.
+  /// Decrypts the key; `nil` if `box` is not a recipient's, or the result does not match `name`.
   func decrypted(by box: BoxKey) -> SpaceSecret? {
     guard let seed = boxes[box.publicKey].flatMap(box.decrypt).flatMap({ Digest($0) }) else {
       return nil
@@ -67,7 +65,7 @@ extension ArchivedKey: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    name = SpaceKeyName(
+    name = SpaceKeyID(
       space: try cursor.readIdentifier(span), publicKey: try cursor.readDigest(span))
     let count = try cursor.readCount(
       span, limit: BackupSettings.recipientsMax, bytesEach: Digest.byteCount + Self.boxBytes)

@@ -5,41 +5,41 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// What a restore of a set of archives yields of memories.
+/// A summary of the memories that a set of archives restores.
 package struct MemoryReport: Hashable, Sendable {
   /// Whether the chain was made with memories: it is encrypted, and by version 0.8.0 or later.
   package internal(set) var isIncluded = false
-  /// The spaces of which a key was decrypted.
+  /// The number of spaces with a decrypted key.
   package internal(set) var spaces = 0
-  /// The memories whose text matches its card and decrypts.
+  /// The number of memories whose content matches its card and decrypts.
   package internal(set) var memories = 0
-  /// The memories that are not erased or expired, and have no such text.
+  /// The number of memories that are neither erased nor expired, and lack such content.
   package internal(set) var missing = 0
   /// The spaces of the missing memories, ascending.
   package internal(set) var missingSpaces: [SpaceID] = []
-  /// Those of `missingSpaces` that the backup could not include, as opposed to those whose texts
-  /// the cluster had lost.
+  /// The subset of `missingSpaces` that the backup could not include, as opposed to spaces whose
+  /// content the cluster had lost.
   package internal(set) var incompleteSpaces: [SpaceID] = []
-  /// The keys that are in the archives and that the given secret does not decrypt.
+  /// The number of archived keys that the given secret key does not decrypt.
   package internal(set) var lockedKeys = 0
 }
 
 /// The memories that a set of archives restores: both `backup verify` and a restore use it.
 ///
-/// It takes two passes, because a later record can erase what an earlier one brought. The first
-/// collects cards, erasures and keys. The second yields only the texts whose cards remain, so an
-/// erased text or key is never written to a restored node.
+/// It makes two passes, because a later record can erase an earlier memory. The first collects
+/// cards, erasures and keys. The second yields only content whose card remains, so erased content
+/// and keys are never written to a restored node.
 ///
-/// What the chain lacks is looked for in the other archives of the set. That cannot undo an
-/// erasure, since the cards are always those of the chain.
+/// Content and keys missing from the chain are searched for in the set's other archives. That
+/// cannot undo an erasure, since cards come only from the chain.
 package final class ArchivedMemories {
   /// The spaces at the end of the chain.
   package private(set) var directory = SpaceDirectory()
   private let archives: ArchiveSet
   private let box: BoxKey?
   private let index: CardIndex
-  private var secrets: [SpaceKeyName: SpaceSecret] = [:]
-  private var locked: Set<SpaceKeyName> = []
+  private var secrets: [SpaceKeyID: SpaceSecret] = [:]
+  private var locked: Set<SpaceKeyID> = []
 
   /// Prepares to read a set, with a scratch directory that the caller removes.
   package init(_ archives: ArchiveSet, scratch: String) throws {
@@ -48,12 +48,12 @@ package final class ArchivedMemories {
     index = try CardIndex(in: scratch)
   }
 
-  /// Takes the next record of the first pass, which is the caller's `ArchiveSet.read`.
-  package func take(_ record: ArchiveRecord) throws {
-    if case .key(let key) = record { take(key) }
+  /// Processes the next record of the first pass, which is the caller's `ArchiveSet.read`.
+  package func collect(_ record: ArchiveRecord) throws {
+    if case .key(let key) = record { collect(key) }
     for fact in try record.memoryFacts() {
       switch fact.operation {
-      // These do not decide whether a text is kept, and a memory can have any number of them.
+      // These do not decide whether content is kept, and a memory can have any number of them.
       case .use, .link, .observe, .support: break
       case .describe, .admit, .remember, .forget, .label, .erase, .addKey, .restore:
         if let memory = fact.operation.memory, let space = fact.operation.space {
@@ -68,17 +68,18 @@ package final class ArchivedMemories {
   /// Runs the second pass, once.
   ///
   /// - Parameters:
-  ///   - milliseconds: the time since 1970 that decides which memories have expired.
+  ///   - milliseconds: the Unix time at which expiry is evaluated.
   ///   - keepKey: called with each key of a space that is not erased.
-  ///   - keepText: called once with each text that is restored.
-  /// - Returns: what was found, and what was not.
-  /// - Throws: `ArchiveError` when an archive of the chain cannot be read; what the closures throw.
+  ///   - keepText: called once with the content of each restored memory.
+  /// - Returns: the counts of found and missing memories.
+  /// - Throws: `ArchiveError` if an archive of the chain cannot be read, or an error of the
+  ///   closures.
   package func finish(
     at milliseconds: UInt64, keepKey: (SpaceSecret, SpaceID) throws -> Void = { _, _ in },
     keepText: (EncryptedContent) throws -> Void = { _ in }
   ) throws -> MemoryReport {
     var report = MemoryReport()
-    report.isIncluded = archives.marks.contains { $0.inventory != nil }
+    report.isIncluded = archives.chain.contains { $0.inventory != nil }
     let keys = try findKeys(&report)
     for space in keys.keys.sorted() {
       for secret in keys[space] ?? [] { try keepKey(secret, space) }
@@ -86,9 +87,9 @@ package final class ArchivedMemories {
     report.missing = try index.markMissing { memory, space, facts in
       directory.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
     }
-    for mark in archives.marks + archives.others
-    where report.missing > 0 && mark.inventory?.texts ?? 0 > 0 {
-      try archives.read(mark) { record in
+    for archive in archives.chain + archives.others
+    where report.missing > 0 && archive.inventory?.texts ?? 0 > 0 {
+      try archives.read(archive) { record in
         guard case .text(let text) = record, try accept(text, by: keys[text.space] ?? []) else {
           return
         }
@@ -98,25 +99,25 @@ package final class ArchivedMemories {
       }
     }
     report.missingSpaces = try index.incompleteSpaces()
-    let gaps = try archives.marks.last?.gaps().spaces ?? [:]
+    let gaps = try archives.chain.last?.gaps().spaces ?? [:]
     report.incompleteSpaces = report.missingSpaces.filter { gaps[$0] != nil }
     return report
   }
 
-  private func take(_ key: ArchivedKey) {
+  private func collect(_ key: ArchivedKey) {
     guard secrets[key.name] == nil else { return }
     secrets[key.name] = box.flatMap(key.decrypted)
     if secrets[key.name] == nil { locked.insert(key.name) }
   }
 
-  /// The decrypted keys of the spaces that are not erased.
+  /// Returns the decrypted keys of the spaces that are not erased.
   private func findKeys(_ report: inout MemoryReport) throws -> [SpaceID: [SpaceSecret]] {
     let names = directory.spaces.flatMap { space in
-      (directory.space(space)?.keys ?? []).map { SpaceKeyName(space: space, publicKey: $0) }
+      (directory.space(space)?.keys ?? []).map { SpaceKeyID(space: space, publicKey: $0) }
     }
-    for mark in archives.others
-    where mark.inventory?.keys ?? 0 > 0 && names.contains(where: { secrets[$0] == nil }) {
-      try archives.read(mark) { if case .key(let key) = $0 { take(key) } }
+    for archive in archives.others
+    where archive.inventory?.keys ?? 0 > 0 && names.contains(where: { secrets[$0] == nil }) {
+      try archives.read(archive) { if case .key(let key) = $0 { collect(key) } }
     }
     var keys: [SpaceID: [SpaceSecret]] = [:]
     for name in names {
@@ -130,7 +131,7 @@ package final class ArchivedMemories {
     return keys
   }
 
-  /// Marks a text as found if it is missing so far, matches its card, and decrypts.
+  /// Marks content as found if it is still missing, matches its card, and decrypts.
   private func accept(_ text: EncryptedContent, by keys: [SpaceSecret]) throws -> Bool {
     guard let form = try index.form(ofMissing: text.memory, in: text.space, digest: text.digest)
     else { return false }

@@ -3,8 +3,8 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The cards of a chain of archives in a scratch database, so that checking and restoring
-/// memories takes the same RAM however many there are.
+/// The cards of a chain of archives in a scratch database, so that checking and restoring memories
+/// uses constant RAM.
 final class CardIndex {
   private let database: SQLiteConnection
 
@@ -39,8 +39,8 @@ final class CardIndex {
       ])
   }
 
-  /// Marks as missing the text of each card that `retained` returns for the facts about a memory;
-  /// returns their number.
+  /// Marks as missing the content of each card that `retained` returns for the facts about a
+  /// memory; returns their number.
   func markMissing(_ retained: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws -> Int {
     var group: [MemoryFact] = []
     var count = 0
@@ -74,7 +74,7 @@ final class CardIndex {
     return count
   }
 
-  /// The kind of a memory whose text with this digest is missing; `nil` for any other text.
+  /// Returns the kind of a memory whose content with this digest is missing; otherwise `nil`.
   func form(ofMissing memory: MemoryID, in space: SpaceID, digest: Digest) throws -> MemoryForm? {
     try database.integer(
       "SELECT form FROM missing WHERE memory = ? AND space = ? AND digest = ?",
@@ -82,14 +82,14 @@ final class CardIndex {
     ).flatMap { MemoryForm(rawValue: UInt8(clamping: $0)) }
   }
 
-  /// Marks a text as found.
+  /// Marks a memory's content as found.
   func markFound(_ memory: MemoryID, in space: SpaceID) throws {
     try database.run(
       "DELETE FROM missing WHERE memory = ? AND space = ?",
       [.bytes(memory.bytes), .bytes(space.bytes)])
   }
 
-  /// The spaces with missing texts, ascending.
+  /// Returns the spaces with missing content, ascending.
   func incompleteSpaces() throws -> [SpaceID] {
     var spaces: Set<SpaceID> = []
     let rows = try database.prepare("SELECT space FROM missing")

@@ -6,32 +6,33 @@ package import Records
 
 /// The cluster as a `MemoryCollector` sees it, through the node that makes the backup.
 package protocol MemorySource: AnyObject {
-  /// Who must be able to decrypt a key for it to count as included.
+  /// The recipients that must be able to decrypt a key for it to count as included.
   var keyRecipients: [ArchiveRecipient] { get }
-  /// The members, this node first. One that is no replica of anything may be unreachable without
-  /// making a backup incomplete.
+  /// Returns the members, this node first. A member that replicates no space may be unreachable
+  /// without making a backup incomplete.
   func members() throws -> [(node: NodeID, isReplica: Bool)]
   /// Calls `body` with every fact about whole spaces, final or not.
   func forEachSpaceFact(_ body: (MemoryFact) throws -> Void) throws
   /// Calls `body` with every fact about the memories of a space, final or not.
   func forEachFact(in space: SpaceID, _ body: (MemoryFact) throws -> Void) throws
-  /// The facts about one memory, final or not.
+  /// Returns the facts about one memory, final or not.
   func facts(about memory: MemoryID) throws -> [MemoryFact]
-  /// Asks a member; `nil` when it does not respond.
-  func ask(_ member: NodeID, for request: BackupRequest) throws -> BackupShare?
+  /// Sends a request to a member; returns `nil` if it does not respond.
+  func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse?
 }
 
-/// The part of making an archive that adds the texts and keys which its other records name.
+/// The backup stage that adds the memory contents and keys that an archive's records reference.
 ///
 /// ```
 /// part or block ─► cards and keys in it ─► batch ─► this node, then the other members ─► records
-/// gaps of the archive before ─────────────┘                     nobody has it ─► lost, or a gap
+/// gaps of the previous archive ───────────┘                     not found ─► lost, or a gap
 /// ```
 ///
 /// Invariants:
-/// - **B1** Every text and key that the archive names is included, erased, lost, or in its gaps.
-/// - **B2** Something counts as lost only when every replica has responded without it.
-/// - **B3** It holds one batch of texts at a time, however many there are.
+/// - **B1** Every content and key that the archive references is included, erased, lost, or in its
+///   gaps.
+/// - **B2** An item counts as lost only when every replica has responded without it.
+/// - **B3** At most one batch of contents is in RAM.
 package final class MemoryCollector {
   private let source: any MemorySource
   private let milliseconds: UInt64
@@ -39,26 +40,26 @@ package final class MemoryCollector {
   private var inventory: MemoryInventory
   private var gaps = MemoryGaps()
   private var listedCount = 0
-  /// Read on first use, because most increments have no memories.
+  /// Loaded lazily, because most incremental archives have no memories.
   private var directory: SpaceDirectory?
   private var members: [(node: NodeID, isReplica: Bool)]?
-  /// The members that are not asked again for this archive.
+  /// The members that are not queried again for this archive.
   private var unreachable: Set<NodeID> = []
   /// The spaces whose keys are collected at the end.
   private var keyedSpaces: Set<SpaceID> = []
   private var batch = Batch()
 
-  /// What is still to be found of one request.
+  /// The outstanding items of one request.
   private struct Batch {
     var cards: [MemoryID: MemoryMetadata] = [:]
-    var keys: Set<SpaceKeyName> = []
+    var keys: Set<SpaceKeyID> = []
     /// The keys that a member has, but did not encrypt to the recipients.
-    var withheld: Set<SpaceKeyName> = []
+    var withheld: Set<SpaceKeyID> = []
     var byteCount = 0
 
     var isEmpty: Bool { cards.isEmpty && keys.isEmpty }
     var isFull: Bool {
-      byteCount >= BackupShare.bytesTarget || cards.count + keys.count >= BackupRequest.countMax
+      byteCount >= BackupResponse.bytesTarget || cards.count + keys.count >= BackupRequest.countMax
     }
 
     var request: BackupRequest {
@@ -69,7 +70,7 @@ package final class MemoryCollector {
     }
   }
 
-  /// Prepares to collect for an archive that is made at a time, in milliseconds since 1970.
+  /// Creates a collector for an archive made at the given Unix time.
   package init(
     from source: any MemorySource, at milliseconds: UInt64,
     append: @escaping (ArchiveRecord) throws -> Void
@@ -80,12 +81,12 @@ package final class MemoryCollector {
     inventory = MemoryInventory(keyRecipients: source.keyRecipients)
   }
 
-  /// Collects what a record of the archive names.
-  package func take(_ record: ArchiveRecord) throws {
+  /// Collects the contents and keys that a record references.
+  package func collect(_ record: ArchiveRecord) throws {
     for fact in try record.memoryFacts() {
       if case .remember(let card) = fact.operation {
-        try want(card.memory, in: card.space, knowing: [fact])
-      } else if fact.operation.namesKey, let space = fact.operation.space {
+        try enqueue(card.memory, in: card.space, extraFacts: [fact])
+      } else if fact.operation.addsKey, let space = fact.operation.space {
         // The live tables of a node that crashed can lag behind its ledger.
         try loadDirectory()
         directory?.apply(fact.operation, at: fact.stamp)
@@ -94,13 +95,13 @@ package final class MemoryCollector {
     }
   }
 
-  /// Collects the keys and what the archive before lacks, and returns the archive's trailer.
+  /// Collects the keys, fills the previous archive's gaps, and returns the trailer.
   package func finish(filling previous: MemoryGaps) throws -> MemoryTrailer {
     try fill(previous)
     for space in keyedSpaces.sorted() {
       try loadDirectory()
       for key in directory?.space(space)?.keys ?? [] {
-        batch.keys.insert(SpaceKeyName(space: space, publicKey: key))
+        batch.keys.insert(SpaceKeyID(space: space, publicKey: key))
         batch.byteCount += ArchivedKey.bytesMax
         if batch.isFull { try flush() }
       }
@@ -111,7 +112,8 @@ package final class MemoryCollector {
   }
 
   private func fill(_ previous: MemoryGaps) throws {
-    // A space with unlisted gaps is copied whole, so only when that can find something new.
+    // A space with unlisted gaps must be copied in full, so do that only if it can find new
+    // content.
     let copiesSpaces =
       try previous.spaces.values.contains { $0.texts == nil } && hasChanged(previous.unreachable)
     for (space, gap) in previous.spaces.sorted(by: { $0.key < $1.key }) {
@@ -119,10 +121,10 @@ package final class MemoryCollector {
       if directory?.isForgotten(space) == true { continue }
       if gap.lacksKey { keyedSpaces.insert(space) }
       if let texts = gap.texts {
-        for memory in texts.sorted() { try want(memory, in: space) }
+        for memory in texts.sorted() { try enqueue(memory, in: space) }
       } else if copiesSpaces {
         try source.forEachFact(in: space) { fact in
-          if case .remember(let card) = fact.operation { try want(card.memory, in: space) }
+          if case .remember(let card) = fact.operation { try enqueue(card.memory, in: space) }
         }
       } else {
         stopListing(space)
@@ -130,42 +132,42 @@ package final class MemoryCollector {
     }
   }
 
-  /// Whether one of the members that were unreachable responds now, or is no replica any more.
+  /// Whether a previously unreachable member now responds, or is no longer a replica.
   private func hasChanged(_ before: [NodeID]) throws -> Bool {
     for member in try allMembers() where before.contains(member.node) {
-      _ = try ask(member.node, for: BackupRequest())
+      _ = try query(member.node, for: BackupRequest())
     }
-    let still = try unreachableReplicas()
-    return !before.allSatisfy(still.contains)
+    let stillUnreachable = try unreachableReplicas()
+    return !before.allSatisfy(stillUnreachable.contains)
   }
 
   // MARK: Batches
 
-  private func want(_ memory: MemoryID, in space: SpaceID, knowing: [MemoryFact] = []) throws {
+  private func enqueue(_ memory: MemoryID, in space: SpaceID, extraFacts: [MemoryFact] = []) throws {
     try loadDirectory()
-    let facts = try source.facts(about: memory) + knowing
+    let facts = try source.facts(about: memory) + extraFacts
     // The lanes can reach this node later than the gaps of its archives, as after a disk loss.
-    guard !facts.isEmpty else { return noteGap(memory, in: space) }
+    guard !facts.isEmpty else { return recordGap(memory, in: space) }
     guard let card = directory?.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
     else { return }
     // One id can have a card in each of two spaces, and a request names it once.
     if let other = batch.cards[memory], other != card { try flush() }
     batch.cards[memory] = card
-    batch.byteCount += ArchivedText.headBytes + Int(card.byteCount)
+    batch.byteCount += ArchivedContent.headBytes + Int(card.byteCount)
     if batch.isFull { try flush() }
   }
 
-  /// Asks the members in turn until the batch is complete, and accounts for the rest (B1).
+  /// Queries the members in order until the batch is complete, and accounts for the rest (B1).
   private func flush() throws {
     defer { batch = Batch() }
     guard !batch.isEmpty else { return }
-    // Twice, because a text can move to a member that was asked from one that was not asked yet.
+    // Two rounds, because content can move from a member not yet queried to one already queried.
     for member in try allMembers() + allMembers() where !batch.isEmpty {
-      if let share = try ask(member.node, for: batch.request) { try include(share) }
+      if let response = try query(member.node, for: batch.request) { try include(response) }
     }
     let isLost = try unreachableReplicas().isEmpty
     for card in batch.cards.values {
-      if isLost { inventory.lostTexts += 1 } else { noteGap(card.memory, in: card.space) }
+      if isLost { inventory.lostTexts += 1 } else { recordGap(card.memory, in: card.space) }
     }
     for key in batch.keys {
       if isLost, !batch.withheld.contains(key) {
@@ -176,8 +178,8 @@ package final class MemoryCollector {
     }
   }
 
-  private func include(_ share: BackupShare) throws {
-    for key in share.keys where batch.keys.contains(key.name) {
+  private func include(_ response: BackupResponse) throws {
+    for key in response.keys where batch.keys.contains(key.name) {
       guard key.isEncrypted(to: inventory.keyRecipients) else {
         batch.withheld.insert(key.name)
         continue
@@ -186,7 +188,7 @@ package final class MemoryCollector {
       inventory.keys += 1
       try append(.key(key))
     }
-    for text in share.texts {
+    for text in response.texts {
       guard let card = batch.cards[text.memory], card.space == text.space,
         card.digest == text.digest
       else { continue }
@@ -198,7 +200,7 @@ package final class MemoryCollector {
 
   // MARK: Gaps
 
-  private func noteGap(_ memory: MemoryID, in space: SpaceID) {
+  private func recordGap(_ memory: MemoryID, in space: SpaceID) {
     let added = gaps.spaces[space, default: MemoryGaps.Gap()].texts?.insert(memory)
     if added?.inserted == true { listedCount += 1 }
     if listedCount > MemoryGaps.listedMax { stopListing(space) }
@@ -211,11 +213,11 @@ package final class MemoryCollector {
 
   // MARK: The cluster
 
-  private func ask(_ member: NodeID, for request: BackupRequest) throws -> BackupShare? {
+  private func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     guard !unreachable.contains(member) else { return nil }
-    let share = try source.ask(member, for: request)
-    if share == nil { unreachable.insert(member) }
-    return share
+    let response = try source.query(member, for: request)
+    if response == nil { unreachable.insert(member) }
+    return response
   }
 
   private func allMembers() throws -> [(node: NodeID, isReplica: Bool)] {
@@ -237,8 +239,8 @@ package final class MemoryCollector {
 }
 
 extension MemoryOperation {
-  /// Whether the operation can give its space a key.
-  fileprivate var namesKey: Bool {
+  /// Whether the operation can add a key to its space.
+  fileprivate var addsKey: Bool {
     switch self {
     case .describe, .addKey: true
     case .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support, .restore:

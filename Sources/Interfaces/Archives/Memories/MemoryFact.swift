@@ -6,11 +6,9 @@ internal import SnapshotCore
 package import SwarmState
 internal import Wire
 
-/// An operation about memories with its timestamp.
+/// A memory operation with its timestamp.
 package struct MemoryFact: Sendable {
-  /// The timestamp.
   package let stamp: OperationStamp
-  /// The operation.
   package let operation: MemoryOperation
 
   package init(stamp: OperationStamp, operation: MemoryOperation) {
@@ -26,7 +24,7 @@ package struct MemoryFact: Sendable {
 }
 
 extension ArchiveRecord {
-  /// The operations about memories in the rows of a part, or in the bundles of a block.
+  /// Returns the memory operations in the rows of a part, or in the bundles of a block.
   func memoryFacts() throws -> [MemoryFact] {
     switch self {
     case .part(_, let rows): try SnapshotRowCodec.decode(rows).compactMap(ArchiveRecord.fact)
@@ -58,8 +56,8 @@ extension ArchiveRecord {
 }
 
 extension SpaceDirectory {
-  /// The card of a memory whose text a replica keeps at a time, given the facts about that memory;
-  /// `nil` when the memory or its space is erased, it has expired, or a copy has its text.
+  /// Returns a memory's card if, given its facts, replicas retain its content at that time; `nil`
+  /// if the memory or its space is erased, it has expired, or a copy holds its content.
   func retainedCard(
     of memory: MemoryID, in space: SpaceID, given facts: [MemoryFact], at milliseconds: UInt64
   ) -> MemoryMetadata? {

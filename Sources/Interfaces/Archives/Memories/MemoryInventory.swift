@@ -3,19 +3,19 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// The counts of what one archive has of memories, readable without a secret.
+/// The counts of memory contents and keys in one archive, readable without a secret key.
 package struct MemoryInventory: Hashable, Sendable {
-  /// Who can decrypt the keys in it, ascending.
+  /// The recipients that can decrypt the archived keys, ascending.
   package var keyRecipients: [ArchiveRecipient]
-  /// The texts in it.
+  /// The number of memory contents included.
   package var texts: UInt64 = 0
-  /// The keys in it.
+  /// The number of keys included.
   package var keys: UInt64 = 0
-  /// The texts that belong in it and that no member has any more.
+  /// The number of referenced contents that no member has any more.
   package var lostTexts: UInt64 = 0
-  /// The keys that belong in it and that no member has any more.
+  /// The number of referenced keys that no member has any more.
   package var lostKeys: UInt64 = 0
-  /// The spaces that are incomplete in the chain that ends with this archive.
+  /// The number of incomplete spaces in the chain that ends with this archive.
   package internal(set) var incompleteSpaces: UInt64 = 0
 
   package init(keyRecipients: [ArchiveRecipient]) {
@@ -23,19 +23,18 @@ package struct MemoryInventory: Hashable, Sendable {
   }
 }
 
-/// The texts and keys that a chain of archives lacks although a member may have them.
+/// The memory contents and keys that a chain of archives lacks although a member may have them.
 ///
 /// Each archive ends with the gaps of its chain, unencrypted: the node that writes the next
-/// increment cannot decrypt this one, and needs no other state to fill them.
+/// incremental archive cannot decrypt this one, and needs no other state to fill them.
 package struct MemoryGaps: Hashable, Sendable {
-  /// The greatest number of texts that are listed one by one, in all spaces together.
+  /// The maximum number of individually listed memories, across all spaces.
   static let listedMax = 65_536
 
-  /// What one space lacks.
+  /// The missing items of one space.
   package struct Gap: Hashable, Sendable {
-    /// Whether a key is missing.
     package var lacksKey = false
-    /// The missing texts; `nil` when they are too many to list.
+    /// The memories whose content is missing; `nil` if there are too many to list.
     package var texts: Set<MemoryID>? = []
   }
 
@@ -47,11 +46,9 @@ package struct MemoryGaps: Hashable, Sendable {
   package init() {}
 }
 
-/// The inventory and the gaps, as the last piece of an archive has them.
+/// The inventory and the gaps, stored in the last piece of an archive.
 package struct MemoryTrailer: Hashable, Sendable {
-  /// The counts.
   package private(set) var inventory: MemoryInventory
-  /// The gaps.
   package private(set) var gaps = MemoryGaps()
   /// The revision of the archive's control state, which the writer of the next one cannot decrypt.
   package var controlRevision: UInt64 = 0

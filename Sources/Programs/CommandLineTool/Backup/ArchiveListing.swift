@@ -6,11 +6,11 @@ internal import ProgramKit
 /// Archives that were found, what each of them follows, and how far they lead together.
 struct ArchiveListing {
   private struct Entry {
-    let mark: ArchiveMark
-    let previous: ArchiveMark?
+    let mark: ArchiveSummary
+    let previous: ArchiveSummary?
 
     var follows: FigureValue {
-      guard let link = mark.heading.previous else { return .text(nil) }
+      guard let link = mark.header.previous else { return .text(nil) }
       if let previous { return .text(previous.path) }
       return FigureValue(.null, "missing, up to height \(link.height)", .red)
     }
@@ -18,18 +18,18 @@ struct ArchiveListing {
 
   private static let figures: [ReportField<Entry>] = [
     ReportField("madeAt", "CREATED", .left) {
-      .text(CalendarTime.text(milliseconds: $0.mark.madeMilliseconds))
+      .text(CalendarTime.text(milliseconds: $0.mark.createdMilliseconds))
     },
-    ReportField("cluster", "CLUSTER", .left) { .text($0.mark.heading.name) },
+    ReportField("cluster", "CLUSTER", .left) { .text($0.mark.header.name) },
     ReportField("kind", "KIND", .left) { .text($0.mark.isFull ? "full" : "increment") },
-    ReportField("firstHeight") { .number($0.mark.heading.previous.map { $0.height + 1 }) },
+    ReportField("firstHeight") { .number($0.mark.header.previous.map { $0.height + 1 }) },
     ReportField("height", "UP TO HEIGHT") { .number($0.mark.link.height) },
     ReportField("bytes", "MB") {
       let tenths = ($0.mark.bytes + 50_000) / 100_000
       return FigureValue(.number($0.mark.bytes), "\(tenths / 10).\(tenths % 10)")
     },
     ReportField("isSealed", "ENCRYPTED", .left) {
-      FigureValue(.bool($0.mark.isSealed), $0.mark.isSealed ? "yes" : "-")
+      FigureValue(.bool($0.mark.isEncrypted), $0.mark.isEncrypted ? "yes" : "-")
     },
     ReportField("texts", "TEXTS") { .number($0.mark.inventory?.texts) },
     ReportField("keys", "KEYS") { .number($0.mark.inventory?.keys) },
@@ -52,13 +52,13 @@ struct ArchiveListing {
   let finding: String?
 
   init(_ catalog: ArchiveCatalog, _ paths: [String]) {
-    entries = catalog.marks.indices.map {
-      Entry(mark: catalog.marks[$0], previous: catalog.mark(before: $0))
+    entries = catalog.archives.indices.map {
+      Entry(mark: catalog.archives[$0], previous: catalog.archive(predecessors: $0))
     }
     unfinished = catalog.unfinished
     do {
       let set = try ArchiveSet(paths)
-      let spaces = try set.marks.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []
+      let spaces = try set.chain.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []
       usable = set
       missingSpaces = spaces
       finding =
@@ -75,10 +75,10 @@ struct ArchiveListing {
     var lines = unfinished.map { "\($0) is still being written, or is incomplete" }
     if let finding { lines.append(console.colored(finding, .red)) }
     if let usable {
-      let others = usable.marks.count - 1
+      let others = usable.chain.count - 1
       let lead = others == 0 ? "reaches" : "and \(others) after it reach"
-      lines.append("\(usable.marks[0].path) \(lead) height \(usable.height)")
-      if usable.marks.allSatisfy({ $0.inventory == nil }) {
+      lines.append("\(usable.chain[0].path) \(lead) height \(usable.height)")
+      if usable.chain.allSatisfy({ $0.inventory == nil }) {
         lines.append(
           "no memory content or space keys: not encrypted, or created before version 0.8.0")
       }

@@ -90,7 +90,7 @@ enum BackupVerbs {
       defer { TemporaryDirectory.remove(scratch, console) }
       let memories = try ArchivedMemories(archives, scratch: scratch)
       let report = VerifiedBackup(
-        chain: try ArchiveCheck.check(archives, trust: trust, observe: memories.take),
+        chain: try ArchiveVerifier.check(archives, trust: trust, observe: memories.collect),
         memories: try memories.finish(at: SystemClock.wallMilliseconds))
       console.write(arguments, report.json, report.text(isTrusted: trust != nil, console))
       return MemoryFindings(report.memories).isFailure ? ExitStatus.failure : ExitStatus.success

@@ -4,18 +4,18 @@ package import Configuration
 /// A full archive and the increments that lead on from it without a gap: what can be restored.
 package struct ArchiveChain: Sendable {
   /// The archives, the full one first.
-  package private(set) var archives: [ArchiveMark]
+  package private(set) var archives: [ArchiveSummary]
 
   /// The full archive.
-  package var full: ArchiveMark { archives[0] }
-  private var place: (UInt64, UInt64) { (full.link.height, full.madeMilliseconds) }
+  package var full: ArchiveSummary { archives[0] }
+  private var place: (UInt64, UInt64) { (full.link.height, full.createdMilliseconds) }
   /// The one that the next increment follows.
-  package var last: ArchiveMark { archives[archives.count - 1] }
+  package var last: ArchiveSummary { archives[archives.count - 1] }
 
   /// Whether one secret of any of these opens all of it, as they will open what follows it.
   package func isOpen(to recipients: [ArchiveRecipient]) -> Bool {
     archives.allSatisfy { archive in
-      !archive.isSealed
+      !archive.isEncrypted
         || !recipients.isEmpty && recipients.allSatisfy(archive.recipients.contains)
     }
   }
@@ -30,10 +30,10 @@ package struct ArchiveChain: Sendable {
 
   /// Finds the chains among archives of one cluster, in the order in which they began. An increment
   /// that follows none of them belongs to no chain.
-  package static func chains(of marks: [ArchiveMark]) -> [ArchiveChain] {
-    var followers: [ArchiveLink: ArchiveMark] = [:]
+  package static func chains(of marks: [ArchiveSummary]) -> [ArchiveChain] {
+    var followers: [ArchiveLink: ArchiveSummary] = [:]
     for mark in marks.sorted(by: { $0.link.height > $1.link.height }) {
-      if let previous = mark.heading.previous { followers[previous] = mark }
+      if let previous = mark.header.previous { followers[previous] = mark }
     }
     let chains = marks.filter(\.isFull).map { full in
       var chain = ArchiveChain(archives: [full])

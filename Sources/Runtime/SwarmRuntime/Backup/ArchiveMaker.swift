@@ -100,11 +100,11 @@ package struct ArchiveMaker {
   ///   - control: the control state.
   /// - Returns: the archive; `nil` when neither blocks nor the control state are new, and no gap
   ///   could be filled.
-  /// - Throws: `ArchiveLack` when the data has not what a full one needs; otherwise what the disk
-  ///   says. No part of an archive is left.
+  /// - Throws: `BackupUnavailable` when the data has not what a full one needs; otherwise what the
+  ///   disk says. No part of an archive is left.
   package func make(
-    after previous: ArchiveMark? = nil, beyond known: UInt64 = 0, control: Control
-  ) throws -> ArchiveMark? {
+    after previous: ArchiveSummary? = nil, beyond known: UInt64 = 0, control: Control
+  ) throws -> ArchiveSummary? {
     let source = try ArchiveSource(configuration)
     if let previous {
       do {
@@ -140,7 +140,7 @@ package struct ArchiveMaker {
 
   private func makeFull(
     _ control: Control, beyond known: UInt64, of source: ArchiveSource
-  ) throws -> ArchiveMark? {
+  ) throws -> ArchiveSummary? {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
     for height in paths.heightsServed.reversed() {
       do {
@@ -212,14 +212,14 @@ package struct ArchiveMaker {
   // MARK: The file
 
   private func write(
-    _ control: Control, after previous: ArchiveMark?, through end: UInt64,
+    _ control: Control, after previous: ArchiveSummary?, through end: UInt64,
     _ body: (Append) throws -> Void
-  ) throws -> ArchiveMark? {
-    let heading = ArchiveHeading(
-      genesis: configuration.genesis, madeMilliseconds: madeMilliseconds, previous: previous?.link)
+  ) throws -> ArchiveSummary? {
+    let heading = ArchiveHeader(
+      genesis: configuration.genesis, createdMilliseconds: madeMilliseconds, previous: previous?.link)
     let writer = try ArchiveWriter(
-      directory: target.directory, heading: heading, recipients: target.recipients,
-      hasMemories: target.memories != nil, waitBetween: checkRoom)
+      directory: target.directory, header: heading, recipients: target.recipients,
+      hasMemories: target.memories != nil, afterSync: checkRoom)
     // What is finished stays.
     defer { writer.abandon() }
     try checkRoom()
@@ -233,7 +233,7 @@ package struct ArchiveMaker {
     }
     try body { record in
       try writer.append(record)
-      try collector?.take(record)
+      try collector?.collect(record)
     }
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)

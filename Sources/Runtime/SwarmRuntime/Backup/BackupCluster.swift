@@ -17,7 +17,7 @@ struct BackupCluster: Sendable {
   /// Whether the setting is known to be current; otherwise no leader confirmed it.
   var isCurrent = true
   /// Asks another member, blocking; `nil` when it does not respond.
-  var ask: @Sendable (NodeID, BackupRequest) -> BackupShare? = { _, _ in nil }
+  var ask: @Sendable (NodeID, BackupRequest) -> BackupResponse? = { _, _ in nil }
   /// Why no other member can be asked, if that is so.
   var isolation: String?
 

@@ -8,20 +8,20 @@ package struct BackupOutcome: Sendable {
   private static let listedMax = 1_000
 
   /// The archive that was made; `nil` when nothing is new.
-  package var made: ArchiveMark?
+  package var made: ArchiveSummary?
   /// Whether it is too young for another one, so that nobody looked for what is new.
   package var isTooYoung = false
   /// Whether the directory is that of the scheduled backups.
   package var isOwnDirectory = false
   /// All archives in the directory, in the order in which they follow each other.
-  package var marks: [ArchiveMark] = []
+  package var marks: [ArchiveSummary] = []
   /// The spaces that the newest chain could not include, ascending.
   package var missingSpaces: [SpaceID] = []
   /// Why it could not, and what helps; `nil` when no space is missing.
   package var missingReason: String?
 
   /// The newest one in the directory; `nil` when there is none.
-  package var newest: ArchiveMark? { marks.last }
+  package var newest: ArchiveSummary? { marks.last }
 
   /// Writes the result as fields of an object: `file` and `bytes` are null when nothing is new.
   package func write(into writer: inout JSONWriter) {
@@ -31,7 +31,7 @@ package struct BackupOutcome: Sendable {
       ("file", made.map { .string($0.path) } ?? .null), ("bytes", Self.number(made?.bytes)),
       ("full", made.map { .bool($0.isFull) } ?? .null),
       ("height", Self.number(last?.link.height ?? 0)),
-      ("encrypted", last.map { .bool($0.isSealed) } ?? .null),
+      ("encrypted", last.map { .bool($0.isEncrypted) } ?? .null),
       ("texts", Self.number(inventory?.texts)), ("keys", Self.number(inventory?.keys)),
       ("lostTexts", Self.number(inventory?.lostTexts)),
       ("lostKeys", Self.number(inventory?.lostKeys)),

@@ -28,31 +28,31 @@ package struct BackupPlan: Sendable {
   }
 
   /// Whether it is time for another archive.
-  package func isDue(after marks: [ArchiveMark], at now: UInt64) -> Bool {
+  package func isDue(after marks: [ArchiveSummary], at now: UInt64) -> Bool {
     !marks.contains {
-      !BackupPlan.hasPassed(everyMilliseconds, since: $0.madeMilliseconds, at: now)
+      !BackupPlan.hasPassed(everyMilliseconds, since: $0.createdMilliseconds, at: now)
     }
   }
 
   /// The archive that the next one follows; `nil` when it is to be a full one.
-  package func previous(in marks: [ArchiveMark], at now: UInt64) -> ArchiveMark? {
+  package func previous(in marks: [ArchiveSummary], at now: UInt64) -> ArchiveSummary? {
     guard let chain = ArchiveChain.chains(of: marks).last,
-      !BackupPlan.hasPassed(fullMilliseconds, since: chain.full.madeMilliseconds, at: now)
+      !BackupPlan.hasPassed(fullMilliseconds, since: chain.full.createdMilliseconds, at: now)
     else { return nil }
     return chain.last
   }
 
   /// The greatest height to which archives lead.
-  func height(of marks: [ArchiveMark]) -> UInt64 {
+  func height(of marks: [ArchiveSummary]) -> UInt64 {
     ArchiveChain.chains(of: marks).map(\.last.link.height).max() ?? 0
   }
 
   /// The archives that are kept no longer. Increments stay for a day, and with them all that their
   /// chain has; of full archives the last one of each day and week stays for as many of these as
   /// the operator says.
-  package func obsolete(in marks: [ArchiveMark], at now: UInt64) -> [ArchiveMark] {
-    func isYoung(_ mark: ArchiveMark) -> Bool {
-      now < mark.madeMilliseconds || now - mark.madeMilliseconds < BackupPlan.day
+  package func obsolete(in marks: [ArchiveSummary], at now: UInt64) -> [ArchiveSummary] {
+    func isYoung(_ mark: ArchiveSummary) -> Bool {
+      now < mark.createdMilliseconds || now - mark.createdMilliseconds < BackupPlan.day
     }
     let chains = ArchiveChain.chains(of: marks)
     var kept = chains.suffix(2).flatMap(\.archives)
@@ -69,10 +69,10 @@ package struct BackupPlan: Sendable {
 
   /// Of each of the latest `count` periods the archive that was made last in it.
   private static func last(
-    ofEach period: UInt64, of fulls: [ArchiveMark], count: UInt64, at now: UInt64
-  ) -> [ArchiveMark] {
-    func number(_ mark: ArchiveMark) -> UInt64 { min(mark.madeMilliseconds, now) / period }
-    var kept: [ArchiveMark] = []
+    ofEach period: UInt64, of fulls: [ArchiveSummary], count: UInt64, at now: UInt64
+  ) -> [ArchiveSummary] {
+    func number(_ mark: ArchiveSummary) -> UInt64 { min(mark.createdMilliseconds, now) / period }
+    var kept: [ArchiveSummary] = []
     for full in fulls where now / period - number(full) < count {
       if let last = kept.last, number(last) == number(full) { kept.removeLast() }
       kept.append(full)

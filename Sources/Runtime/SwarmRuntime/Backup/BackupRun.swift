@@ -61,7 +61,7 @@ package struct BackupRun: Sendable {
   ///   - control: gives the control state as an archive has it.
   ///   - isGivenUp: whether nobody wants the archive any more.
   /// - Returns: the archive, if one was made, and what is there now.
-  /// - Throws: `ArchiveLack` when the data has not what an archive needs; what the disk says.
+  /// - Throws: `BackupUnavailable` when the data has not what an archive needs; what the disk says.
   func run(
     in cluster: BackupCluster, control: () throws -> [UInt8]?,
     unless isGivenUp: @escaping () -> Bool = { false }
@@ -86,7 +86,7 @@ package struct BackupRun: Sendable {
       continues = continues && chain?.hasKeys(for: recipients.keys) ?? true
       target.memories = try StoredMemories(
         of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isGivenUp)
-    } else if !cluster.isCurrent, chain?.last.isSealed == true {
+    } else if !cluster.isCurrent, chain?.last.isEncrypted == true {
       throw ArchiveLack.recipientsUnknown
     } else if cluster.swarm?.settings.isEncrypted == true {
       throw ArchiveLack(
@@ -123,7 +123,7 @@ package struct BackupRun: Sendable {
   }
 
   private func outcome(
-    _ shelf: ArchiveShelf, _ cluster: BackupCluster, made: ArchiveMark?, isTooYoung: Bool
+    _ shelf: ArchiveShelf, _ cluster: BackupCluster, made: ArchiveSummary?, isTooYoung: Bool
   ) throws -> BackupOutcome {
     let gaps = try (made ?? shelf.marks.last)?.gaps() ?? MemoryGaps()
     return BackupOutcome(

@@ -30,14 +30,14 @@ extension BackupScheduler {
       var cluster = node.ask { BackupCluster($0.control.state) }
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
-      guard swarm.rules >= BackupRequest.rules else {
+      guard swarm.rules >= BackupRequest.protocolVersion else {
         let finalRules = swarm.machine.finality?.protocolVersion.current ?? 0
-        if !cluster.isCurrent, finalRules >= BackupRequest.rules {
+        if !cluster.isCurrent, finalRules >= BackupRequest.protocolVersion {
           return completion(.failure(.recipientsUnknown))
         }
         cluster.isolation =
           "fetching from other nodes requires all of them to run version "
-          + ProtocolVersion.firstRelease(supporting: BackupRequest.rules)
+          + ProtocolVersion.firstRelease(supporting: BackupRequest.protocolVersion)
         return completion(.success(cluster))
       }
       let (handle, host, isStopping) = (swarm.loop.handle, LoopBound(self), isStopping)
@@ -63,7 +63,7 @@ extension BackupScheduler {
       }
       let recipients = settings.backupRecipients.map(ArchiveRecipient.init(key:))
       memories.consult { engine in
-        try BackupShare(for: request, from: engine.store, to: recipients).encoded
+        try BackupResponse(for: request, from: engine.store, to: recipients).encoded
       } completion: { [weak swarm] result in
         switch result {
         case .success(let frame): _ = swarm?.links.finishAnswer(id, [frame])
@@ -98,7 +98,7 @@ extension BackupScheduler {
   /// Blocks the thread that makes the archive until the loop delivers a response.
   private static func wait(
     unless isStopping: StopFlag, _ send: (@escaping @Sendable ([UInt8]?) -> Void) -> Void
-  ) -> BackupShare? {
+  ) -> BackupResponse? {
     for attempt in 1...attemptsMax where !isStopping.isSet {
       let response = Monitor<[UInt8]??>(.none)
       send { bytes in response.update { $0 = .some(bytes) } }
@@ -107,7 +107,7 @@ extension BackupScheduler {
         delivered = response.wait(nanoseconds: retryNanoseconds / 10) { $0 }
       }
       // A response that cannot be decoded counts as none.
-      if let bytes = delivered ?? nil, let share = try? BackupShare(decoding: bytes) {
+      if let bytes = delivered ?? nil, let share = try? BackupResponse(decoding: bytes) {
         return share
       }
       if attempt < attemptsMax { isStopping.wait(nanoseconds: retryNanoseconds) }

@@ -192,7 +192,7 @@ final class BackupScheduler {
     case .success(let outcome):
       note(outcome, nanoseconds: swarm.loop.now() - begun.loop)
       if outcome.isTooYoung, let newest = outcome.newest {
-        book?.noteFound(madeMilliseconds: newest.madeMilliseconds)
+        book?.noteFound(madeMilliseconds: newest.createdMilliseconds)
       } else if !isOrdered {
         book?.noteCovered(at: begun.milliseconds, waitedMilliseconds: waited)
       }
@@ -230,10 +230,10 @@ final class BackupScheduler {
       ])
   }
 
-  private func list(_ marks: [ArchiveMark]) {
+  private func list(_ marks: [ArchiveSummary]) {
     status.backups = marks.suffix(BackupStatus.listedMax).reversed().map {
       BackupStatus.Backup(
-        file: $0.fileName, isFull: $0.isFull, createdMilliseconds: $0.madeMilliseconds,
+        file: $0.fileName, isFull: $0.isFull, createdMilliseconds: $0.createdMilliseconds,
         height: $0.link.height, bytes: $0.bytes)
     }
   }

@@ -69,7 +69,7 @@ final class StoredMemories: MemorySource {
     try facts.lifecycle(of: memory).compactMap { MemoryFact($0.fact) }
   }
 
-  func ask(_ member: NodeID, for request: BackupRequest) throws -> BackupShare? {
+  func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision
     let share = member == configuration.node ? ownShare(request) : cluster.ask(member, request)
@@ -78,12 +78,12 @@ final class StoredMemories: MemorySource {
   }
 
   /// What this node has; `nil` when its store cannot be read, so that other replicas are asked.
-  private func ownShare(_ request: BackupRequest) -> BackupShare? {
+  private func ownShare(_ request: BackupRequest) -> BackupResponse? {
     do {
       let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
       let store = try store ?? MemoryStore(reading: files.directory, secret: files.secret)
       self.store = store
-      return try BackupShare(for: request, from: store, to: keyRecipients)
+      return try BackupResponse(for: request, from: store, to: keyRecipients)
     } catch {
       logger.log(.warning, "cannot read this node's memories for a backup", ["reason": "\(error)"])
       return nil

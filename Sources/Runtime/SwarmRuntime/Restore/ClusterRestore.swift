@@ -62,7 +62,7 @@ package enum ClusterRestore {
     logger.log(.info, "reading the backup", ["height": "\(archives.height)"])
     let memories = try ArchivedMemories(archives, scratch: directory)
     try archives.read { record in
-      try memories.take(record)
+      try memories.collect(record)
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)

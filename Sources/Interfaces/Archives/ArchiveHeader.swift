@@ -3,11 +3,11 @@ package import Primitives
 package import Records
 package import Wire
 
-/// An archive as the one after it names it.
+/// A reference to an archive, stored in the header of its successor.
 package struct ArchiveLink: Hashable, Sendable {
-  /// The digest of all of its bytes.
+  /// The digest of the whole archive.
   package let digest: Digest
-  /// The last height in it.
+  /// The archive's last height.
   package let height: UInt64
 
   package init(digest: Digest, height: UInt64) {
@@ -16,47 +16,45 @@ package struct ArchiveLink: Hashable, Sendable {
   }
 }
 
-/// What stands at the beginning of an archive, legible to everybody also when it is sealed.
-package struct ArchiveHeading: Hashable, Sendable {
-  /// The cluster's name for people.
+/// The metadata at the start of an archive. It is plaintext even if the archive is encrypted.
+package struct ArchiveHeader: Hashable, Sendable {
+  /// The display name of the cluster or swarm.
   package let name: String
-  /// The cluster.
   package let cluster: ClusterID
   /// The chain whose blocks it holds.
   package let chain: ChainID
-  /// When it was begun, in milliseconds since 1970 in UTC.
-  package let madeMilliseconds: UInt64
-  /// The archive that an increment goes on from; `nil` for a full one.
+  /// The start time of the backup, in Unix milliseconds.
+  package let createdMilliseconds: UInt64
+  /// The predecessor of an incremental archive; `nil` for a full one.
   package let previous: ArchiveLink?
 
-  /// Whether it can be read without another one.
+  /// Whether the archive is full rather than incremental.
   package var isFull: Bool { previous == nil }
 
-  /// Describes an archive of the cluster that began with `genesis`.
-  package init(genesis: Genesis, madeMilliseconds: UInt64, previous: ArchiveLink? = nil) {
+  package init(genesis: Genesis, createdMilliseconds: UInt64, previous: ArchiveLink? = nil) {
     precondition(
-      madeMilliseconds <= BlockLimits.numberMax, "made \(madeMilliseconds) ms after 1970")
+      createdMilliseconds <= BlockLimits.numberMax, "made \(createdMilliseconds) ms after 1970")
     name = genesis.swarm?.name ?? genesis.name
     cluster = genesis.cluster
     chain = genesis.chain
-    self.madeMilliseconds = madeMilliseconds
+    self.createdMilliseconds = createdMilliseconds
     self.previous = previous
   }
 
-  /// The name of the file for a time: `CLUSTER-20261221T003000Z-full.soar`.
+  /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z-full.soar`.
   func fileName(milliseconds: UInt64) -> String {
     let time = CalendarTime.text(milliseconds: milliseconds).prefix(19)
       .filter { $0 != "-" && $0 != ":" }
-    return "\(name)-\(time)Z-\(isFull ? "full" : "inc")\(ArchiveForm.suffix)"
+    return "\(name)-\(time)Z-\(isFull ? "full" : "inc")\(ArchiveFormat.suffix)"
   }
 }
 
-extension ArchiveHeading: WireCodable {
+extension ArchiveHeader: WireCodable {
   package func encode(into writer: inout WireWriter) {
     writer.writeText(name)
     writer.write(cluster.digest)
     writer.write(chain.digest)
-    writer.write(madeMilliseconds)
+    writer.write(createdMilliseconds)
     writer.write(UInt8(isFull ? 0 : 1))
     if let previous {
       writer.write(previous.digest)
@@ -69,7 +67,7 @@ extension ArchiveHeading: WireCodable {
     do { try Name.check(name, key: "", source: "") } catch { throw .invalid("no cluster's name") }
     cluster = ClusterID(digest: try cursor.readDigest(span))
     chain = ChainID(digest: try cursor.readDigest(span))
-    madeMilliseconds = try cursor.readUInt64(span)
+    createdMilliseconds = try cursor.readUInt64(span)
     switch try cursor.readUInt8(span) {
     case 0: previous = nil
     case 1:
@@ -77,7 +75,7 @@ extension ArchiveHeading: WireCodable {
       previous = ArchiveLink(digest: digest, height: try cursor.readUInt64(span))
     case let kind: throw .unknownTag(kind)
     }
-    guard madeMilliseconds <= BlockLimits.numberMax,
+    guard createdMilliseconds <= BlockLimits.numberMax,
       previous?.height ?? 0 <= BlockLimits.numberMax
     else { throw .overLimit }
   }

@@ -1,9 +1,8 @@
 internal import Records
 internal import SnapshotCore
 
-/// In which order records come: whoever writes an archive keeps it, and whoever reads one demands
-/// it. See `ArchiveRecord`.
-struct ArchiveOrder {
+/// A checker of the record order that `ArchiveRecord` defines, used by both writer and reader.
+struct ArchiveOrderChecker {
   /// The last height so far.
   private(set) var height: UInt64
   private var counts: (keys: UInt64, texts: UInt64) = (0, 0)
@@ -12,16 +11,16 @@ struct ArchiveOrder {
   private var hasBlocks = false
   private var isCertified = true
   private var manifest: SnapshotManifest?
-  /// The part that is to come next; `nil` when none is.
+  /// The index of the next expected snapshot part, if any.
   private var nextPart: Int?
 
-  init(_ heading: ArchiveHeading) {
-    isFull = heading.isFull
-    height = heading.previous?.height ?? 0
+  init(_ header: ArchiveHeader) {
+    isFull = header.isFull
+    height = header.previous?.height ?? 0
   }
 
-  /// Takes note of the next record, and refuses one that does not follow.
-  mutating func take(_ record: ArchiveRecord) throws(ArchiveFault) {
+  /// Advances past the next record, or throws if it is out of order.
+  mutating func accept(_ record: ArchiveRecord) throws(ArchiveFault) {
     if case .genesis = record {
       guard !hasGenesis else { throw ArchiveFault("it has two genesis documents") }
       hasGenesis = true
@@ -32,12 +31,12 @@ struct ArchiveOrder {
     case .genesis, .control, .other: break
     case .key: counts.keys += 1
     case .text: counts.texts += 1
-    case .manifest(let manifest): try take(manifest)
+    case .manifest(let manifest): try accept(manifest)
     case .part(let index, _):
       guard let manifest, index == nextPart else {
         throw ArchiveFault("part \(index) of its snapshot is out of order")
       }
-      nextPart = ArchiveOrder.part(after: index, in: manifest)
+      nextPart = ArchiveOrderChecker.part(after: index, in: manifest)
     case .handover: try expectNoPart()
     case .block(let final, _):
       try expectNoPart()
@@ -50,7 +49,7 @@ struct ArchiveOrder {
     }
   }
 
-  /// Refuses an end at this place, or one whose inventory does not match the records.
+  /// Throws if the archive must not end here, or if the inventory does not match the records.
   func checkEnd(_ inventory: MemoryInventory?) throws(ArchiveFault) {
     guard counts == (inventory?.keys ?? 0, inventory?.texts ?? 0) else {
       throw ArchiveFault("its trailer has the wrong count of keys and memories")
@@ -61,13 +60,13 @@ struct ArchiveOrder {
     guard height > 0 else { throw ArchiveFault("it has neither a snapshot nor a block") }
   }
 
-  private mutating func take(_ manifest: SnapshotManifest) throws(ArchiveFault) {
+  private mutating func accept(_ manifest: SnapshotManifest) throws(ArchiveFault) {
     guard isFull, !hasBlocks, self.manifest == nil else {
       throw ArchiveFault("it has an unexpected snapshot")
     }
     self.manifest = manifest
     height = manifest.height
-    nextPart = ArchiveOrder.part(after: -1, in: manifest)
+    nextPart = ArchiveOrderChecker.part(after: -1, in: manifest)
   }
 
   private func expectNoPart() throws(ArchiveFault) {
@@ -75,7 +74,7 @@ struct ArchiveOrder {
     throw ArchiveFault("part \(nextPart) of its snapshot is missing")
   }
 
-  /// The next part that has rows.
+  /// Returns the index of the next part that has rows.
   private static func part(after index: Int, in manifest: SnapshotManifest) -> Int? {
     manifest.parts[(index + 1)...].firstIndex { $0.rowCount > 0 }
   }

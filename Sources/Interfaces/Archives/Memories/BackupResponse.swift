@@ -6,65 +6,62 @@ package import Primitives
 package import Records
 package import Wire
 
-/// The texts and keys that a node asks a member for while it makes a backup.
+/// A request to a member for memory contents and keys, sent by the node that makes a backup.
 ///
-/// The request has no field for recipients: the member takes them from its own copy of the cluster
-/// setting `backupRecipients`. An empty request only tests whether the member responds.
+/// It has no field for recipients: the member reads them from its own copy of the cluster setting
+/// `backupRecipients`. An empty request only tests whether the member responds.
 package struct BackupRequest: Equatable, Sendable {
-  /// The protocol version that brought the request.
-  package static let rules: UInt16 = 7
-  /// The greatest number of keys, and of texts, in one request.
+  /// The protocol version that introduced the request.
+  package static let protocolVersion: UInt16 = 7
+  /// The maximum number of keys, and of memories, in one request.
   package static let countMax = 1_000
 
-  /// The revision of the control state that the requester took the setting from. The member waits
+  /// The revision of the control state that the requester read the setting from. The member waits
   /// for it, so that a setting which has just changed does not make the two disagree.
   package var revision: UInt64 = 0
-  /// The keys.
-  package var keys: [SpaceKeyName] = []
-  /// The texts, each with the digest that its card has.
+  package var keys: [SpaceKeyID] = []
+  /// The requested memories, each with the content digest from its card.
   package var texts = SortedMap<MemoryID, Digest>()
 
   package init() {}
 }
 
-/// What a member has of the texts and keys in a `BackupRequest`, all of it encrypted.
-package struct BackupShare: Hashable, Sendable {
+/// The contents and keys of a `BackupRequest` that a member has, all encrypted.
+package struct BackupResponse: Hashable, Sendable {
   /// The size at which a requester stops adding to a request, in bytes of the expected response.
   static let bytesTarget = 640 << 10
   /// The size at which a member stops adding to a response, which has to fit one frame of 1 MiB.
   private static let bytesMax = 896 << 10
 
-  /// The keys.
   package var keys: [ArchivedKey] = []
-  /// The texts.
   package var texts: [EncryptedContent] = []
 
   package init() {}
 
-  /// Reads what a store has of a request. A text that does not match its digest is left out.
+  /// Reads the requested items from a store, omitting content that does not match its digest.
   package init(
     for request: BackupRequest, from store: MemoryStore, to recipients: [ArchiveRecipient]
   ) throws {
     var byteCount = 0
-    for name in request.keys where byteCount < BackupShare.bytesMax {
+    for name in request.keys where byteCount < BackupResponse.bytesMax {
       let secrets = try store.secrets(of: name.space)
       guard let secret = secrets.first(where: { $0.publicKey == name.publicKey }) else { continue }
       keys.append(ArchivedKey(secret, of: name.space, to: recipients))
       byteCount += ArchivedKey.bytesMax
     }
-    for entry in request.texts.entries where byteCount < BackupShare.bytesMax {
+    for entry in request.texts.entries where byteCount < BackupResponse.bytesMax {
       guard let text = try store.text(of: entry.key), text.digest == entry.value else { continue }
       texts.append(text)
-      byteCount += ArchivedText.headBytes + text.bytes.count
+      byteCount += ArchivedContent.headBytes + text.bytes.count
     }
   }
 }
 
-/// The encoding of a text, which is the same in a response and in an archive.
-enum ArchivedText {
-  /// The bytes before the ciphertext, at most.
+/// The encoding of a memory's content, shared by responses and archives.
+enum ArchivedContent {
+  /// The maximum size of the fields before the ciphertext.
   static let headBytes = 36
-  /// The encoded size of the longest text.
+  /// The maximum encoded size.
   static let bytesMax = headBytes + Int(OperationLimits.memoryBytes.upperBound)
 
   static func write(_ text: EncryptedContent, into writer: inout WireWriter) {
@@ -101,7 +98,7 @@ extension BackupRequest: WireCodable {
     revision = try cursor.readVariable(span)
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 48)) {
       keys.append(
-        SpaceKeyName(space: try cursor.readIdentifier(span), publicKey: try cursor.readDigest(span))
+        SpaceKeyID(space: try cursor.readIdentifier(span), publicKey: try cursor.readDigest(span))
       )
     }
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 48)) {
@@ -112,12 +109,12 @@ extension BackupRequest: WireCodable {
   }
 }
 
-extension BackupShare: WireCodable {
+extension BackupResponse: WireCodable {
   package func encode(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(keys.count))
     for key in keys { key.encode(into: &writer) }
     writer.writeVariable(UInt64(texts.count))
-    for text in texts { ArchivedText.write(text, into: &writer) }
+    for text in texts { ArchivedContent.write(text, into: &writer) }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -125,7 +122,7 @@ extension BackupShare: WireCodable {
       keys.append(try ArchivedKey(from: span, at: &cursor))
     }
     for _ in 0..<(try cursor.readCount(span, limit: BackupRequest.countMax, bytesEach: 33)) {
-      texts.append(try ArchivedText.read(span, at: &cursor))
+      texts.append(try ArchivedContent.read(span, at: &cursor))
     }
   }
 }

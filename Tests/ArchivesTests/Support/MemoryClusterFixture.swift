@@ -10,20 +10,18 @@ import Wire
 
 /// Three members with memories, backed up by the first. Its blocks are those of `FixedChain` with
 /// other bundles: enough for the memory passes, which check no certificates.
-final class MemoryWorld: MemorySource {
+final class MemoryClusterFixture: MemorySource {
   static let agent = AgentID(high: 1, low: 1)
 
   let secret = ArchiveSecret.make()
   let folder: Folder
   let nodes = (1...3).map { NodeID(key: Digest(words: UInt64($0), 0, 0, 0)) }
-  /// The members that do not respond, and those that are no replicas.
+  /// The members that do not respond, and those that are not replicas.
   var down: Set<Int> = []
   var edges: Set<Int> = []
-  /// Whether the other members know the recipient.
-  var isSettingSet = true
-  /// The size of the largest response.
+  var peersKnowRecipient = true
   private(set) var responseBytesMax = 0
-  private(set) var marks: [ArchiveMark] = []
+  private(set) var summaries: [ArchiveSummary] = []
   private let chain: FixedChain
   private var texts: [[MemoryID: EncryptedContent]] = [[:], [:], [:]]
   private var secrets: [SpaceID: (secret: SpaceSecret, holder: Int)] = [:]
@@ -40,13 +38,13 @@ final class MemoryWorld: MemorySource {
     chain = try FixedChain()
   }
 
-  // MARK: What agents and disks do
+  // MARK: Agent actions and disk faults
 
-  func makeSpace(at holder: Int) -> SpaceID {
+  func makeSpace(at replica: Int) -> SpaceID {
     count += 1
     let space = SpaceID(high: 2, low: count)
     let secret = SpaceSecret(seed: Digest(words: count, 7, 7, 7))
-    secrets[space] = (secret, holder)
+    secrets[space] = (secret, replica)
     write(
       .describe(
         SpaceDescription(
@@ -58,20 +56,20 @@ final class MemoryWorld: MemorySource {
   func remember(in space: SpaceID, bytes: Int = 8, expires: UInt64 = 0) throws -> MemoryID {
     count += 1
     let memory = MemoryID(high: 3, low: count)
-    let (secret, holder) = try #require(secrets[space])
-    let sealed = secret.encrypt(
+    let (secret, replica) = try #require(secrets[space])
+    let ciphertext = secret.encrypt(
       Array(repeating: 65, count: bytes), context: space.bytes + memory.bytes + [3])
-    let text = EncryptedContent(memory: memory, space: space, bytes: sealed)
-    texts[holder][memory] = text
+    let text = EncryptedContent(memory: memory, space: space, bytes: ciphertext)
+    texts[replica][memory] = text
     write(
       .remember(
         MemoryMetadata(
           agent: Self.agent, space: space, memory: memory, form: .fact,
-          expiresMilliseconds: expires, digest: text.digest, byteCount: UInt32(sealed.count))))
+          expiresMilliseconds: expires, digest: text.digest, byteCount: UInt32(ciphertext.count))))
     return memory
   }
 
-  func erase(_ memory: MemoryID?, in space: SpaceID, by agent: AgentID = MemoryWorld.agent) {
+  func erase(_ memory: MemoryID?, in space: SpaceID, by agent: AgentID = MemoryClusterFixture.agent) {
     write(.forget(MemoryDeletion(agent: agent, space: space, memory: memory)))
   }
 
@@ -102,10 +100,10 @@ final class MemoryWorld: MemorySource {
   /// Writes an archive with a new block, unless nothing was written since the last one.
   @discardableResult
   func backUp(isFull: Bool = false) throws -> (inventory: MemoryInventory, gaps: [SpaceID]) {
-    let previous = isFull ? nil : marks.last
+    let previous = isFull ? nil : summaries.last
     if !unarchived.isEmpty { closeBlock() }
     let writer = try ArchiveWriter(
-      directory: folder.path, heading: chain.heading(after: previous, seconds: UInt64(marks.count)),
+      directory: folder.path, header: chain.header(after: previous, seconds: UInt64(summaries.count)),
       recipients: keyRecipients, hasMemories: true)
     let collector = MemoryCollector(from: self, at: 200_000_000, append: writer.append)
     try writer.append(.genesis(chain.genesis.json))
@@ -113,13 +111,13 @@ final class MemoryWorld: MemorySource {
       let block = chain.blocks[index].final.block
       let final = FinalBlock(block: block, certificate: chain.certificate(.finalize, block.header))
       try writer.append(.block(final, bundles[index]))
-      try collector.take(.block(final, bundles[index]))
+      try collector.collect(.block(final, bundles[index]))
     }
     let written = try writer.finish(collector.finish(filling: previous?.gaps() ?? MemoryGaps()))
-    let mark = try ArchiveMark(path: written.path)
-    #expect(mark == written)
-    marks.append(mark)
-    return (try #require(mark.inventory), try mark.gaps().spaces.keys.sorted())
+    let summary = try ArchiveSummary(path: written.path)
+    #expect(summary == written)
+    summaries.append(summary)
+    return (try #require(summary.inventory), try summary.gaps().spaces.keys.sorted())
   }
 
   private func closeBlock() {
@@ -142,14 +140,15 @@ final class MemoryWorld: MemorySource {
     unarchived = []
   }
 
-  /// What a restore from some archives, or from all, would write to the new nodes.
+  /// Returns the data that a restore from the given archives, by default all, would write to the
+  /// new nodes.
   func restore(
-    _ marks: [ArchiveMark]? = nil
+    _ summaries: [ArchiveSummary]? = nil
   ) throws -> (report: MemoryReport, spaces: [SpaceID], memories: [MemoryID]) {
-    let set = try ArchiveSet((marks ?? self.marks).map(\.path), secret: secret)
+    let set = try ArchiveSet((summaries ?? self.summaries).map(\.path), secret: secret)
     let scratch = try Folder()
     let archived = try ArchivedMemories(set, scratch: scratch.path)
-    try set.read(archived.take)
+    try set.read(archived.collect)
     var (spaces, memories): ([SpaceID], [MemoryID]) = ([], [])
     let report = try archived.finish(
       at: 200_000_000, keepKey: { spaces.append($1) }, keepText: { memories.append($0.memory) })
@@ -173,17 +172,17 @@ final class MemoryWorld: MemorySource {
 
   func facts(about memory: MemoryID) -> [MemoryFact] { factsByMemory[memory] ?? [] }
 
-  func ask(_ member: NodeID, for sent: BackupRequest) throws -> BackupShare? {
+  func query(_ member: NodeID, for sent: BackupRequest) throws -> BackupResponse? {
     guard let index = nodes.firstIndex(of: member), !down.contains(index) else { return nil }
     let request = try BackupRequest(decoding: sent.encoded)
-    var share = BackupShare()
+    var share = BackupResponse()
     share.texts = request.texts.entries.compactMap { texts[index][$0.key] }
     share.keys = request.keys.compactMap { name in
       guard let held = secrets[name.space], held.holder == index else { return nil }
       return ArchivedKey(
-        held.secret, of: name.space, to: index == 0 || isSettingSet ? keyRecipients : [])
+        held.secret, of: name.space, to: index == 0 || peersKnowRecipient ? keyRecipients : [])
     }
     responseBytesMax = max(responseBytesMax, share.encoded.count)
-    return try BackupShare(decoding: share.encoded)
+    return try BackupResponse(decoding: share.encoded)
   }
 }

@@ -9,122 +9,123 @@ internal import Primitives
 internal import Records
 internal import SnapshotCore
 
-/// Checks archives offline, from nothing but a genesis.
+/// An offline verifier of archives that trusts only a genesis.
 ///
 /// ```
 /// genesis ─▶ validators ─▶ manifest and its certificate ─▶ root over the parts ─▶ heads of lanes
 /// blocks above: hash-linked, certified, each with exactly the bundles that continue these heads
 /// ```
 ///
-/// What the blocks lead to shows when they are executed. No certificate covers the control state:
-/// it is only known to be one.
-package struct ArchiveCheck {
+/// The resulting state is verified only when the blocks are executed. No certificate covers the
+/// control state, so it is only checked to decode.
+package struct ArchiveVerifier {
   private let trust: Genesis?
   private var genesis: Genesis?
   private var ledger: LedgerTrust?
   private var audit: LedgerAudit?
   private var manifest: SnapshotManifest?
   private var heads = SortedMap<LaneID, LaneHead>()
-  /// Whether the heads are those that the manifest names, or there is none.
-  private var hasHeads = true
+  /// Whether the lane heads have been checked against the manifest, or there is no manifest.
+  private var areHeadsVerified = true
   private var report: ArchiveReport?
-  private let form = SnapshotRowCodec(Ledger.schemas)
+  private let rowFormat = SnapshotRowCodec(Ledger.schemas)
 
-  /// Begins a check. Nothing but `trust` is trusted; without it the first genesis that comes is,
-  /// and `ArchiveReport.cluster` says which one that was.
+  /// Creates a verifier that trusts only `trust`. If that is `nil`, it trusts the first genesis,
+  /// and `ArchiveReport.cluster` identifies it.
   package init(trust: Genesis?) { self.trust = trust }
 
-  /// Checks a whole row of archives. Takes as long as its signatures do: one for each bundle.
-  /// `observe` sees each record that has passed.
+  /// Verifies a chain of archives. The cost is dominated by one signature check per bundle.
+  /// `observe` receives each verified record.
   ///
-  /// - Throws: `ArchiveError` with the first thing that is wrong; what the disk says.
+  /// - Throws: `ArchiveError` for the first failure, or an I/O error.
   package static func check(
     _ set: ArchiveSet, trust: Genesis?, observe: (ArchiveRecord) throws -> Void = { _ in }
   ) throws -> ArchiveReport {
-    var check = ArchiveCheck(trust: trust)
-    try set.read { record, mark in
-      do throws(ArchiveFault) { try check.judge(record) } catch { throw error.at(mark.path) }
+    var check = ArchiveVerifier(trust: trust)
+    try set.read { record, archive in
+      do throws(ArchiveFault) { try check.verifyRecord(record) } catch { throw error.at(archive.path) }
       try observe(record)
     }
-    do throws(ArchiveFault) { return try check.end() } catch {
-      throw error.at(set.marks[set.marks.count - 1].path)
+    do throws(ArchiveFault) { return try check.makeReport() } catch {
+      throw error.at(set.chain[set.chain.count - 1].path)
     }
   }
 
-  /// Checks the next record of `ArchiveSet.read`, for whoever uses it at once.
-  package mutating func take(_ record: ArchiveRecord) throws {
-    do throws(ArchiveFault) { try judge(record) } catch { throw error.at("archive") }
+  /// Verifies the next record of `ArchiveSet.read`, for callers that process records as they
+  /// stream.
+  package mutating func verify(_ record: ArchiveRecord) throws {
+    do throws(ArchiveFault) { try verifyRecord(record) } catch { throw error.at("archive") }
   }
 
-  /// Says what was shown, behind the last record.
+  /// Completes verification after the last record, and returns the report.
   package mutating func finish() throws -> ArchiveReport {
-    do throws(ArchiveFault) { return try end() } catch { throw error.at("archive") }
+    do throws(ArchiveFault) { return try makeReport() } catch { throw error.at("archive") }
   }
 
-  private mutating func judge(_ record: ArchiveRecord) throws(ArchiveFault) {
+  private mutating func verifyRecord(_ record: ArchiveRecord) throws(ArchiveFault) {
     switch record {
-    case .genesis(let bytes): try take(genesis: bytes)
-    case .control(let bytes): try take(control: bytes)
-    case .manifest(let manifest): try take(manifest)
-    case .part(let index, let rows): try take(rows, part: index)
+    case .genesis(let bytes): try verify(genesis: bytes)
+    case .control(let bytes): try verify(control: bytes)
+    case .manifest(let manifest): try verify(manifest)
+    case .part(let index, let rows): try verify(rows, part: index)
     case .handover(let handover):
       try checkHeads()
       do throws(LedgerProofError) { try audit?.append(handover) } catch {
         throw ArchiveFault("\(error)")
       }
-    case .block(let final, let bundles): try take(final, bundles)
+    case .block(let final, let bundles): try verify(final, bundles)
     // `ArchivedMemories` checks these, once all cards are known.
     case .key, .text, .other: break
     }
   }
 
-  private mutating func end() throws(ArchiveFault) -> ArchiveReport {
+  private mutating func makeReport() throws(ArchiveFault) -> ArchiveReport {
     try checkHeads()
-    guard var report, let found = audit?.report else {
+    guard var report, let audited = audit?.report else {
       throw ArchiveFault("it has no genesis document")
     }
-    guard found.certifiedHeight == found.height else {
-      throw ArchiveFault("the blocks above \(found.certifiedHeight) are not certified by a quorum")
+    guard audited.certifiedHeight == audited.height else {
+      throw ArchiveFault("the blocks above \(audited.certifiedHeight) are not certified by a quorum")
     }
-    report.height = found.height
-    report.hash = found.hash
-    report.epoch = found.epoch
-    // A snapshot has a later block vouch for it, which need not be here.
-    if found.executedHeight > report.executedHeight {
-      report.executedHeight = found.executedHeight
-      report.executedRoot = found.executedRoot
+    report.height = audited.height
+    report.hash = audited.hash
+    report.epoch = audited.epoch
+    // A snapshot is certified by a later block, which the archives need not contain.
+    if audited.executedHeight > report.executedHeight {
+      report.executedHeight = audited.executedHeight
+      report.executedRoot = audited.executedRoot
     }
     return report
   }
 
-  // MARK: What does not change with blocks
+  // MARK: Genesis and control state
 
-  private mutating func take(genesis bytes: [UInt8]) throws(ArchiveFault) {
-    let found: Genesis
-    do { found = try Genesis(json: bytes, source: "its genesis document") } catch {
+  private mutating func verify(genesis bytes: [UInt8]) throws(ArchiveFault) {
+    let parsed: Genesis
+    do { parsed = try Genesis(json: bytes, source: "its genesis document") } catch {
       throw ArchiveFault("\(error)")
     }
     let expected = genesis ?? trust
-    if let expected, expected.cluster != found.cluster {
+    if let expected, expected.cluster != parsed.cluster {
       throw ArchiveFault(
-        "it belongs to another cluster, \(found.name) "
-          + "(\(found.cluster.digest.hexadecimal)); expected \(expected.name) "
+        "it belongs to another cluster, \(parsed.name) "
+          + "(\(parsed.cluster.digest.hexadecimal)); expected \(expected.name) "
           + "(\(expected.cluster.digest.hexadecimal))")
     }
-    if let reason = found.mismatch(with: expected ?? found) { throw ArchiveFault(reason) }
+    if let reason = parsed.mismatch(with: expected ?? parsed) { throw ArchiveFault(reason) }
     guard genesis == nil else { return }
-    guard let ledger = found.ledgerTrust else {
+    guard let ledger = parsed.ledgerTrust else {
       throw ArchiveFault("its genesis document has no valid validator set")
     }
-    genesis = found
+    genesis = parsed
     self.ledger = ledger
     audit = LedgerAudit(ledger)
-    var report = ArchiveReport(cluster: found.cluster)
-    report.name = found.name
+    var report = ArchiveReport(cluster: parsed.cluster)
+    report.name = parsed.name
     self.report = report
   }
 
-  private mutating func take(control bytes: [UInt8]) throws(ArchiveFault) {
+  private mutating func verify(control bytes: [UInt8]) throws(ArchiveFault) {
     do throws(WireError) {
       let state = try ControlState(
         snapshot: bytes, through: .max, founders: genesis?.voters.map(\.node) ?? [])
@@ -136,7 +137,7 @@ package struct ArchiveCheck {
 
   // MARK: The snapshot
 
-  private mutating func take(_ manifest: SnapshotManifest) throws(ArchiveFault) {
+  private mutating func verify(_ manifest: SnapshotManifest) throws(ArchiveFault) {
     guard let ledger else { return }
     if let fault = manifest.check(chain: ledger.chain, genesis: ledger.validators) {
       throw ArchiveFault("its snapshot is not certified: \(fault)")
@@ -148,7 +149,7 @@ package struct ArchiveCheck {
       throw ArchiveFault("its snapshot has the wrong validator set for its epoch")
     }
     self.manifest = manifest
-    hasHeads = false
+    areHeadsVerified = false
     audit = LedgerAudit(after: header, validators)
     report?.snapshotHeight = manifest.height
     report?.rows = manifest.rowCount
@@ -158,9 +159,9 @@ package struct ArchiveCheck {
       height: manifest.height, rows: manifest.rowsRoot, lanes: manifest.lanesRoot)
   }
 
-  private mutating func take(_ rows: [UInt8], part index: Int) throws(ArchiveFault) {
+  private mutating func verify(_ rows: [UInt8], part index: Int) throws(ArchiveFault) {
     guard let manifest, manifest.parts.indices.contains(index),
-      let entries = manifest.leaves(rows, of: index, form)
+      let entries = manifest.leaves(rows, of: index, rowFormat)
     else { throw ArchiveFault("part \(index) of its snapshot does not match the signed manifest") }
     let table = Ledger.laneSchema.number
     for (bytes, leaf) in entries
@@ -176,18 +177,18 @@ package struct ArchiveCheck {
     }
   }
 
-  /// Checks, once all parts have come, that the lanes are where the snapshot says.
+  /// Checks the lane heads against the manifest, once all parts have been read.
   private mutating func checkHeads() throws(ArchiveFault) {
-    guard !hasHeads, let manifest else { return }
+    guard !areHeadsVerified, let manifest else { return }
     guard LanesTree.root(of: heads.entries.map(\.value)) == manifest.lanesRoot else {
       throw ArchiveFault("the lanes of its snapshot do not match the signed manifest")
     }
-    hasHeads = true
+    areHeadsVerified = true
   }
 
   // MARK: Blocks
 
-  private mutating func take(
+  private mutating func verify(
     _ final: FinalBlock, _ bundles: [SignedBundle]
   ) throws(ArchiveFault) {
     try checkHeads()
@@ -197,11 +198,11 @@ package struct ArchiveCheck {
     do throws(ExecutionError) {
       for head in try heads.advanced(by: final.block.body, bundles) { heads[head.lane] = head }
     } catch {
-      throw ArchiveFault("block \(final.height): \(ArchiveCheck.text(error))")
+      throw ArchiveFault("block \(final.height): \(ArchiveVerifier.describe(error))")
     }
     for bundle in bundles where Verified(checking: bundle) == nil {
       throw ArchiveFault(
-        "block \(final.height): \(ArchiveCheck.text(bundle)) is not what its node signed")
+        "block \(final.height): \(ArchiveVerifier.describe(bundle)) is not what its node signed")
     }
     report?.blocks += 1
     report?.bundles += UInt64(bundles.count)
@@ -209,21 +210,21 @@ package struct ArchiveCheck {
     report?.timestamp = final.block.header.timestamp
   }
 
-  private static func text(_ error: ExecutionError) -> String {
+  private static func describe(_ error: ExecutionError) -> String {
     switch error {
-    case .missing(let place): "\(text(place)) is missing"
-    case .stray(let place): "\(text(place)) does not belong to it, or appears twice"
-    case .mismatch(let place): "\(text(place)) does not continue its lane"
+    case .missing(let position): "\(describe(position)) is missing"
+    case .stray(let position): "\(describe(position)) does not belong to it, or appears twice"
+    case .mismatch(let position): "\(describe(position)) does not continue its lane"
     case .noAdvance(let lane): "it moves lane \(lane.digest.short) back"
     case .notNext, .unknownRules, .unreadable: "\(error)"
     }
   }
 
-  private static func text(_ bundle: SignedBundle) -> String {
-    text(LanePosition(lane: bundle.header.lane, number: bundle.header.number))
+  private static func describe(_ bundle: SignedBundle) -> String {
+    describe(LanePosition(lane: bundle.header.lane, number: bundle.header.number))
   }
 
-  private static func text(_ place: LanePosition) -> String {
-    "bundle \(place.number) of lane \(place.lane.digest.short)"
+  private static func describe(_ position: LanePosition) -> String {
+    "bundle \(position.number) of lane \(position.lane.digest.short)"
   }
 }
