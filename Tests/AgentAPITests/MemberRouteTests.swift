@@ -76,7 +76,7 @@ struct MemberRouteTests {
   @Test func `backup recipients are a list that is validated, and can be emptied`() {
     http.node.control.protocolVersion = 7
     let path = "/v1/settings/backupRecipients"
-    let secret = ArchiveSecret.make()
+    let secret = ArchiveSecret.generate()
     let text = secret.recipient.text
     func listed() -> JSONValue? { send(.get, "/v1/settings").json["settings"]?["backupRecipients"] }
     #expect(listed() == .array([]))
@@ -85,7 +85,7 @@ struct MemberRouteTests {
     #expect(send(.put, path, #"{"value":["\#(text.dropLast())"]}"#).errors == ["value[0] format"])
     #expect(send(.put, path, #"{"value":["\#(secret.text)"]}"#).errors == ["value[0] format"])
     #expect(send(.put, path, #"{"value":3}"#).errors == ["value type"])
-    let many = (0...16).map { _ in #""\#(ArchiveSecret.make().recipient.text)""# }
+    let many = (0...16).map { _ in #""\#(ArchiveSecret.generate().recipient.text)""# }
     #expect(
       send(.put, path, #"{"value":[\#(many.joined(separator: ","))]}"#).errors == ["value count"])
     #expect(send(.put, "/v1/settings/votersMax", #"{"value":[]}"#).errors == ["value type"])

@@ -37,8 +37,8 @@ struct ArchiveFileTests {
     let folder = try Folder()
     let chain = try FixedChain()
     let records = try Self.records(chain, seed: seed)
-    let secret = ArchiveSecret.make()
-    let others = [ArchiveSecret.make().recipient, secret.recipient, secret.recipient]
+    let secret = ArchiveSecret.generate()
+    let others = [ArchiveSecret.generate().recipient, secret.recipient, secret.recipient]
     for recipients in [[], others] {
       let summary = try folder.write(records, chain.header(), to: recipients)
       #expect(try ArchiveSummary(path: summary.path) == summary)
@@ -114,7 +114,7 @@ struct ArchiveFileTests {
     #expect(
       errorMessage { _ = try ArchiveSet([path]).records }?.hasPrefix(
         "\(path): it is encrypted, and no secret key was given; its recipients are sor1_") == true)
-    let other = ArchiveSecret.make()
+    let other = ArchiveSecret.generate()
     let reason = errorMessage { _ = try ArchiveSet([path], secret: other).records }
     #expect(reason?.hasPrefix("\(path): it is encrypted to other recipients") == true)
     #expect(reason?.hasSuffix(other.recipient.text) == true)

@@ -118,7 +118,7 @@ struct ArchiveSetTests {
   }
 
   @Test func `typos in keys are detected`() throws {
-    let secret = ArchiveSecret.make()
+    let secret = ArchiveSecret.generate()
     let recipient = secret.recipient.text
     #expect(try ArchiveRecipient(text: " \(recipient)\r\n") == secret.recipient)
     #expect(try ArchiveSecret(text: secret.text).recipient == secret.recipient)
@@ -139,7 +139,7 @@ struct ArchiveSetTests {
 
   @Test func `a secret key file must be readable only by its owner`() throws {
     let folder = try Folder()
-    let secret = ArchiveSecret.make()
+    let secret = ArchiveSecret.generate()
     let path = folder.file("secret")
     try secret.create(at: path)
     #expect(try ArchiveSecret(contentsOf: path).recipient == secret.recipient)

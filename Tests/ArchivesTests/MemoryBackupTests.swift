@@ -145,7 +145,7 @@ import Wire
     var request = BackupRequest()
     request.keys = [SpaceKeyID(space: space, publicKey: secret.publicKey)]
     request.texts[memory] = text.digest
-    let share = try BackupResponse(for: request, from: store, to: [ArchiveSecret.make().recipient])
+    let share = try BackupResponse(for: request, from: store, to: [ArchiveSecret.generate().recipient])
     #expect(share.texts == [text] && share.keys.map(\.name) == request.keys)
     #expect(share.encoded.firstRange(of: secret.seed.bytes) == nil)
     for count in share.encoded.indices {

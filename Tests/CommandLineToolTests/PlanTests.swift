@@ -66,7 +66,7 @@ import Testing
   @Test func `lets founders be found by their names`() throws {
     #expect(plan("swarm-0.peers", "swarm-1.peers:5000", "--by-name").status == 0)
     let founders = try founders(2)
-    #expect(founders[0].genesis.voters.allSatisfy { $0.isFoundByName })
+    #expect(founders[0].genesis.voters.allSatisfy { $0.isDiscoveredBySeed })
     let seeds = founders[0].settings.transportSeeds.map(\.description)
     #expect(seeds == ["swarm-0.peers:4001", "swarm-1.peers:5000"])
     #expect(try ClusterFile(in: place).nodes[1].api == "http://swarm-1.peers:8001")

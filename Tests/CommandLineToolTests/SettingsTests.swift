@@ -57,8 +57,8 @@ import Testing
         ["settings", "backupRecipients"] + values + options, console: transcript.console())
       return (status, transcript.output, transcript.errors)
     }
-    let secret = ArchiveSecret.make()
-    let (one, two) = (secret.recipient.text, ArchiveSecret.make().recipient.text)
+    let secret = ArchiveSecret.generate()
+    let (one, two) = (secret.recipient.text, ArchiveSecret.generate().recipient.text)
     #expect(set([secret.text]).errors.contains("this is a secret"))
     #expect(server.requests.isEmpty)
     for values in [[one, two], ["\(one), \(two)"], [#"["\#(one)","\#(two)"]"#]] {

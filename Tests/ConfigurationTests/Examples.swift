@@ -12,11 +12,11 @@ enum Examples {
   }
 
   static func address(_ text: String) throws -> NetworkAddress {
-    guard let address = NetworkAddress(text) else { throw NotAnAddress(text: text) }
+    guard let address = NetworkAddress(text) else { throw InvalidAddress(text: text) }
     return address
   }
 
-  struct NotAnAddress: Error { let text: String }
+  struct InvalidAddress: Error { let text: String }
 
   static func voter(_ number: UInt64) throws -> Voter {
     Voter(
@@ -29,15 +29,15 @@ enum Examples {
     try Genesis(name: "example", createdMilliseconds: created, voters: numbers.map(voter))
   }
 
-  static func ticket() throws -> Ticket {
-    Ticket(
+  static func joinToken() throws -> JoinToken {
+    JoinToken(
       genesis: try genesis([1]), address: try address("127.0.0.1:4001"),
       guestSeed: Digest(words: 7, 7, 7, 7), expiresMilliseconds: created + 3_600_000,
       signedWith: key(1))
   }
 
-  /// The description of the error that `body` throws; empty when it throws none.
-  static func refusal(_ body: () throws -> Void) -> String {
+  /// Returns the description of the error that `body` throws, or an empty string.
+  static func errorMessage(_ body: () throws -> Void) -> String {
     do {
       try body()
       return ""

@@ -5,14 +5,14 @@ import Records
 import Testing
 import Wire
 
-@Suite struct `A genesis` {
-  @Test func `survives its JSON form and its canonical bytes`() throws {
+@Suite struct GenesisTests {
+  @Test func `round-trips through JSON and its canonical encoding`() throws {
     let genesis = try Examples.genesis()
     #expect(try Genesis(json: genesis.json) == genesis)
     #expect(try Genesis(decoding: genesis.encoded) == genesis)
   }
 
-  @Test func `names its cluster by its content, whatever the order of its voters`() throws {
+  @Test func `derives the cluster id from its content, regardless of voter order`() throws {
     let forward = try Examples.genesis([1, 2, 3])
     #expect(try Examples.genesis([3, 1, 2]).cluster == forward.cluster)
     #expect(try Examples.genesis([1, 2]).cluster != forward.cluster)
@@ -21,49 +21,49 @@ import Wire
     #expect(later.cluster != forward.cluster)
   }
 
-  @Test func `keeps its cluster name from release to release`() throws {
+  @Test func `keeps its cluster id stable across releases`() throws {
     let name = try Examples.genesis().cluster.digest.hexadecimal
     #expect(name == "7b7168abfdde272f6e7d900b2d69ac363995397109d1d9edf746c6ac0a443030")
   }
 
-  @Test func `says which voters do not validate, and nothing where all do`() throws {
+  @Test func `marks non-validating voters, and omits the flag if all validate`() throws {
     let all = try Examples.genesis([1, 2])
     #expect(all.validators == all.voters.map(\.node))
     #expect(!String(decoding: all.json, as: UTF8.self).contains("validates"))
     let second = try Examples.voter(2)
-    let follower = Voter(
+    let nonValidator = Voter(
       node: second.node, transport: second.transport, api: second.api, validates: false)
     let some = try Genesis(
       name: "example", createdMilliseconds: Examples.created,
-      voters: [try Examples.voter(1), follower])
+      voters: [try Examples.voter(1), nonValidator])
     #expect(some.validators == [try Examples.voter(1).node] && some.cluster != all.cluster)
     #expect(try Genesis(json: some.json) == some)
     #expect(try Genesis(decoding: some.encoded) == some)
-    // One document has one form: what marks followers has some.
+    // The encoding is canonical: version 2 requires at least one non-validator.
     var marked = some.encoded
     #expect(marked.first == 2)
-    let place = try #require(some.voters.firstIndex(of: follower))
-    let end = 17 + (place + 1) * (marked.count - 18) / 2
+    let index = try #require(some.voters.firstIndex(of: nonValidator))
+    let end = 17 + (index + 1) * (marked.count - 18) / 2
     #expect(marked[end] == 0)
     marked[end] = 1
     #expect(throws: WireError.notCanonical) { try Genesis(decoding: marked) }
     #expect(throws: ConfigurationError.self) {
-      try Genesis(name: "example", createdMilliseconds: Examples.created, voters: [follower])
+      try Genesis(name: "example", createdMilliseconds: Examples.created, voters: [nonValidator])
     }
   }
 
-  @Test func `may leave open where a voter is`() throws {
+  @Test func `may omit a voter's address`() throws {
     let first = try Examples.voter(1)
-    let unknown = Voter(node: first.node, transport: .nowhere, api: .nowhere)
+    let unknown = Voter(node: first.node, transport: .placeholder, api: .placeholder)
     let genesis = try Genesis(
       name: "example", createdMilliseconds: Examples.created,
       voters: [unknown, try Examples.voter(2)])
-    #expect(genesis.voters.filter(\.isFoundByName) == [unknown])
+    #expect(genesis.voters.filter(\.isDiscoveredBySeed) == [unknown])
     #expect(try Genesis(json: genesis.json) == genesis)
     #expect(try Genesis(decoding: genesis.encoded) == genesis)
   }
 
-  @Test func `names the state with which its chain begins`() throws {
+  @Test func `records the base state of its chain`() throws {
     let plain = try Examples.genesis([1, 2])
     let base = GenesisBase(
       chain: ChainID(digest: Digest(words: 1, 2, 3, 4)), height: 7,
@@ -73,7 +73,7 @@ import Wire
     #expect(try Genesis(json: genesis.json) == genesis)
     let bytes = genesis.encoded
     #expect(try Genesis(decoding: bytes) == genesis)
-    // The third form: of each voter it says whether it validates, and the base comes last.
+    // Version 3 has a validator flag per voter and ends with the base.
     let end = base.chain.digest.bytes + [7, 0, 0, 0, 0, 0, 0, 0] + base.root.bytes
     #expect(bytes.first == 3 && bytes.count == plain.encoded.count + 2 + end.count)
     #expect(Array(bytes.suffix(end.count)) == end)
@@ -83,7 +83,7 @@ import Wire
     for count in bytes.indices {
       #expect(throws: WireError.self) { try Genesis(decoding: Array(bytes[..<count])) }
     }
-    // One document has one form.
+    // The encoding is canonical.
     #expect(throws: WireError.notCanonical) {
       try Genesis(decoding: [2] + bytes.dropFirst().dropLast(end.count))
     }
@@ -97,7 +97,7 @@ import Wire
     #expect(genesis.voter(NodeID(key: Examples.key(3).publicKey)) == nil)
   }
 
-  @Test func `refuses every truncation of its bytes and any byte more`() throws {
+  @Test func `rejects every truncation and trailing bytes`() throws {
     let bytes = try Examples.genesis().encoded
     for count in bytes.indices {
       #expect(throws: WireError.self) { try Genesis(decoding: Array(bytes[..<count])) }
@@ -105,7 +105,7 @@ import Wire
     #expect(throws: WireError.trailingBytes) { try Genesis(decoding: bytes + [0]) }
   }
 
-  @Test func `refuses bytes with voters out of order`() throws {
+  @Test func `rejects an encoding with unsorted voters`() throws {
     let genesis = try Examples.genesis([1, 2])
     let one = try Examples.genesis([1]).encoded
     let entryBytes = one.count - (1 + 8 + 8 + 1)
@@ -129,18 +129,18 @@ import Wire
     ("]", "], \"more\": 1", "more: unknown key; valid keys are base, cluster, createdMilliseconds"),
     ("{", "[", "not valid JSON"),
   ])
-  func `names what it refuses`(find: String, replacement: String, expected: String) throws {
+  func `names the invalid field`(find: String, replacement: String, expected: String) throws {
     let text = String(decoding: try Examples.genesis([1]).json, as: UTF8.self)
     let range = try #require(text.firstRange(of: find))
     let changed = text.replacingCharacters(in: range, with: replacement)
-    let refusal = Examples.refusal { _ = try Genesis(json: Array(changed.utf8)) }
-    #expect(refusal.contains(expected), "\(refusal)")
+    let message = Examples.errorMessage { _ = try Genesis(json: Array(changed.utf8)) }
+    #expect(message.contains(expected), "\(message)")
   }
 
-  @Test func `refuses no voters, too many and one twice`() throws {
+  @Test func `rejects zero, too many or duplicate voters`() throws {
     #expect(throws: ConfigurationError.self) { try Examples.genesis([]) }
     #expect(throws: ConfigurationError.self) { try Examples.genesis(Array(1...65)) }
-    #expect(Examples.refusal { _ = try Examples.genesis([1, 1]) }.contains("listed twice"))
+    #expect(Examples.errorMessage { _ = try Examples.genesis([1, 1]) }.contains("listed twice"))
   }
 }
 

@@ -1,12 +1,12 @@
 import Configuration
 import Testing
 
-@Suite struct `Network addresses` {
+@Suite struct NetworkAddressTests {
   @Test(arguments: [
     ("127.0.0.1:4000", "127.0.0.1:4000"), ("[::1]:4000", "[::1]:4000"),
     ("[2001:DB8:0:0::1]:0", "[2001:db8::1]:0"), ("0.0.0.0:65535", "0.0.0.0:65535"),
   ])
-  func `are read into their canonical text`(text: String, canonical: String) throws {
+  func `are parsed into canonical form`(text: String, canonical: String) throws {
     let address = try #require(NetworkAddress(text))
     #expect(address.description == canonical)
     #expect(NetworkAddress(canonical) == address)
@@ -17,11 +17,11 @@ import Testing
     "localhost:4000", "::1:4000", "[::1]", "[127.0.0.1]:1", "127.1:80", "[]:1", "1.2.3.4:4 ",
     " 1.2.3.4:4", "1.2.3.4:4:4", "[::1%lo]:5",
   ])
-  func `refuse every other text`(text: String) {
+  func `reject malformed strings`(text: String) {
     #expect(NetworkAddress(text) == nil)
   }
 
-  @Test func `know the address that means every interface`() throws {
+  @Test func `recognize the wildcard address`() throws {
     #expect(try Examples.address("0.0.0.0:1").isUnspecified)
     #expect(try Examples.address("[::]:1").isUnspecified)
     #expect(try Examples.address("[::1]:1").isUnspecified == false)

@@ -1,7 +1,7 @@
 import Configuration
 import Testing
 
-@Suite struct `The access floor of a node` {
+@Suite struct NodeAccessTests {
   private func settings(_ access: String) throws -> NodeSettings {
     let text = """
       {"version": 1, "name": "n", "transport": {"listen": ["127.0.0.1:1"]},
@@ -14,7 +14,7 @@ import Testing
     ("{}", false, false), (#"{"registration": "open", "reads": "open"}"#, false, false),
     (#"{"registration": "operator"}"#, true, false), (#"{"reads": "token"}"#, false, true),
   ])
-  func `is written only when it closes something`(text: String, registration: Bool, reads: Bool)
+  func `is written only when it restricts access`(text: String, registration: Bool, reads: Bool)
     throws
   {
     let read = try settings(text)
@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: [#"{"reads": "operator"}"#, #"{"read": "token"}"#, #"{"reads": true}"#, "1"])
-  func `is never opened by a typing error`(text: String) {
+  func `is never opened by a typo`(text: String) {
     #expect(throws: ConfigurationError.self) { try settings(text) }
   }
 }

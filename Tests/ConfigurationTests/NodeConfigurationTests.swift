@@ -5,22 +5,22 @@ import Records
 import Telemetry
 import Testing
 
-@Suite struct `Node settings` {
-  private static let least = """
+@Suite struct NodeConfigurationTests {
+  private static let minimal = """
     {"version": 1, "name": "one", "transport": {"listen": ["127.0.0.1:4001"]},
      "api": {"listen": "127.0.0.1:8001"}}
     """
 
   @Test func `need only a name and two addresses`() throws {
-    let settings = try NodeSettings(json: Array(Self.least.utf8))
+    let settings = try NodeSettings(json: Array(Self.minimal.utf8))
     let expected = NodeSettings(
       name: "one", transport: try Examples.address("127.0.0.1:4001"),
       api: try Examples.address("127.0.0.1:8001"))
     #expect(settings == expected)
   }
 
-  @Test func `survive their JSON form`() throws {
-    var settings = try NodeSettings(json: Array(Self.least.utf8))
+  @Test func `round-trip through JSON`() throws {
+    var settings = try NodeSettings(json: Array(Self.minimal.utf8))
     #expect(try NodeSettings(json: settings.json) == settings)
     settings.transportListen = [try Examples.address("[::]:1"), try Examples.address("0.0.0.0:1")]
     settings.transportAdvertise = try Examples.address("[2001:db8::1]:1")
@@ -38,7 +38,7 @@ import Testing
     settings.backup = BackupSettings(directory: "archives")
     settings.backup?.recipients = ["sor1_a"]
     settings.backup?.command = "/bin/copy"
-    settings.ticketFile = "t"
+    settings.joinTokenFile = "t"
     settings.dataDirectory = "/var/lib/x"
     #expect(try NodeSettings(json: settings.json) == settings)
   }
@@ -92,11 +92,11 @@ import Testing
     ("\"version\": 1", "\"version\": 1, \"version\": 1", "duplicate key"),
     ("\"name\"", "\"nmae\"", "name: the key is missing"),
   ])
-  func `name what they refuse`(find: String, replacement: String, expected: String) throws {
-    let range = try #require(Self.least.firstRange(of: find))
-    let changed = Self.least.replacingCharacters(in: range, with: replacement)
-    let refusal = Examples.refusal { _ = try NodeSettings(json: Array(changed.utf8)) }
-    #expect(refusal.contains(expected), "\(refusal)")
+  func `name the invalid field`(find: String, replacement: String, expected: String) throws {
+    let range = try #require(Self.minimal.firstRange(of: find))
+    let changed = Self.minimal.replacingCharacters(in: range, with: replacement)
+    let message = Examples.errorMessage { _ = try NodeSettings(json: Array(changed.utf8)) }
+    #expect(message.contains(expected), "\(message)")
   }
 
   @Test(arguments: [
@@ -104,11 +104,11 @@ import Testing
     "https://app.example:443", "http://app.example:80", "ws://app.example", "https://a b",
     "https://*.example", "https://user@app.example", "https://app.example:x", "https://::1",
   ])
-  func `refuse an origin that no browser writes`(text: String) throws {
-    let changed = Self.least.replacing("8001\"", with: "8001\", \"origins\": [\"\(text)\"]")
-    let refusal = Examples.refusal { _ = try NodeSettings(json: Array(changed.utf8)) }
+  func `reject an origin that no browser sends`(text: String) throws {
+    let changed = Self.minimal.replacing("8001\"", with: "8001\", \"origins\": [\"\(text)\"]")
+    let message = Examples.errorMessage { _ = try NodeSettings(json: Array(changed.utf8)) }
     #expect(
-      refusal.contains("api.origins[0] is \"\(text)\": expected a browser origin"), "\(refusal)")
+      message.contains("api.origins[0] is \"\(text)\": expected a browser origin"), "\(message)")
   }
 
   @Test func `match the example in the repository`() throws {
@@ -119,7 +119,7 @@ import Testing
   }
 }
 
-@Suite struct `A node's directory` {
+@Suite struct NodeDirectoryTests {
   private let directory: TemporaryDirectory
 
   init() throws { directory = try TemporaryDirectory() }
@@ -131,7 +131,7 @@ import Testing
   }
 
   private func write(
-    _ settings: NodeSettings, isVoter: Bool = true, ticket: Ticket? = nil
+    _ settings: NodeSettings, isVoter: Bool = true, joinToken: JoinToken? = nil
   ) throws -> NodeKey {
     let key = try NodeKey.create(at: directory.file("node.key"))
     let voter = Voter(
@@ -140,7 +140,7 @@ import Testing
       name: "example", createdMilliseconds: Examples.created,
       voters: isVoter ? [voter] : [try Examples.voter(1)])
     try NodeConfiguration.write(
-      settings, genesis: genesis, operatorToken: .make(), ticket: ticket, in: directory.path)
+      settings, genesis: genesis, operatorToken: .generate(), joinToken: joinToken, in: directory.path)
     return key
   }
 
@@ -149,36 +149,36 @@ import Testing
     let configuration = try NodeConfiguration(loading: directory.path)
     #expect(configuration.node == key.node)
     #expect(configuration.genesis.voters.count == 1)
-    #expect(configuration.ticket == nil)
+    #expect(configuration.joinToken == nil)
     #expect(configuration.dataDirectory == directory.file("data"))
   }
 
-  @Test func `loads with a ticket for its cluster`() throws {
-    let ticket = try Examples.ticket()
-    _ = try write(settings(), isVoter: false, ticket: ticket)
+  @Test func `loads with a join token for its cluster`() throws {
+    let joinToken = try Examples.joinToken()
+    _ = try write(settings(), isVoter: false, joinToken: joinToken)
     let configuration = try NodeConfiguration(loading: directory.path)
-    #expect(configuration.ticket == ticket)
+    #expect(configuration.joinToken == joinToken)
     #expect(try Files.status(of: directory.file("join.ticket")).mode == 0o600)
   }
 
-  @Test func `is refused when its key is no voter's and there is no ticket`() throws {
+  @Test func `is rejected when the node is not a voter and has no join token`() throws {
     _ = try write(settings(), isVoter: false)
-    let refusal = Examples.refusal { _ = try NodeConfiguration(loading: directory.path) }
-    #expect(refusal.contains("is not a voter in genesis.json"), "\(refusal)")
+    let message = Examples.errorMessage { _ = try NodeConfiguration(loading: directory.path) }
+    #expect(message.contains("is not a voter in genesis.json"), "\(message)")
   }
 
-  @Test func `is refused when its ticket is for another cluster`() throws {
-    _ = try write(settings(), ticket: Examples.ticket())
-    let refusal = Examples.refusal { _ = try NodeConfiguration(loading: directory.path) }
-    #expect(refusal.contains("the join token is for cluster"), "\(refusal)")
+  @Test func `is rejected when its join token is for another cluster`() throws {
+    _ = try write(settings(), joinToken: Examples.joinToken())
+    let message = Examples.errorMessage { _ = try NodeConfiguration(loading: directory.path) }
+    #expect(message.contains("the join token is for cluster"), "\(message)")
   }
 
-  @Test func `is refused when its TLS files are missing`() throws {
+  @Test func `is rejected when its TLS files are missing`() throws {
     var settings = try settings()
     settings.apiTLS = NodeSettings.TLSFiles(certificate: "c.pem", privateKey: "k.pem")
     _ = try write(settings)
-    let refusal = Examples.refusal { _ = try NodeConfiguration(loading: directory.path) }
-    #expect(refusal.contains("api.certificateFile is \(directory.file("c.pem")): no such file"))
+    let message = Examples.errorMessage { _ = try NodeConfiguration(loading: directory.path) }
+    #expect(message.contains("api.certificateFile is \(directory.file("c.pem")): no such file"))
   }
 
   @Test func `is not written twice`() throws {
@@ -187,7 +187,7 @@ import Testing
   }
 }
 
-@Suite struct `cluster.json` {
+@Suite struct ClusterFileFormatTests {
   private static let file = ClusterFile(
     cluster: "ab", operatorTokenFile: "/d/operator.token",
     nodes: [
@@ -199,20 +199,20 @@ import Testing
         quic: "127.0.0.1:4002", dir: "/d/node-2"),
     ])
 
-  @Test func `survives being written and read`() throws {
+  @Test func `round-trips through its file`() throws {
     let directory = try TemporaryDirectory()
     var file = Self.file
-    file.move(to: directory.path)
+    file.rebase(to: directory.path)
     file.nodes[1].pid = 0
     file.nodes[1].startTicks = 0
     try file.write(in: directory.path)
     #expect(try ClusterFile(in: directory.path) == file)
-    // A process that never was is not written down: nobody is to send it signals.
+    // A node that never started has no pid in the file, so that it is never signalled.
     let text = String(decoding: file.json, as: UTF8.self)
     #expect(text.components(separatedBy: "\"pid\"").count == 2)
   }
 
-  @Test func `means what lies in its directory now`() throws {
+  @Test func `rebases its paths when its directory has moved`() throws {
     let directory = try TemporaryDirectory()
     var file = Self.file
     file.nodes[1].dir = "/elsewhere/node-2"
@@ -220,11 +220,11 @@ import Testing
     let moved = try ClusterFile(in: directory.path + "/")
     #expect(moved.operatorTokenFile == directory.file("operator.token"))
     #expect(moved.nodes.map(\.dir) == [directory.file("node-1"), "/elsewhere/node-2"])
-    file.move(to: "/")
+    file.rebase(to: "/")
     #expect(file.nodes[0].dir == "/node-1" && file.operatorTokenFile == "/operator.token")
   }
 
-  @Test func `has the names that other programs read`() {
+  @Test func `has the field names that other programs read`() {
     let text = String(decoding: Self.file.json, as: UTF8.self)
     for name in ["cluster", "nodes", "index", "id", "pid", "api", "quic", "dir"] {
       #expect(text.contains("\"\(name)\": "))
@@ -236,11 +236,11 @@ import Testing
     ("4242", "-4242", "pid is -4242"), ("\"index\": 2", "\"index\": 1", "nodes[1].index is 1"),
     ("\"dir\"", "\"dri\"", "nodes[0].dir: the key is missing"),
   ])
-  func `names what it refuses`(find: String, replacement: String, expected: String) throws {
+  func `names the invalid field`(find: String, replacement: String, expected: String) throws {
     let text = String(decoding: Self.file.json, as: UTF8.self)
     let range = try #require(text.firstRange(of: find))
     let changed = text.replacingCharacters(in: range, with: replacement)
-    let refusal = Examples.refusal { _ = try ClusterFile(json: Array(changed.utf8)) }
-    #expect(refusal.contains(expected), "\(refusal)")
+    let message = Examples.errorMessage { _ = try ClusterFile(json: Array(changed.utf8)) }
+    #expect(message.contains(expected), "\(message)")
   }
 }

@@ -1,7 +1,7 @@
 import Configuration
 import Testing
 
-@Suite struct `A table` {
+@Suite struct TableReaderTests {
   private static let lines = """
     question,agent,answer
     1,Ada,"Zürich, ""the"" city"
@@ -18,7 +18,7 @@ import Testing
     return rows
   }
 
-  private static func windows(_ text: String) -> [UInt8] {
+  private static func windows1252(_ text: String) -> [UInt8] {
     text.unicodeScalars.map { $0 == "€" ? 0x80 : UInt8(truncatingIfNeeded: $0.value) }
   }
 
@@ -32,25 +32,25 @@ import Testing
     lines.replacing(",", with: " , ").replacing("h ,  ", with: "h, "),
     lines.replacing("2,Bob", with: "\n , \n2,\"Bob\"") + ",,\n",
   ])
-  func `reads alike however it was written`(text: String) throws {
-    for bytes in [Array(text.utf8), Self.windows(text), Array(text.dropLast().utf8)] {
+  func `parses the same in every dialect and encoding`(text: String) throws {
+    for bytes in [Array(text.utf8), Self.windows1252(text), Array(text.dropLast().utf8)] {
       let rows = try Self.rows(bytes)
       #expect(
         rows.map { Array($0.fields.prefix(3)) } == [["question", "agent", "answer"]] + Self.rows)
     }
   }
 
-  @Test func `knows the lines of its rows`() throws {
+  @Test func `tracks the line number of each row`() throws {
     let text = "A title\n\nquestion,agent\n\"1\n2\",a\n\n3,b"
     #expect(try Self.rows(Array(text.utf8)).map(\.line) == [3, 4, 7])
   }
 
-  @Test func `has the signs of Windows`() throws {
-    let rows = try Self.rows(Self.windows("question,agent\n5 €,é\n"))
+  @Test func `decodes Windows-1252`() throws {
+    let rows = try Self.rows(Self.windows1252("question,agent\n5 €,é\n"))
     #expect(rows[1].fields == ["5 €", "é"])
   }
 
-  @Test func `takes a blank that does not break for a blank`() throws {
+  @Test func `treats a non-breaking space as a space`() throws {
     let rows = try Self.rows(Array("question,agent\n1,Ada\u{A0}L.\u{A0}\n".utf8))
     #expect(rows[1].fields == ["1", "Ada L."])
   }
@@ -66,7 +66,7 @@ import Testing
     ("question,agent\n1,\"a\n2,b\n", "t.csv: line 2: unterminated quote"),
     ("question,agent\n1,a\n2,\"b\"c\n", "t.csv: line 3: unexpected text after a closing quote"),
   ])
-  func `is refused with its line and the cause`(text: String, message: String) {
+  func `reports errors with the line and the cause`(text: String, message: String) {
     let error = #expect(throws: ConfigurationError.self) { try Self.rows(Array(text.utf8)) }
     #expect(error?.description == message)
   }

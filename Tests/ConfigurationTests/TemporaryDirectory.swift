@@ -1,6 +1,6 @@
 import Foundation
 
-/// A directory of one test, removed with everything in it when the test lets go of it.
+/// A per-test directory, removed recursively on deinitialization.
 final class TemporaryDirectory: Sendable {
   let path: String
 

@@ -59,8 +59,8 @@ import Testing
 
   @Test func `keys are never encrypted to a recipient that only the command names`() {
     let (cluster, node, command) = (
-      [ArchiveSecret.make().recipient], [ArchiveSecret.make().recipient],
-      [ArchiveSecret.make().recipient]
+      [ArchiveSecret.generate().recipient], [ArchiveSecret.generate().recipient],
+      [ArchiveSecret.generate().recipient]
     )
     func expect(_ found: BackupRecipients, archive: [ArchiveRecipient], keys: [ArchiveRecipient]) {
       #expect(found.archive == archive.sorted() && found.keys == keys)
@@ -106,7 +106,7 @@ import Testing
   }
 
   @Test func `one secret opens all that an archive follows`() throws {
-    let (first, second) = (ArchiveSecret.make().recipient, ArchiveSecret.make().recipient)
+    let (first, second) = (ArchiveSecret.generate().recipient, ArchiveSecret.generate().recipient)
     var shelf = try Shelf()
     let full = shelf.add(after: nil, at: Self.day)
     func isOpen(to recipients: [ArchiveRecipient]) throws -> Bool {

@@ -104,7 +104,7 @@ struct BackupTests {
     defer { node.crash() }
     let token = try swarm.register("asker", level: "final")
     var order = #"{"command":"backup","to":"\#(Self.archives(swarm))""#
-    let secret = isEncrypted ? ArchiveSecret.make() : nil
+    let secret = isEncrypted ? ArchiveSecret.generate() : nil
     order += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
     try swarm.eventually("the protocol version has risen, and nothing is new") {
       try swarm.get("/v1/control", from: 1)["rules"]?["inForce"]?.integer

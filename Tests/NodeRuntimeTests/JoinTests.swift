@@ -9,18 +9,18 @@ import Testing
 
 extension TestSwarm {
   /// Has voter 1 make a ticket.
-  func ticket(role: String = "learner") throws -> Ticket {
+  func ticket(role: String = "learner") throws -> JoinToken {
     let response = try send(
       "POST", "/v1/tickets", token: token.text, #"{"role":"\#(role)","validSeconds":600}"#)
     let body = try JSONValue.parse(response.body)
     let text = try #require(
       body["ticket"]?.string, "\(String(decoding: response.body, as: UTF8.self))")
-    return try Ticket(text: text)
+    return try JoinToken(text: text)
   }
 
   /// Makes the directory of a node with a ticket through the program itself; its API.
   func join(
-    _ name: String, _ ticket: Ticket, advertising address: String? = nil
+    _ name: String, _ ticket: JoinToken, advertising address: String? = nil
   ) throws -> (directory: String, api: String) {
     let directory = "\(root)/\(name)"
     let api = try freeAddress()
@@ -61,7 +61,7 @@ struct JoinTests {
     // It comes back without its ticket, which is a secret that has served.
     learner.crash()
     try FileManager.default.removeItem(
-      atPath: "\(place.directory)/\(NodeConfiguration.ticketFileName)")
+      atPath: "\(place.directory)/\(NodeConfiguration.joinTokenFileName)")
     _ = try swarm.ask("What was missed?", token: token)
     let again = try swarm.start(place.directory)
     defer { again.crash() }
@@ -164,8 +164,8 @@ struct JoinTests {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)
     defer { voter.crash() }
-    func made(expires: UInt64) -> Ticket {
-      Ticket(
+    func made(expires: UInt64) -> JoinToken {
+      JoinToken(
         genesis: swarm.genesis, address: swarm.places[0].transport,
         guestSeed: Digest(words: 5, 5, 5, 5), expiresMilliseconds: expires,
         signedWith: swarm.places[0].key)

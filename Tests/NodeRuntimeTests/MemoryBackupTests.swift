@@ -18,7 +18,7 @@ struct MemoryBackupTests {
   }
 
   private func makeSecret(_ path: String) throws -> String {
-    let secret = ArchiveSecret.make()
+    let secret = ArchiveSecret.generate()
     try secret.create(at: path)
     return secret.recipient.text
   }

@@ -33,7 +33,7 @@ struct RetryTests {
     func ticket() throws -> Digest {
       let reply = try swarm.send("POST", "/v1/tickets", token: swarm.token.text, key: "one", "{}")
       let text = try #require(try JSONValue.parse(reply.body)["ticket"]?.string)
-      return try Ticket(text: text).guestKey.publicKey
+      return try JoinToken(text: text).guestKey.publicKey
     }
     let (remember, erase) = ("/v1/memories?consistency=quorum", "/v1/agents/me/memories")
     _ = try send("POST", remember, key: "tea", #"{"text":"Tea"}"#)

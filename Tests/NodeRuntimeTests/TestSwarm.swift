@@ -55,7 +55,7 @@ final class TestSwarm {
       voters: places.map {
         Voter(node: NodeID(key: $0.key.publicKey), transport: $0.transport, api: $0.api)
       })
-    token = OperatorToken.make()
+    token = OperatorToken.generate()
     for place in places {
       var settings = NodeSettings(name: "node", transport: place.transport, api: place.api)
       limits(&settings.limits)

@@ -11,7 +11,7 @@ import Testing
   ])
   func `keep a token that was found off the network`(endpoint: String, isSent: Bool) throws {
     let directory = try TestDirectory()
-    let token = OperatorToken.make()
+    let token = OperatorToken.generate()
     try token.create(at: directory.file("operator.token"))
     let place = Files.parent(of: directory.file("operator.token"))
     let found = APICredentials().completed(from: place)

@@ -2,17 +2,17 @@ internal import Platform
 package import Crypto
 package import Primitives
 
-/// To whom archives are sealed: a public key, which a node may have that must not read them.
+/// A public key that archives are encrypted to, so a node can write them without being able to read
+/// them.
 package struct ArchiveRecipient: Hashable, Comparable, Sendable {
   static let prefix = "sor1_"
 
-  /// The key.
   package let key: Digest
 
-  /// Takes a key that was validated when it was set.
+  /// Wraps a key that was validated when it was set.
   package init(key: Digest) { self.key = key }
 
-  /// Reads `sor1_…`; blanks around it do not matter. `source` is where it stands, for the refusal.
+  /// Parses `sor1_…`, ignoring surrounding whitespace. `source` names the input in errors.
   package init(text: String, source: String = "recipient") throws {
     let characters = text.trimmed
     if characters.hasPrefix(ArchiveSecret.prefix) {
@@ -27,27 +27,27 @@ package struct ArchiveRecipient: Hashable, Comparable, Sendable {
     }
   }
 
-  /// The form in which it is handed on.
+  /// The text encoding, `sor1_…`.
   package var text: String { KeyText.text(key, ArchiveRecipient.prefix) }
 
   package static func < (left: Self, right: Self) -> Bool { left.key < right.key }
 }
 
-/// What opens archives that are sealed to its recipient.
+/// The secret key that decrypts archives encrypted to its recipient.
 package struct ArchiveSecret: Sendable {
   static let prefix = "sos1_"
 
   private let seed: Digest
 
-  /// Makes a fresh one.
-  package static func make() -> ArchiveSecret { ArchiveSecret(seed: Entropy.digest()) }
+  /// Generates a random secret key.
+  package static func generate() -> ArchiveSecret { ArchiveSecret(seed: Entropy.digest()) }
 
-  /// Loads the secret of a file that nobody but its owner may read or write.
+  /// Loads the secret key from a file that only its owner may access.
   package init(contentsOf path: String) throws {
     try self.init(text: try SecretFile.read(path), source: path)
   }
 
-  /// Reads `sos1_…`; blanks around it do not matter. `source` is where it stands, for the refusal.
+  /// Parses `sos1_…`, ignoring surrounding whitespace. `source` names the input in errors.
   package init(text: String, source: String = "secret") throws {
     let characters = text.trimmed
     if characters.hasPrefix(ArchiveRecipient.prefix) {
@@ -66,32 +66,32 @@ package struct ArchiveSecret: Sendable {
     try Files.create(path, Array("\(text)\n".utf8), mode: 0o600)
   }
 
-  /// The form in which it is kept.
+  /// The text encoding, `sos1_…`.
   package var text: String { KeyText.text(seed, ArchiveSecret.prefix) }
-  /// To whom archives must be sealed for this secret to open them.
+  /// The matching public key.
   package var recipient: ArchiveRecipient { ArchiveRecipient(key: box.publicKey) }
 
   /// The key pair that decrypts.
   package var box: BoxKey { BoxKey(seed: seed) }
 }
 
-/// Keys as text: a prefix, and the base 32 of 32 bytes with three by which a slip is noticed.
+/// The text encoding of keys: a prefix, then the base 32 of 32 key bytes and a 3-byte checksum.
 private enum KeyText {
-  private static let checkBytes = 3
+  private static let checksumBytes = 3
 
   static func text(_ key: Digest, _ prefix: String) -> String {
-    prefix + Base32.text(key.bytes + check(key, prefix))
+    prefix + Base32.text(key.bytes + checksum(key, prefix))
   }
 
   static func key(_ text: Substring, _ prefix: String, source: String) throws -> Digest {
-    let length = prefix.utf8.count + (Digest.byteCount + checkBytes) * 8 / 5
+    let length = prefix.utf8.count + (Digest.byteCount + checksumBytes) * 8 / 5
     guard text.hasPrefix(prefix) else {
       throw ConfigurationError(
         source: source, reason: "expected \(length) characters that begin with \(prefix)")
     }
     guard text.utf8.count == length, let bytes = Base32.bytes(text.dropFirst(prefix.utf8.count)),
       let key = Digest(Array(bytes.prefix(Digest.byteCount))),
-      check(key, prefix).elementsEqual(bytes.dropFirst(Digest.byteCount))
+      checksum(key, prefix).elementsEqual(bytes.dropFirst(Digest.byteCount))
     else {
       throw ConfigurationError(
         source: source,
@@ -100,7 +100,7 @@ private enum KeyText {
     return key
   }
 
-  private static func check(_ key: Digest, _ prefix: String) -> ArraySlice<UInt8> {
-    Blake2b.hash(Array(prefix.utf8) + key.bytes, .archive).bytes.prefix(checkBytes)
+  private static func checksum(_ key: Digest, _ prefix: String) -> ArraySlice<UInt8> {
+    Blake2b.hash(Array(prefix.utf8) + key.bytes, .archive).bytes.prefix(checksumBytes)
   }
 }

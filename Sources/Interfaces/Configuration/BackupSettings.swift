@@ -1,37 +1,33 @@
 internal import JSONText
 
-/// What stands under `backup` in `node.json`: with it a node makes archives of what is final.
+/// The `backup` object of `node.json`, which enables backups of finalized state.
 package struct BackupSettings: Hashable, Sendable {
-  /// How often an archive may be made, in seconds.
   package static let everySecondsRange = 1...86_400
-  /// How often one may be made that needs no other, in seconds: up to 30 days.
+  /// Up to 30 days.
   package static let fullSecondsRange = 1...2_592_000
-  /// Days of which an archive may be kept.
   package static let keepDaysRange = 1...3_650
-  /// Weeks of which one may be kept.
   package static let keepWeeksRange = 0...520
-  /// Who may be able to open an archive.
   package static let recipientsMax = 16
 
-  /// Where the archives are put; seen from the node's directory.
+  /// The destination of archives, relative to the node's directory.
   package var directory: String
-  /// How often what is new goes into an archive, in seconds.
+  /// The interval between incremental backups.
   package var everySeconds = 300
-  /// How often one is made that needs no other, in seconds.
+  /// The interval between full backups.
   package var fullSeconds = 86_400
-  /// The public keys of those who can open archives; without any, everybody can.
+  /// The public keys that archives are encrypted to; empty for no encryption.
   package var recipients: [String] = []
-  /// Of how many days the last full archive is kept.
+  /// The number of days for which each day's last full archive is retained.
   package var keepDays = 7
-  /// Of how many weeks the last full archive is kept.
+  /// The number of weeks for which each week's last full archive is retained.
   package var keepWeeks = 4
-  /// A program that is given the path of each archive; seen from the node's directory.
+  /// An executable that is run with the path of each archive; relative to the node's directory.
   package var command: String?
 
   package init(directory: String) { self.directory = directory }
 
-  init(_ given: JSONFields) throws {
-    var fields = given
+  init(_ object: JSONFields) throws {
+    var fields = object
     guard let directory = try NodeSettings.file("directory", &fields) else {
       throw fields.missing("directory")
     }
@@ -52,7 +48,7 @@ package struct BackupSettings: Hashable, Sendable {
   }
 
   var json: JSONValue {
-    var members = [
+    var fields = [
       JSONMember(key: "directory", value: .string(directory)),
       JSONMember(key: "everySeconds", value: .integer(Int64(everySeconds))),
       JSONMember(key: "fullSeconds", value: .integer(Int64(fullSeconds))),
@@ -60,13 +56,13 @@ package struct BackupSettings: Hashable, Sendable {
       JSONMember(key: "keepDays", value: .integer(Int64(keepDays))),
       JSONMember(key: "keepWeeks", value: .integer(Int64(keepWeeks))),
     ]
-    if let command { members.append(JSONMember(key: "command", value: .string(command))) }
-    return .object(members)
+    if let command { fields.append(JSONMember(key: "command", value: .string(command))) }
+    return .object(fields)
   }
 }
 
 extension JSONFields {
-  /// Takes a list of public keys in their text form; `nil` when the key is absent.
+  /// Reads a list of public keys in their text form; `nil` when the key is absent.
   fileprivate mutating func optionalRecipients(
     _ key: String, countMax: Int
   ) throws -> [String]? {

@@ -2,40 +2,40 @@
 package enum Base32 {
   private static let alphabet = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
 
-  /// Writes eight characters per five bytes.
+  /// Encodes five bytes as eight characters.
   package static func text(_ bytes: [UInt8]) -> String {
     var characters: [UInt8] = []
     characters.reserveCapacity((bytes.count * 8 + 4) / 5)
-    var held: UInt32 = 0
-    var heldBits: UInt32 = 0
+    var buffer: UInt32 = 0
+    var bitCount: UInt32 = 0
     for byte in bytes {
-      held = held << 8 | UInt32(byte)
-      heldBits += 8
-      while heldBits >= 5 {
-        heldBits -= 5
-        characters.append(alphabet[Int(held >> heldBits & 31)])
+      buffer = buffer << 8 | UInt32(byte)
+      bitCount += 8
+      while bitCount >= 5 {
+        bitCount -= 5
+        characters.append(alphabet[Int(buffer >> bitCount & 31)])
       }
     }
-    if heldBits > 0 { characters.append(alphabet[Int(held << (5 - heldBits) & 31)]) }
+    if bitCount > 0 { characters.append(alphabet[Int(buffer << (5 - bitCount) & 31)]) }
     return String(decoding: characters, as: UTF8.self)
   }
 
-  /// Reads what `text(_:)` writes; `nil` for other characters and lengths, and for unused bits that
-  /// are set.
+  /// Decodes the output of `text(_:)`; `nil` for invalid characters or lengths, and for nonzero
+  /// padding bits.
   package static func bytes(_ text: some StringProtocol) -> [UInt8]? {
     var result: [UInt8] = []
-    var held: UInt32 = 0
-    var heldBits: UInt32 = 0
+    var buffer: UInt32 = 0
+    var bitCount: UInt32 = 0
     for character in text.utf8 {
       guard let value = value(of: character) else { return nil }
-      held = held << 5 | value
-      heldBits += 5
-      if heldBits >= 8 {
-        heldBits -= 8
-        result.append(UInt8(truncatingIfNeeded: held >> heldBits))
+      buffer = buffer << 5 | value
+      bitCount += 5
+      if bitCount >= 8 {
+        bitCount -= 8
+        result.append(UInt8(truncatingIfNeeded: buffer >> bitCount))
       }
     }
-    guard heldBits < 5, held & (1 << heldBits - 1) == 0 else { return nil }
+    guard bitCount < 5, buffer & (1 << bitCount - 1) == 0 else { return nil }
     return result
   }
 

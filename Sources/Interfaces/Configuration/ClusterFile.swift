@@ -5,13 +5,12 @@ internal import Records
 
 /// The content of `cluster.json`: the nodes that `cluster up` started on this host.
 ///
-/// The file names whole paths, for programs that read it. They are those of the day when it was
-/// written: a directory that was copied or moved since stands for itself, so what lay in it then is
-/// looked for in it now.
+/// The file stores absolute paths for external tools. If the directory has since been copied or
+/// moved, paths inside it are rebased to its current location on load.
 package struct ClusterFile: Hashable, Sendable {
   /// The file's name inside a cluster's directory.
   package static let fileName = "cluster.json"
-  /// Nodes that one command starts at most.
+  /// The maximum number of nodes that one command starts.
   package static let nodesMax = 64
 
   /// One node.
@@ -20,16 +19,15 @@ package struct ClusterFile: Hashable, Sendable {
     package var index: Int
     /// The node's public key in hexadecimal.
     package var id: String
-    /// The process that was started last for it; 0 before the first.
+    /// The ID of the node's most recently started process; 0 before the first start.
     package var pid: Int32
-    /// When that process started, in clock ticks since boot: tells it from a later process that
-    /// was given the same number.
+    /// The start time of that process, in clock ticks since boot. It detects PID reuse.
     package var startTicks: Int64
     /// The API's address as a URL.
     package var api: String
     /// The address for peers.
     package var quic: String
-    /// The node's directory, from the root.
+    /// The absolute path of the node's directory.
     package var dir: String
 
     package init(
@@ -46,9 +44,9 @@ package struct ClusterFile: Hashable, Sendable {
     }
   }
 
-  /// The cluster's name in hexadecimal.
+  /// The cluster ID in hexadecimal.
   package var cluster: String
-  /// The file of the operator's token, from the root.
+  /// The absolute path of the operator token file.
   package var operatorTokenFile: String
   /// The nodes by index.
   package var nodes: [Node]
@@ -59,32 +57,32 @@ package struct ClusterFile: Hashable, Sendable {
     self.nodes = nodes
   }
 
-  /// Reads `cluster.json` in `directory`, wherever that was when the file was written.
+  /// Reads `cluster.json` in `directory`, which may have moved since the file was written.
   package init(in directory: String) throws {
     let path = Files.resolve(ClusterFile.fileName, in: directory)
     let directory = try Files.absolute(directory)
     if !Files.exists(path) && ClusterFile.exists(in: directory) {
-      try self.init(remaking: directory)
+      try self.init(rebuilding: directory)
       return
     }
     try self.init(json: try Files.readText(path), source: path)
-    move(to: directory)
+    rebase(to: directory)
   }
 
-  /// Whether a cluster lies in `directory`.
+  /// Whether `directory` contains a cluster.
   package static func exists(in directory: String) -> Bool {
     Files.exists(Files.resolve(fileName, in: directory))
       || Files.exists(Files.resolve("node-1/\(NodeSettings.fileName)", in: directory))
         && !Files.exists(Files.resolve(StagedFiles.name, in: directory))
   }
 
-  /// Says anew what a lost file said, as the nodes' own directories tell it.
-  private init(remaking directory: String) throws {
-    let places = (1...ClusterFile.nodesMax).map { Files.resolve("node-\($0)", in: directory) }
+  /// Rebuilds a lost file from the nodes' directories.
+  private init(rebuilding directory: String) throws {
+    let nodeDirectories = (1...ClusterFile.nodesMax).map { Files.resolve("node-\($0)", in: directory) }
       .prefix { Files.exists(Files.resolve(NodeSettings.fileName, in: $0)) }
-    let parts = try places.map { try NodeConfiguration(loading: $0) }
-    guard let genesis = parts.first?.genesis, parts.allSatisfy({ $0.genesis == genesis }),
-      parts.count == genesis.voters.count
+    let configurations = try nodeDirectories.map { try NodeConfiguration(loading: $0) }
+    guard let genesis = configurations.first?.genesis, configurations.allSatisfy({ $0.genesis == genesis }),
+      configurations.count == genesis.voters.count
     else {
       throw ConfigurationError(
         source: directory,
@@ -95,23 +93,23 @@ package struct ClusterFile: Hashable, Sendable {
     self.init(
       cluster: genesis.cluster.digest.hexadecimal,
       operatorTokenFile: Files.resolve(OperatorToken.fileName, in: directory),
-      nodes: zip(1..., parts).map { index, part in
+      nodes: zip(1..., configurations).map { index, configuration in
         Node(
-          index: index, id: part.node.key.hexadecimal, pid: 0, startTicks: 0,
-          api: part.settings.apiURL, quic: part.settings.transportAdvertise.description,
-          dir: part.directory)
+          index: index, id: configuration.node.key.hexadecimal, pid: 0, startTicks: 0,
+          api: configuration.settings.apiURL, quic: configuration.settings.transportAdvertise.description,
+          dir: configuration.directory)
       })
   }
 
-  /// Names every path that leads into the cluster's directory as it is when that is `directory`.
-  package mutating func move(to directory: String) {
+  /// Rebases all paths inside the cluster's directory onto `directory`.
+  package mutating func rebase(to directory: String) {
     let old = Files.parent(of: operatorTokenFile)
-    func moved(_ path: String) -> String {
+    func rebased(_ path: String) -> String {
       guard path.hasPrefix("\(old)/") else { return Files.resolve(path, in: directory) }
       return Files.resolve(String(path.dropFirst(old.count + 1)), in: directory)
     }
-    operatorTokenFile = moved(operatorTokenFile)
-    for index in nodes.indices { nodes[index].dir = moved(nodes[index].dir) }
+    operatorTokenFile = rebased(operatorTokenFile)
+    for index in nodes.indices { nodes[index].dir = rebased(nodes[index].dir) }
   }
 
   /// Reads the JSON form.
@@ -131,17 +129,17 @@ package struct ClusterFile: Hashable, Sendable {
       return node
     }
     try fields.expectNoMore()
-    for (position, node) in nodes.enumerated() where node.index != position + 1 {
+    for (offset, node) in nodes.enumerated() where node.index != offset + 1 {
       throw ConfigurationError(
-        source: source, key: "nodes[\(position)].index", value: "\(node.index)",
-        reason: "expected \(position + 1): nodes are numbered from 1 in order")
+        source: source, key: "nodes[\(offset)].index", value: "\(node.index)",
+        reason: "expected \(offset + 1): nodes are numbered from 1 in order")
     }
   }
 
   /// The JSON form.
   package var json: [UInt8] {
     let nodes = nodes.map { node in
-      // Nobody is to take 0 for a process: signals sent to it go to the sender's own group.
+      // Omits PID 0: signals sent to it go to the sender's own process group.
       let process =
         node.pid == 0
         ? []
@@ -167,7 +165,7 @@ package struct ClusterFile: Hashable, Sendable {
       ]))
   }
 
-  /// Writes `cluster.json` in `directory`; readers see the old text or the new one.
+  /// Atomically writes `cluster.json` in `directory`.
   package func write(in directory: String) throws {
     try Files.replace(Files.resolve(ClusterFile.fileName, in: directory), with: json)
   }

@@ -1,12 +1,12 @@
-/// Why a file, a value or a text of the configuration is refused: what it is and what would do.
+/// An invalid configuration file or value, with its location and the expected form.
 package struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The file, or the name of the text, that is refused.
+  /// The path of the file, or the name of the input.
   package let source: String
-  /// The key inside it, such as `api.listen`; empty when the whole is refused.
+  /// The key within the source, such as `api.listen`; empty if the error concerns the whole source.
   package let key: String
   /// The offending value as it was written; empty when there is none.
   package let value: String
-  /// What is wrong and what would be right.
+  /// The problem and its remedy.
   package let reason: String
 
   package init(source: String, key: String = "", value: String = "", reason: String) {

@@ -1,13 +1,13 @@
 internal import JSONText
 
-/// What stands under `embeddings` in `node.json`: a server whose model says what texts mean, beside
-/// the table that every node has. It speaks OpenAI's form.
+/// The `embeddings` object of `node.json`: an OpenAI-compatible embedding server, used in addition
+/// to the built-in static embeddings.
 package struct EmbeddingSettings: Hashable, Sendable {
-  /// The server, as `ModelAddress` reads it.
+  /// The server's address, in a form that `ModelAddress` parses.
   package var url: String
-  /// The model's name; all nodes must name the same one.
+  /// The model's name, which must be the same on all nodes.
   package var model: String
-  /// The file of the server's key; seen from the node's directory.
+  /// The API key file, relative to the node's directory.
   package var keyFile: String?
   /// The number of dimensions to request from a model that can shorten its vectors.
   package var dimensions: Int?
@@ -16,7 +16,7 @@ package struct EmbeddingSettings: Hashable, Sendable {
   /// See `queryPrefix`.
   package var documentPrefix = ""
 
-  /// The URLs to ask, the likelier first. Programs before 0.8 took any URL with a scheme.
+  /// The URLs to try, most likely first. Releases before 0.8 accepted any URL with a scheme.
   package var endpoints: [String] {
     guard let address = ModelAddress(url, endpoint: "/embeddings") else {
       return url.hasPrefix("http://") || url.hasPrefix("https://") ? ["\(url)/embeddings"] : []
@@ -29,8 +29,8 @@ package struct EmbeddingSettings: Hashable, Sendable {
     self.model = model
   }
 
-  init(_ given: JSONFields) throws {
-    var fields = given
+  init(_ object: JSONFields) throws {
+    var fields = object
     url = try fields.text("url")
     model = try fields.text("model")
     guard !endpoints.isEmpty, url.utf8.count < 2_048,
@@ -47,15 +47,15 @@ package struct EmbeddingSettings: Hashable, Sendable {
   }
 
   var json: JSONValue {
-    var members = [
+    var fields = [
       JSONMember(key: "url", value: .string(url)), JSONMember(key: "model", value: .string(model)),
     ]
-    if let keyFile { members.append(JSONMember(key: "keyFile", value: .string(keyFile))) }
-    if let dimensions { members.append(JSONMember(key: "dimensions", value: .number(dimensions))) }
+    if let keyFile { fields.append(JSONMember(key: "keyFile", value: .string(keyFile))) }
+    if let dimensions { fields.append(JSONMember(key: "dimensions", value: .number(dimensions))) }
     for (key, prefix) in [("queryPrefix", queryPrefix), ("documentPrefix", documentPrefix)]
     where !prefix.isEmpty {
-      members.append(JSONMember(key: key, value: .string(prefix)))
+      fields.append(JSONMember(key: key, value: .string(prefix)))
     }
-    return .object(members)
+    return .object(fields)
   }
 }

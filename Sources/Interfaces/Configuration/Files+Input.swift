@@ -3,7 +3,7 @@ package import Platform
 
 /// Files and paths that users supply.
 extension Files {
-  /// Bytes of the largest configuration file that is read.
+  /// The maximum size of a configuration file.
   package static let bytesMax = 1 << 20
 
   /// Reads a whole file of at most `limit` bytes.
@@ -24,8 +24,8 @@ extension Files {
     return result
   }
 
-  /// Reads a whole text file of at most `limit` bytes, as UTF-8 with line feeds, however it was
-  /// saved. Whatever a person may have written or saved is read with this.
+  /// Reads a text file of at most `limit` bytes, normalized to UTF-8 with line feeds. Use it for
+  /// any file that a user may have edited.
   package static func readText(_ path: String, limit: Int = bytesMax) throws -> [UInt8] {
     TextDecoder.text(try read(path, limit: limit))
   }
@@ -35,8 +35,7 @@ extension Files {
     TextDecoder.text(try read(.standardInput, limit: limit))
   }
 
-  /// `path` from the root, seen from the working directory, without slashes at its end; it need not
-  /// exist.
+  /// Resolves `path` against the working directory and strips trailing slashes. It need not exist.
   package static func absolute(_ path: String) throws -> String {
     var path = path
     while path.utf8.count > 1 && path.hasSuffix("/") { path.removeLast() }
@@ -45,7 +44,7 @@ extension Files {
     defer { free(current) }
     var rest = path[...]
     while rest.hasPrefix("./") { rest = rest.dropFirst(2) }
-    // A name that had to be repaired would be that of another directory.
+    // Replacing invalid UTF-8 would name a different directory.
     guard let start = String(validatingCString: current) else {
       throw ConfigurationError(
         source: String(cString: current), reason: "the directory name is not valid UTF-8; rename it"

@@ -10,18 +10,18 @@ extension Genesis {
   package var swarmID: SwarmID { swarm?.id ?? SwarmID(named: Genesis.swarmName, in: cluster) }
   /// That swarm's chain.
   package var chain: ChainID { ChainID(cluster: cluster, swarm: swarmID) }
-  /// The state with which that chain begins.
+  /// The chain's initial state.
   package var chainBase: GenesisBase? { swarm.map(\.base) ?? base }
-  /// The protocol version with which it begins.
-  package var chainRules: UInt16 { swarm?.protocolVersion ?? ProtocolVersion.initial }
+  /// The chain's initial protocol version.
+  package var chainProtocolVersion: UInt16 { swarm?.protocolVersion ?? ProtocolVersion.initial }
 
-  /// What a verifier of proofs and ledgers trusts: the chain, and the validators of the first
-  /// epoch. `nil` when they are no set of validators.
+  /// The trust anchor for verifying proofs and ledgers: the chain and the first epoch's validators.
+  /// `nil` if they are not a valid validator set.
   package var ledgerTrust: LedgerTrust? {
     ValidatorSet(swarm?.validators ?? validators).map { LedgerTrust(chain: chain, validators: $0) }
   }
 
-  /// Says whose chain this is instead of the expected one; `nil` if it is that one.
+  /// Describes how the cluster or swarm differs from the expected one; `nil` if both match.
   package func mismatch(with expected: Genesis) -> String? {
     if cluster != expected.cluster {
       return
@@ -31,7 +31,7 @@ extension Genesis {
     return swarm == expected.swarm ? nil : "it belongs to swarm \(names[0]), not to \(names[1])"
   }
 
-  var swarmMembers: [JSONMember] {
+  var swarmFields: [JSONMember] {
     guard let swarm else { return [] }
     let fields: JSONValue = [
       "name": .string(swarm.name), "nonce": .string(swarm.nonce.description),
@@ -51,8 +51,8 @@ extension SwarmGenesis {
   }
 
   /// Reads the JSON form.
-  init(_ given: JSONFields, in cluster: ClusterID) throws {
-    var fields = given
+  init(_ object: JSONFields, in cluster: ClusterID) throws {
+    var fields = object
     let (name, text, mode) = try (
       fields.text("name"), fields.text("nonce"), fields.text("validatorChanges")
     )
@@ -66,9 +66,9 @@ extension SwarmGenesis {
       "validators", count: 1...SwarmGenesis.hostsMax, of: "node IDs",
       "expected 64 hexadecimal digits"
     ) { Digest(hexadecimal: $0).map(NodeID.init) }
-    let rules = try fields.integer("rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
+    let version = try fields.integer("rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
     self.init(
-      cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(rules), validators: nodes ?? [],
+      cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(version), validators: nodes ?? [],
       followsHosts: mode == "auto")
     base = try fields.optionalObject("base").map { try GenesisBase($0) }
     try fields.expectNoMore()

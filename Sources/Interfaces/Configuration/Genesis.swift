@@ -5,18 +5,17 @@ internal import JSONText
 package import Records
 package import Wire
 
-/// A node that the genesis lets vote, and where it is reached.
+/// An initial voter and its addresses.
 package struct Voter: Hashable, Sendable {
-  /// The node.
   package let node: NodeID
-  /// Where peers reach it over QUIC.
+  /// The QUIC address for peers.
   package let transport: NetworkAddress
-  /// Where agents reach its API.
+  /// The API address for agents.
   package let api: NetworkAddress
-  /// Whether it also validates blocks from the first one on.
+  /// Whether it is also an initial validator.
   package let validates: Bool
-  /// Whether only seeds lead to it: its address was not known on the first day.
-  package var isFoundByName: Bool { transport == .nowhere }
+  /// Whether its address was unknown at genesis, so that peers find it only through seeds.
+  package var isDiscoveredBySeed: Bool { transport == .placeholder }
 
   package init(
     node: NodeID, transport: NetworkAddress, api: NetworkAddress, validates: Bool = true
@@ -28,37 +27,36 @@ package struct Voter: Hashable, Sendable {
   }
 }
 
-/// The document that a cluster starts from and whose hash is the cluster's name.
+/// The document that a cluster starts from. Its hash is the cluster ID.
 ///
-/// Every node of a cluster holds the same bytes. Addresses are where the first voters were reached
-/// on the first day; later changes do not alter the document.
+/// Every node of a cluster holds the same bytes. The addresses are those of the initial voters at
+/// creation; later changes do not alter the document.
 package struct Genesis: Hashable, Sendable {
-  /// Voters a genesis may list.
   package static let votersMax = 64
-  /// The file's usual name inside a node's directory.
+  /// The default file name in a node's directory.
   package static let fileName = "genesis.json"
-  /// The form of the document that this program reads and writes.
+  /// The format version that this release reads and writes.
   static let version = 1
-  /// The first canonical byte of a document with voters that do not validate, which older programs
-  /// refuse.
-  private static let versionWithFollowers: UInt8 = 2
-  /// The first canonical byte of a document with a base, which older programs refuse, too. It says
-  /// of every voter whether it validates.
+  /// The first canonical byte of a document with non-validating voters. Older releases reject it.
+  private static let versionWithNonValidators: UInt8 = 2
+  /// The first canonical byte of a document with a base. Older releases reject it. This format also
+  /// has a validator flag per voter.
   private static let versionWithBase: UInt8 = 3
 
-  /// The cluster's name for people.
+  /// The cluster's display name.
   package let name: String
-  /// When the document was made, in milliseconds since 1970 in UTC.
+  /// The creation time, in Unix milliseconds.
   package let createdMilliseconds: UInt64
   /// The voters, ordered by node.
   package let voters: [Voter]
-  /// The state with which the chain begins; `nil` when it begins with nothing.
+  /// The chain's initial state; `nil` if it starts empty.
   package let base: GenesisBase?
-  /// The swarm whose chain the document is for; `nil` for `main`. It is no part of the cluster's
+  /// The swarm whose chain the document is for; `nil` for `main`. It is not part of the cluster's
   /// ID.
   package var swarm: SwarmGenesis?
 
-  /// Makes a document; refuses names, counts and repetitions that would not survive a round trip.
+  /// Creates a document, rejecting names, counts and duplicates that would not survive a round
+  /// trip.
   package init(
     name: String, createdMilliseconds: UInt64, voters: [Voter], base: GenesisBase? = nil
   ) throws {
@@ -80,7 +78,7 @@ package struct Genesis: Hashable, Sendable {
         reason: "the node is listed twice")
     }
     for voter in ordered
-    where !voter.isFoundByName && (voter.transport.isUnspecified || voter.transport.port == 0) {
+    where !voter.isDiscoveredBySeed && (voter.transport.isUnspecified || voter.transport.port == 0) {
       throw ConfigurationError(
         source: Genesis.fileName, key: "voters", value: voter.transport.description,
         reason: "peers cannot connect to this address; specify an interface and a port")
@@ -101,7 +99,7 @@ package struct Genesis: Hashable, Sendable {
     self.base = base
   }
 
-  /// The same document for a chain that begins with a state.
+  /// Returns a copy whose chain starts from the state `base`.
   package func beginning(with base: GenesisBase) throws -> Genesis {
     var genesis = self
     genesis.swarm?.base = base
@@ -110,13 +108,13 @@ package struct Genesis: Hashable, Sendable {
       name: name, createdMilliseconds: createdMilliseconds, voters: voters, base: base)
   }
 
-  /// Who validates the blocks of the first epoch, ordered by node.
+  /// The validators of the first epoch, ordered by node.
   package var validators: [NodeID] { voters.filter(\.validates).map(\.node) }
 
-  /// The cluster's name: the hash of the canonical bytes.
+  /// The cluster ID: the hash of the canonical bytes.
   package var cluster: ClusterID { ClusterID(digest: Blake2b.hash(encoded, .cluster)) }
 
-  /// The voter that is `node`, if it is one.
+  /// Returns the entry of `node`, if it is an initial voter.
   package func voter(_ node: NodeID) -> Voter? {
     voters.first { $0.node == node }
   }
@@ -141,7 +139,7 @@ extension Genesis: WireCodable {
   private var canonicalVersion: UInt8 {
     if base != nil { return Genesis.versionWithBase }
     return voters.allSatisfy(\.validates)
-      ? UInt8(Genesis.version) : Genesis.versionWithFollowers
+      ? UInt8(Genesis.version) : Genesis.versionWithNonValidators
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -224,7 +222,7 @@ extension Genesis {
           JSONMember(key: "cluster", value: .string(name)),
           JSONMember(key: "createdMilliseconds", value: .integer(Int64(createdMilliseconds))),
           JSONMember(key: "voters", value: .array(voters)),
-        ] + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? []) + swarmMembers))
+        ] + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? []) + swarmFields))
   }
 }
 
@@ -256,7 +254,7 @@ extension GenesisBase {
 }
 
 extension WireCursor {
-  /// Reads an address in its canonical text.
+  /// Reads an address in canonical text form.
   mutating func readAddress(_ span: borrowing RawSpan) throws(WireError) -> NetworkAddress {
     let text = try readText(span, limit: 64)
     guard let address = NetworkAddress(text), address.description == text else {

@@ -1,17 +1,17 @@
 package import JSONText
 internal import Primitives
 
-/// The members of one JSON object of a configuration file, taken by name until none is left.
+/// The fields of one JSON object in a configuration file, consumed by key.
 ///
-/// Whatever is not taken is an unknown key, so that a misspelt key is refused instead of ignored.
+/// Any field left over is unknown, so a misspelled key is rejected instead of ignored.
 package struct JSONFields {
   /// The file's path.
   package let source: String
   private let prefix: String
-  private var members: [JSONMember]
-  private var known: [String] = []
+  private var remaining: [JSONMember]
+  private var knownKeys: [String] = []
 
-  /// Reads a whole file's text, which must be one object.
+  /// Parses a file's content, which must be one object.
   package init(parsing bytes: [UInt8], source: String) throws {
     let value: JSONValue
     do {
@@ -23,29 +23,29 @@ package struct JSONFields {
   }
 
   private init(_ value: JSONValue, source: String, prefix: String) throws {
-    guard case .object(let members) = value else {
+    guard case .object(let remaining) = value else {
       let key = String(prefix.dropLast())
       throw ConfigurationError(source: source, key: key, reason: "expected an object {…}")
     }
     self.source = source
     self.prefix = prefix
-    self.members = members
+    self.remaining = remaining
   }
 
-  /// Takes a text; `nil` when the key is absent.
+  /// Reads a string; `nil` if the key is absent.
   package mutating func optionalText(_ key: String) throws -> String? {
     guard let value = take(key) else { return nil }
     guard let text = value.string else { throw refusal(key, value, "expected a string") }
     return text
   }
 
-  /// Takes a text that must be there.
+  /// Reads a required string.
   package mutating func text(_ key: String) throws -> String {
     guard let text = try optionalText(key) else { throw missing(key) }
     return text
   }
 
-  /// Takes a whole number in `range`; `nil` when the key is absent.
+  /// Reads an integer in `range`; `nil` if the key is absent.
   package mutating func optionalInteger(_ key: String, in range: ClosedRange<Int>) throws -> Int? {
     guard let value = take(key) else { return nil }
     guard let number = value.integer, range.contains(Int(number)) else {
@@ -55,13 +55,13 @@ package struct JSONFields {
     return Int(number)
   }
 
-  /// Takes a whole number in `range` that must be there.
+  /// Reads a required integer in `range`.
   mutating func integer(_ key: String, in range: ClosedRange<Int>) throws -> Int {
     guard let number = try optionalInteger(key, in: range) else { throw missing(key) }
     return number
   }
 
-  /// A flag that may be absent.
+  /// Reads a Boolean; `nil` if the key is absent.
   mutating func optionalFlag(_ key: String) throws -> Bool? {
     guard let value = take(key) else { return nil }
     guard case .bool(let flag) = value else {
@@ -70,16 +70,16 @@ package struct JSONFields {
     return flag
   }
 
-  /// Takes any value; `nil` when the key is absent.
+  /// Reads any value; `nil` when the key is absent.
   package mutating func optionalValue(_ key: String) -> JSONValue? { take(key) }
 
-  /// Takes an address; `nil` when the key is absent.
+  /// Reads an address; `nil` when the key is absent.
   mutating func optionalAddress(_ key: String) throws -> NetworkAddress? {
     guard let text = try optionalText(key) else { return nil }
     return try address(text, key)
   }
 
-  /// Takes an address that must be there.
+  /// Reads a required address.
   mutating func address(_ key: String) throws -> NetworkAddress {
     try address(try text(key), key)
   }
@@ -91,8 +91,8 @@ package struct JSONFields {
   ) throws -> [Element]? {
     guard let value = take(key) else { return nil }
     guard let elements = value.array, count.contains(elements.count) else {
-      let least = count.lowerBound == 0 ? "up" : "\(count.lowerBound)"
-      throw refusal(key, value, "expected a list of \(least) to \(count.upperBound) \(plural)")
+      let lowerBound = count.lowerBound == 0 ? "up" : "\(count.lowerBound)"
+      throw refusal(key, value, "expected a list of \(lowerBound) to \(count.upperBound) \(plural)")
     }
     return try elements.enumerated().map { index, element in
       guard let parsed = element.string.flatMap(parse) else {
@@ -102,7 +102,7 @@ package struct JSONFields {
     }
   }
 
-  /// Takes a list of addresses.
+  /// Reads a list of addresses.
   mutating func addresses(_ key: String, countMax: Int) throws -> [NetworkAddress] {
     let list = try optionalList(
       key, count: 1...countMax, of: "addresses", NetworkAddress.expectation,
@@ -111,14 +111,14 @@ package struct JSONFields {
     return list
   }
 
-  /// Takes a list of hosts with ports, which may be empty; `nil` when the key is absent.
+  /// Reads a list of hosts with ports, which may be empty; `nil` when the key is absent.
   mutating func optionalSeeds(_ key: String) throws -> [SeedAddress]? {
     try optionalList(
       key, count: 0...SeedAddress.countMax, of: "hosts with ports", SeedAddress.expectation,
       parse: SeedAddress.init)
   }
 
-  /// Takes a list of hosts and networks, which may be empty; `nil` when the key is absent.
+  /// Reads a list of hosts and networks, which may be empty; `nil` when the key is absent.
   mutating func optionalHosts(_ key: String) throws -> [String]? {
     try optionalList(
       key, count: 0...EgressPolicy.countMax, of: "hosts and networks",
@@ -127,7 +127,7 @@ package struct JSONFields {
     ) { EgressPolicy(allowing: [$0]) == nil ? nil : $0 }
   }
 
-  /// Takes a list of words; `nil` when the key is absent.
+  /// Reads a list of labels; `nil` if the key is absent.
   mutating func optionalLabels(_ key: String) throws -> [String]? {
     guard let value = take(key) else { return nil }
     let labels = (value.array ?? []).compactMap(\.string)
@@ -143,19 +143,19 @@ package struct JSONFields {
     return labels
   }
 
-  /// Takes an object's members; `nil` when the key is absent.
+  /// Reads a nested object; `nil` if the key is absent.
   package mutating func optionalObject(_ key: String) throws -> JSONFields? {
     guard let value = take(key) else { return nil }
     return try JSONFields(value, source: source, prefix: "\(prefix)\(key).")
   }
 
-  /// Takes an object's members that must be there.
+  /// Reads a required nested object.
   mutating func object(_ key: String) throws -> JSONFields {
     guard let fields = try optionalObject(key) else { throw missing(key) }
     return fields
   }
 
-  /// Takes a list of objects.
+  /// Reads a list of objects.
   package mutating func objects(_ key: String, count: ClosedRange<Int>) throws -> [JSONFields] {
     guard let value = take(key) else { throw missing(key) }
     guard let elements = value.array, count.contains(elements.count) else {
@@ -166,15 +166,15 @@ package struct JSONFields {
     }
   }
 
-  /// Refuses keys that nobody took.
+  /// Throws if any field has not been consumed.
   package func expectNoMore() throws {
-    guard let member = members.first else { return }
+    guard let field = remaining.first else { return }
     throw ConfigurationError(
-      source: source, key: prefix + member.key,
-      reason: "unknown key; valid keys are \(known.sorted().joined(separator: ", "))")
+      source: source, key: prefix + field.key,
+      reason: "unknown key; valid keys are \(knownKeys.sorted().joined(separator: ", "))")
   }
 
-  /// Describes a refused value.
+  /// Returns the error for an invalid value.
   package func refusal(_ key: String, _ value: JSONValue, _ reason: String) -> ConfigurationError {
     var writer = JSONWriter()
     writer.value(value)
@@ -183,7 +183,7 @@ package struct JSONFields {
     return ConfigurationError(source: source, key: prefix + key, value: text, reason: reason)
   }
 
-  /// Describes a refused text.
+  /// Returns the error for an invalid string.
   package func refusal(_ key: String, _ text: String, _ reason: String) -> ConfigurationError {
     refusal(key, .string(text), reason)
   }
@@ -200,8 +200,8 @@ package struct JSONFields {
   }
 
   private mutating func take(_ key: String) -> JSONValue? {
-    known.append(key)
-    guard let index = members.firstIndex(where: { $0.key == key }) else { return nil }
-    return members.remove(at: index).value
+    knownKeys.append(key)
+    guard let index = remaining.firstIndex(where: { $0.key == key }) else { return nil }
+    return remaining.remove(at: index).value
   }
 }

@@ -1,8 +1,8 @@
 package import JSONText
 
-/// Lays JSON out for people: two spaces per level, a key per line, short lists on one line.
+/// A JSON pretty-printer: two spaces per level, one key per line, arrays of scalars on one line.
 package enum JSONLayout {
-  /// The bytes of `value` with a final line end.
+  /// Formats `value` with a trailing newline.
   package static func bytes(_ value: JSONValue) -> [UInt8] {
     var text = ""
     append(value, indent: "", to: &text)
@@ -13,12 +13,12 @@ package enum JSONLayout {
   private static func append(_ value: JSONValue, indent: String, to text: inout String) {
     let inner = indent + "  "
     switch value {
-    case .object(let members) where !members.isEmpty:
+    case .object(let fields) where !fields.isEmpty:
       text += "{\n"
-      for (index, member) in members.enumerated() {
-        text += inner + compact(.string(member.key)) + ": "
-        append(member.value, indent: inner, to: &text)
-        text += index + 1 < members.count ? ",\n" : "\n"
+      for (index, field) in fields.enumerated() {
+        text += inner + compact(.string(field.key)) + ": "
+        append(field.value, indent: inner, to: &text)
+        text += index + 1 < fields.count ? ",\n" : "\n"
       }
       text += indent + "}"
     case .array(let elements) where elements.contains(where: isContainer):

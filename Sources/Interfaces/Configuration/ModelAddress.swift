@@ -1,23 +1,23 @@
-/// An endpoint of a server that speaks OpenAI's protocol.
+/// An endpoint of an OpenAI-compatible server.
 ///
-/// People give what they have at hand: the address of a server, its base with `/v1`, or the whole
-/// path, with a slash at the end or without.
+/// It accepts the server's address, its base URL with `/v1`, or the full path, with or without a
+/// trailing slash.
 package struct ModelAddress: Hashable, Sendable {
   /// The accepted format, for error messages.
   package static let expectation =
     "expected a server URL without a key or password, such as http://127.0.0.1:8080 or "
     + "https://api.openai.com/v1"
 
-  /// The URL that is asked.
+  /// The request URL.
   package let url: String
   /// The same without `/v1`, if that was added: some servers have their endpoints at the root.
   package let unversionedURL: String?
 
-  /// Reads an address. Without a scheme, a host with a port is asked over HTTP, as local servers
-  /// are, and one without over HTTPS.
+  /// Parses an address. The scheme defaults to HTTP for a host with a port other than 443, as is
+  /// usual for local servers, and to HTTPS otherwise.
   package init?(_ text: String, endpoint: String) {
     let text = text.trimmed
-    // A URL is one word; its fragment is nobody's business but a browser's.
+    // Rejects whitespace and control characters. The fragment is dropped, as it is never sent.
     guard text.unicodeScalars.allSatisfy({ $0.value > 0x20 && $0.value != 0x7f }) else {
       return nil
     }
@@ -31,17 +31,17 @@ package struct ModelAddress: Hashable, Sendable {
     rest = rest.prefix { $0 != "?" }
     let authority = rest.prefix { $0 != "/" }
     guard let port = ModelAddress.port(of: authority) else { return nil }
-    let usual = port.isEmpty || port == "443" ? "https" : "http"
-    guard ["http", "https"].contains(scheme ?? usual) else { return nil }
+    let defaultScheme = port.isEmpty || port == "443" ? "https" : "http"
+    guard ["http", "https"].contains(scheme ?? defaultScheme) else { return nil }
     var path = rest[authority.endIndex...]
     while path.hasSuffix("/") { path.removeLast() }
-    let origin = "\(scheme ?? usual)://\(authority)"
-    let whole = path.hasSuffix(endpoint) ? String(path) : (path.isEmpty ? "/v1" : path) + endpoint
-    url = "\(origin)\(whole)\(query)"
+    let origin = "\(scheme ?? defaultScheme)://\(authority)"
+    let fullPath = path.hasSuffix(endpoint) ? String(path) : (path.isEmpty ? "/v1" : path) + endpoint
+    url = "\(origin)\(fullPath)\(query)"
     unversionedURL = path.isEmpty ? "\(origin)\(endpoint)\(query)" : nil
   }
 
-  /// The port behind a host, empty when there is none; `nil` when that is no host with a port.
+  /// Returns the port of an authority; empty if it has none, `nil` if the authority is invalid.
   private static func port(of authority: Substring) -> Substring? {
     guard !authority.contains("@") else { return nil }
     let isBracketed = authority.hasPrefix("[")

@@ -1,6 +1,6 @@
 internal import Glibc
 
-/// A numeric IPv4 or IPv6 address with a port, in its one canonical text.
+/// A numeric IPv4 or IPv6 address with a port, in canonical text form.
 ///
 /// Names are not resolved: a node that cannot reach a name server must still find its peers.
 package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
@@ -9,7 +9,7 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
   /// The port; 0 lets the kernel choose when listening.
   package let port: UInt16
 
-  /// What a refused text should have been.
+  /// The accepted format, for error messages.
   package static let expectation =
     "expected a numeric address with port, such as 127.0.0.1:4000 or [::1]:4000"
 
@@ -20,9 +20,9 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     guard digits.utf8.allSatisfy({ (48...57).contains($0) }), let port = UInt16(digits) else {
       return nil
     }
-    let written = text[..<colon]
-    guard written.hasPrefix("[") || !written.contains(":") else { return nil }
-    self.init(host: String(written), port: port)
+    let hostText = text[..<colon]
+    guard hostText.hasPrefix("[") || !hostText.contains(":") else { return nil }
+    self.init(host: String(hostText), port: port)
   }
 
   /// Parses a host without a port, such as `127.0.0.1`, `::1` or `[::1]`, and adds `port`.
@@ -39,10 +39,10 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     self.port = port
   }
 
-  /// No place: stands in a genesis document for that of a founder which is found by its name.
-  package static let nowhere = NetworkAddress(canonical: "0.0.0.0", 0)
+  /// The genesis address of an initial member that is discovered through seeds.
+  package static let placeholder = NetworkAddress(canonical: "0.0.0.0", 0)
 
-  /// Another port of the same host.
+  /// Returns the same host with another port.
   package func withPort(_ port: UInt16) -> NetworkAddress {
     NetworkAddress(canonical: host, port)
   }

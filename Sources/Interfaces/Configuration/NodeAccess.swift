@@ -1,11 +1,11 @@
 internal import JSONText
 
-/// The `access` object of `node.json`: restrictions that this node enforces whatever the cluster's
-/// settings say, so that they hold from the first boot and after a lost disk.
+/// The `access` object of `node.json`: restrictions that this node enforces regardless of the
+/// cluster's settings, so that they hold from the first boot and after a lost disk.
 package struct NodeAccess: Hashable, Sendable {
-  /// Whether registering an agent takes the operator's token.
+  /// Whether registering an agent requires the operator's token.
   package var closesRegistration: Bool
-  /// Whether reading takes an agent's or the operator's token.
+  /// Whether reading requires an agent's or the operator's token.
   package var closesReads: Bool
 
   /// No restriction beyond the cluster's settings.
@@ -18,11 +18,11 @@ package struct NodeAccess: Hashable, Sendable {
     self.closesReads = closesReads
   }
 
-  init(_ given: JSONFields) throws {
-    var fields = given
-    func closes(_ key: String, with word: String) throws -> Bool {
+  init(_ object: JSONFields) throws {
+    var fields = object
+    func closes(_ key: String, with keyword: String) throws -> Bool {
       guard let text = try fields.optionalText(key), text != "open" else { return false }
-      guard text == word else { throw fields.refusal(key, text, "expected open or \(word)") }
+      guard text == keyword else { throw fields.refusal(key, text, "expected open or \(keyword)") }
       return true
     }
     closesRegistration = try closes("registration", with: "operator")

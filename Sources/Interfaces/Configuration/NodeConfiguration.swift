@@ -3,58 +3,53 @@ internal import Platform
 package import Primitives
 package import Records
 
-/// Everything a node needs to start: its settings with the documents and secrets they name.
+/// Everything a node needs to start: its settings with the documents and secrets they reference.
 package struct NodeConfiguration: Sendable {
-  /// The file's name of the ticket that `node init --join` keeps.
-  package static let ticketFileName = "join.ticket"
-  /// The file's name by which a node knows that it was admitted: it needs its ticket no more.
+  /// The file in which `node init --join` stores the join token.
+  package static let joinTokenFileName = "join.ticket"
+  /// The marker file of a node that has been admitted and no longer needs its join token.
   package static let joinedFileName = "joined"
-  /// The file's name by which a founder knows that its control log was begun once.
+  /// The marker file of an initial member whose Raft log has been initialized.
   package static let foundedFileName = "founded"
-  /// The members that the node knew last, one per line.
+  /// The file of the last known members, one per line.
   package static let peersFileName = "peers"
-  /// The file's name by which a node knows for which chains its key has voted, apart from the
-  /// votes themselves.
+  /// The file that lists the chains on which the node's key has voted, kept apart from the votes.
   package static let votedFileName = "voted"
-  /// The named value of the databases that holds the epoch of the node's lane.
+  /// The database metadata key for the epoch of the node's lane.
   package static let epochKey = "node.epoch"
-  /// The name of the socket on which a running node takes its operator's orders.
+  /// The name of the socket on which a running node accepts operator commands.
   package static let adminSocketName = "admin.sock"
 
-  /// The node's directory, from the root.
+  /// The absolute path of the node's directory.
   package let directory: String
-  /// What the operator chose.
   package private(set) var settings: NodeSettings
-  /// The cluster's first document.
   package private(set) var genesis: Genesis
-  /// The cluster's name: the hash of that document.
+  /// The cluster ID: the hash of the genesis.
   package let cluster: ClusterID
-  /// The node's key.
   package let nodeKey: NodeKey
   /// The master key; `nil` if the node is not encrypted.
   package let masterKey: MasterKey?
   /// The hash of the operator's token.
   package let operatorTokenDigest: Digest
-  /// The ticket with which the node joins; `nil` for a founding voter and once it was admitted.
-  package let ticket: Ticket?
+  /// The join token; `nil` for an initial voter, and after admission.
+  package let joinToken: JoinToken?
 
-  /// The node's name.
   package var node: NodeID { nodeKey.node }
-  /// The directory of the databases, from the root.
+  /// The absolute path of the database directory.
   package var dataDirectory: String { Files.resolve(settings.dataDirectory, in: directory) }
-  /// The PEM file of the API's certificate chain, from the root.
+  /// The absolute path of the API's PEM certificate chain.
   package var apiCertificateFile: String? {
     settings.apiTLS.map { Files.resolve($0.certificate, in: directory) }
   }
-  /// The PEM file of the API's private key, from the root.
+  /// The absolute path of the API's PEM private key.
   package var apiPrivateKeyFile: String? {
     settings.apiTLS.map { Files.resolve($0.privateKey, in: directory) }
   }
 
-  /// Loads a node's directory and checks that its parts belong together; `seeds` count beside those
-  /// of `node.json`, and `host` is where others reach it now, whatever that says.
+  /// Loads a node's directory and checks that its files are consistent. `seeds` are added to those
+  /// of `node.json`, and `host` overrides its advertised host.
   package init(
-    loading directory: String, seeds: [SeedAddress] = [], reachedAt host: NetworkAddress? = nil
+    loading directory: String, seeds: [SeedAddress] = [], advertising host: NetworkAddress? = nil
   ) throws {
     let directory = try Files.absolute(directory)
     let path = Files.resolve(NodeSettings.fileName, in: directory)
@@ -71,35 +66,35 @@ package struct NodeConfiguration: Sendable {
     let keyFile = Files.resolve(settings.keyFile, in: directory)
     let tokenFile = Files.resolve(settings.operatorTokenFile, in: directory)
     let isAdmitted = Files.exists(Files.resolve(NodeConfiguration.joinedFileName, in: directory))
-    let ticketFile =
-      isAdmitted ? nil : settings.ticketFile.map { Files.resolve($0, in: directory) }
-    try SecretFile.check([keyFile, tokenFile] + [ticketFile].compactMap(\.self))
+    let joinTokenFile =
+      isAdmitted ? nil : settings.joinTokenFile.map { Files.resolve($0, in: directory) }
+    try SecretFile.check([keyFile, tokenFile] + [joinTokenFile].compactMap(\.self))
     masterKey = try NodeEncryption(directory, settings).unlock()
     nodeKey = try NodeKey(contentsOf: keyFile)
     operatorTokenDigest = try OperatorToken.digest(contentsOf: tokenFile)
-    ticket = try ticketFile.map { try Ticket(text: try SecretFile.read($0)) }
+    joinToken = try joinTokenFile.map { try JoinToken(text: try SecretFile.read($0)) }
     if !isAdmitted { try checkMembership(path) }
     try checkTLSFiles(path)
     try checkBackup(path)
   }
 
-  /// Data goes when a node is repaired, and what is to outlive it must not go along.
+  /// Rejects a backup directory inside the data directory, which a repair deletes.
   private func checkBackup(_ path: String) throws {
-    guard let place = settings.backup?.directory,
-      "\(Files.resolve(place, in: directory))/".hasPrefix("\(dataDirectory)/")
+    guard let backupDirectory = settings.backup?.directory,
+      "\(Files.resolve(backupDirectory, in: directory))/".hasPrefix("\(dataDirectory)/")
     else { return }
     throw ConfigurationError(
-      source: path, key: "backup.directory", value: place,
+      source: path, key: "backup.directory", value: backupDirectory,
       reason:
         "backups inside \(settings.dataDirectory) would be lost with it; choose another directory")
   }
 
   private func checkMembership(_ path: String) throws {
-    if let ticket {
-      guard ticket.cluster == cluster else {
+    if let joinToken {
+      guard joinToken.cluster == cluster else {
         throw ConfigurationError(
-          source: path, key: "ticketFile", value: settings.ticketFile ?? "",
-          reason: "the join token is for cluster \(ticket.cluster.digest.short), but "
+          source: path, key: "ticketFile", value: settings.joinTokenFile ?? "",
+          reason: "the join token is for cluster \(joinToken.cluster.digest.short), but "
             + "\(settings.genesisFile) is for cluster \(cluster.digest.short)")
       }
     } else if genesis.voter(node) == nil {
@@ -122,24 +117,24 @@ package struct NodeConfiguration: Sendable {
 }
 
 extension NodeConfiguration {
-  /// Writes the directory of a node whose key exists already at its place.
+  /// Populates the directory of a node whose key file already exists.
   ///
-  /// `node.json` is written last and as a whole, so that a directory with it is complete. Without
-  /// `operatorToken` its file, or that of its hash, exists already too.
+  /// `node.json` is written last and atomically, so a directory that has it is complete. If
+  /// `operatorToken` is `nil`, the token file or its hash file must already exist.
   package static func write(
     _ settings: NodeSettings, genesis: Genesis, operatorToken: OperatorToken?,
-    ticket: Ticket? = nil, under master: MasterKey? = nil,
+    joinToken: JoinToken? = nil, under master: MasterKey? = nil,
     in directory: String
   ) throws {
     var settings = settings
     try Files.create(Files.resolve(settings.genesisFile, in: directory), genesis.json)
     try operatorToken?.create(
       at: Files.resolve(settings.operatorTokenFile, in: directory), under: master)
-    if let ticket {
-      settings.ticketFile = ticketFileName
+    if let joinToken {
+      settings.joinTokenFile = joinTokenFileName
       try Files.create(
-        Files.resolve(ticketFileName, in: directory),
-        SecretFile.contents(ticket.text, under: master), mode: 0o600)
+        Files.resolve(joinTokenFileName, in: directory),
+        SecretFile.contents(joinToken.text, under: master), mode: 0o600)
     }
     try Files.replace(Files.resolve(NodeSettings.fileName, in: directory), with: settings.json)
   }
@@ -161,7 +156,7 @@ extension NodeConfiguration {
     return scoped
   }
 
-  /// The same for a swarm whose files are here.
+  /// Returns the configuration of a locally stored swarm, by name.
   package func hosting(named name: String) throws -> NodeConfiguration {
     if name == Genesis.swarmName { return self }
     for entry in Files.namesIfReadable(in: swarmsDirectory) where entry.dropLast(13) == name {

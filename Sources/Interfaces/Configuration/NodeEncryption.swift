@@ -4,8 +4,8 @@ internal import Platform
 /// The master key of a node directory, and the files that it wraps (docs/encryption.md).
 package struct NodeEncryption: Sendable {
   /// The environment variable that names the master key of a node that is encrypted already.
-  package static let variable = "SWARMORACLE_MASTER_KEY_FILE"
-  /// The label of the Raft log's keys, which is no swarm's name.
+  package static let environmentVariable = "SWARMORACLE_MASTER_KEY_FILE"
+  /// The label of the Raft log's keys, which is not a valid swarm name.
   package static let controlLabel = "(control)"
 
   /// The node's directory.
@@ -43,7 +43,7 @@ package struct NodeEncryption: Sendable {
       .filter { Files.isDirectory($0.1) }
   }
 
-  /// The scopes of one swarm, or all.
+  /// Returns the scope directories of one swarm, or all of them for `nil`.
   package func directories(of swarm: String?) throws -> [String] {
     let found = scopes.filter { swarm == nil || $0.label == swarm }.map(\.directory)
     if let swarm, found.isEmpty {
@@ -61,7 +61,7 @@ package struct NodeEncryption: Sendable {
   /// The secret files that belong to this node alone. Any that is elsewhere, or a link, may be
   /// shared or mounted, and is left as it is.
   private var secrets: [String] {
-    [settings.keyFile, settings.operatorTokenFile, settings.ticketFile].compactMap(\.self)
+    [settings.keyFile, settings.operatorTokenFile, settings.joinTokenFile].compactMap(\.self)
       .map { Files.resolve($0, in: directory) }
       .filter { path in
         Files.name(of: path) != OperatorToken.hashFileName
@@ -81,20 +81,21 @@ package struct NodeEncryption: Sendable {
     }
     let configured = settings.masterKeyFile.map { Files.resolve($0, in: directory) }
     guard configured != nil || isEncrypted else { return nil }
-    let named = Environment.value(NodeEncryption.variable) ?? configured
-    guard let path = named, Files.exists(path) else {
+    let keyPath = Environment.value(NodeEncryption.environmentVariable) ?? configured
+    guard let path = keyPath, Files.exists(path) else {
       throw ConfigurationError(
         source: directory,
         reason:
-          "this node is encrypted, and its master key \(named.map { "\($0) " } ?? "")is missing; "
+          "this node is encrypted, and its master key \(keyPath.map { "\($0) " } ?? "")is missing; "
           + "supply it as masterKeyFile in \(NodeSettings.fileName), in"
-          + " \(NodeEncryption.variable), "
+          + " \(NodeEncryption.environmentVariable), "
           + "or as the systemd credential master.key")
     }
     return (try MasterKey(contentsOf: path, isManaged: path.hasPrefix("/run/credentials/")), path)
   }
 
-  /// Loads the master key, if any, and checks that the node's files open with it. Changes nothing.
+  /// Loads the master key, if any, and checks that the node's files decrypt with it. Changes
+  /// nothing.
   @discardableResult package func unlock() throws -> MasterKey? {
     guard !Files.exists(conversionMarker) else {
       throw ConfigurationError(
@@ -117,10 +118,10 @@ package struct NodeEncryption: Sendable {
       }
       directory = Files.parent(of: directory)
     }
-    if let path = Environment.value(variable) { _ = try MasterKey(contentsOf: path) }
+    if let path = Environment.value(environmentVariable) { _ = try MasterKey(contentsOf: path) }
   }
 
-  /// Throws unless all that is wrapped is wrapped under this key. Other swarms fail on their own.
+  /// Throws if a file is wrapped under a different key. Swarms other than `main` fail individually.
   package func check(_ key: MasterKey, from path: String) throws {
     func expect(_ id: String?, of file: String) throws {
       if let id, id != key.id { throw KeyError.needsMasterKey(file, id: id) }
@@ -136,7 +137,7 @@ package struct NodeEncryption: Sendable {
         reason: "wrong master key: its ID is \(key.id), but \(file) needs \(id); "
           + "supply that key, or repeat an interrupted 'swarmoracle keys rewrap'")
     } catch KeyError.corrupt(let file) where Files.name(of: file) == KeyFile.name {
-      throw NodeEncryption.lostKeys(in: Files.parent(of: file))
+      throw NodeEncryption.lostKeysError(in: Files.parent(of: file))
     }
     guard !isPlaintext, !Files.exists(conversionMarker) else { return }
     for scope in ["\(data)/control", data] { try NodeEncryption.requireKeysOrNoData(in: scope) }
@@ -156,19 +157,19 @@ package struct NodeEncryption: Sendable {
   private static func requireKeysOrNoData(in scope: String) throws {
     guard Files.exists("\(scope)/\(KeyFile.name)") else {
       if ["main", "finality", "hard-state"].contains(where: { Files.exists("\(scope)/\($0)") }) {
-        throw lostKeys(in: scope)
+        throw lostKeysError(in: scope)
       }
       return
     }
     let keyring: Keyring
-    do { keyring = try Keyring.open(scope) } catch KeyError.corrupt { throw lostKeys(in: scope) }
+    do { keyring = try Keyring.open(scope) } catch KeyError.corrupt { throw lostKeysError(in: scope) }
     for name in ["main/log.db", "main/log.db-wal", "hard-state"]
     where keyring.isOutdated(for: "\(scope)/\(name)") {
-      throw lostKeys(in: scope, are: "older than the data")
+      throw lostKeysError(in: scope, are: "older than the data")
     }
   }
 
-  private static func lostKeys(in scope: String, are state: String = "missing or corrupt")
+  private static func lostKeysError(in scope: String, are state: String = "missing or corrupt")
     -> ConfigurationError
   {
     ConfigurationError(
@@ -179,7 +180,7 @@ package struct NodeEncryption: Sendable {
 
   // MARK: Changing
 
-  /// Gives a starting node the keys that it lacks, and wraps secrets that are in plaintext.
+  /// Creates missing keys at startup, and wraps plaintext secrets.
   package func prepare(under master: MasterKey) throws {
     guard !isPlaintext else {
       throw ConfigurationError(
@@ -192,7 +193,7 @@ package struct NodeEncryption: Sendable {
     try wrapSecrets(under: master)
   }
 
-  /// Gives a directory keys of its own, unless it has them or there is no master key.
+  /// Creates a directory's keys, unless it has them or there is no master key.
   package static func prepare(_ scope: String, under master: MasterKey?) throws {
     guard let master else { return }
     try requireKeysOrNoData(in: scope)
@@ -210,8 +211,8 @@ package struct NodeEncryption: Sendable {
     }
   }
 
-  /// Wraps everything of a stopped node under another key, and can be repeated. The first and the
-  /// last file are among those of `check`, so a node does not start in between.
+  /// Rewraps all keys and secrets of a stopped node; idempotent. `check` covers the first and the
+  /// last file written, so a partially rewrapped node does not start.
   package func rewrap(under master: MasterKey) throws {
     func keyrings(below directory: String) throws -> [Keyring] {
       let children = Files.namesIfReadable(in: directory).map { "\(directory)/\($0)" }.filter(

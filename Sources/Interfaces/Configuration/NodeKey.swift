@@ -4,26 +4,24 @@ package import Crypto
 package import Primitives
 package import Records
 
-/// A node's Ed25519 key and the file that keeps its seed: 64 hexadecimal digits and a line end.
+/// A node's Ed25519 key, whose seed is stored as 64 hexadecimal digits and a newline.
 package struct NodeKey: Sendable {
-  /// The file's usual name inside a node's directory.
+  /// The default file name in a node's directory.
   package static let fileName = "node.key"
 
-  /// The key that signs for the node.
   package let signingKey: SigningKey
 
-  /// The node's name: the public half.
+  /// The node ID: the public key.
   package var node: NodeID { NodeID(key: signingKey.publicKey) }
 
-  /// Makes a fresh key and writes its seed to a file that must not exist yet, readable by its
-  /// owner alone.
+  /// Generates a key and writes its seed to a new file that only its owner can read.
   package static func create(at path: String, under master: MasterKey? = nil) throws -> NodeKey {
     let seed = Entropy.digest()
     try Files.create(path, SecretFile.contents(seed.hexadecimal, under: master), mode: 0o600)
     return NodeKey(signingKey: SigningKey(seed: seed))
   }
 
-  /// Loads the key of a file that nobody but its owner may read or write.
+  /// Loads the key from a file that only its owner may access.
   package init(contentsOf path: String) throws {
     let text = try SecretFile.read(path)
     guard let seed = Digest(hexadecimal: text) else {
@@ -40,9 +38,9 @@ package struct NodeKey: Sendable {
 
 /// The token that lets an operator administer a node: text in a file readable by its owner alone.
 package struct OperatorToken: Sendable {
-  /// The file's usual name inside a node's directory.
+  /// The default file name in a node's directory.
   package static let fileName = "operator.token"
-  /// The usual name of a file that has only the token's hash.
+  /// The default name of a file that has only the token's hash.
   package static let hashFileName = "operator.hash"
   private static let prefix = "so_operator_"
   private static let hashPrefix = "blake2b:"
@@ -50,7 +48,7 @@ package struct OperatorToken: Sendable {
   /// The token as sent in `Authorization: Bearer …`.
   package let text: String
 
-  /// What a node compares: the hash of the text.
+  /// The token's hash, which nodes compare to authenticate it.
   package var digest: Digest { Blake2b.hash(Array(text.utf8), .bearerToken) }
 
   /// The content of a file with which a node recognizes the token, but cannot present it.
@@ -69,12 +67,12 @@ package struct OperatorToken: Sendable {
     return digest
   }
 
-  /// Makes a fresh token of 256 random bits.
-  package static func make() -> OperatorToken {
+  /// Generates a token of 256 random bits.
+  package static func generate() -> OperatorToken {
     OperatorToken(text: prefix + Entropy.digest().hexadecimal)
   }
 
-  /// Loads the token of a file that nobody but its owner may read or write.
+  /// Loads the token from a file that only its owner may access.
   package init(contentsOf path: String) throws {
     try self.init(text: try SecretFile.read(path), source: path)
   }

@@ -1,28 +1,28 @@
 internal import JSONText
 
-/// What one node may hold at once; beyond each limit it refuses or closes, and counts that.
+/// The resource limits of a node. Beyond a limit, it rejects the request or closes the connection,
+/// and counts the event.
 package struct NodeLimits: Hashable, Sendable {
-  /// Connections of agents to the API.
+  /// API connections of agents.
   package var apiConnections = 1_024
-  /// WebSockets of agents, which are counted apart from those connections.
+  /// WebSockets of agents, counted separately from `apiConnections`.
   package var apiSockets = 16_384
   /// Bytes of one request's body.
   package var requestBodyBytes = 1 << 20
-  /// Writes that wait for the group commit before more are answered 503.
+  /// Writes waiting for the group commit; further writes get status 503.
   package var pendingWrites = 8_192
-  /// Connections of peers.
   package var peerConnections = 256
-  /// Bytes of bundles that wait for what they depend on.
+  /// Bytes of bundles waiting for their causal dependencies.
   package var parkedBytes = 16 << 20
-  /// Blocks between two snapshots of the ledger. Nodes of one cluster are to have the same number:
-  /// a snapshot is fetched from all who have it.
+  /// Blocks between ledger snapshots. It should be equal on all nodes, because a snapshot is
+  /// fetched from all peers that have it.
   package var snapshotBlocks = 1_024
   /// Questions that stay in memory after they have ended.
   package var cachedQuestions = 1_024
 
   package init() {}
 
-  /// One limit: its key, what it may be and where it is kept.
+  /// The JSON key, valid range and property of one limit.
   struct Rule: Sendable {
     let key: String
     let range: ClosedRange<Int>
@@ -41,7 +41,7 @@ package struct NodeLimits: Hashable, Sendable {
     Rule(key: "cachedQuestions", range: 0...(1 << 24), path: \.cachedQuestions),
   ]
 
-  /// Takes the limits that are named; the others keep their defaults.
+  /// Reads the limits that are present; the others keep their defaults.
   init(_ fields: JSONFields) throws {
     var fields = fields
     for rule in NodeLimits.rules {

@@ -2,25 +2,24 @@ internal import Platform
 internal import JSONText
 package import Telemetry
 
-/// The content of `node.json`: what an operator may choose for one node.
+/// The content of `node.json`: the operator's settings for one node.
 ///
-/// File names are seen from the node's directory. Every key but the listed addresses has a default,
-/// and unknown keys are refused.
+/// Paths are relative to the node's directory. Every key but the version, name and listen addresses
+/// has a default, and unknown keys are rejected.
 package struct NodeSettings: Hashable, Sendable {
   /// The file's name inside a node's directory.
   package static let fileName = "node.json"
-  /// Addresses one node may listen on for peers.
+  /// The maximum number of listen addresses for peers.
   package static let listenersMax = 8
-  /// How often the databases may be read through, in seconds: from 1 to 30 days.
+  /// From one second to 30 days.
   package static let scrubSecondsRange = 1...2_592_000
-  /// How long history may be kept, in seconds: up to a hundred years.
+  /// Up to 100 years.
   package static let historySecondsRange = 1...3_155_760_000
-  /// What a packet to a peer may carry: from what every path passes to what a local network's frame
-  /// holds.
+  /// From the QUIC minimum to a jumbo frame.
   package static let packetBytesRange = 1_200...9_000
   private static let version = 1
 
-  /// Certificate and key of an API that speaks TLS.
+  /// The TLS certificate and key of the API.
   package struct TLSFiles: Hashable, Sendable {
     /// The PEM file of the certificate chain.
     package var certificate: String
@@ -33,59 +32,57 @@ package struct NodeSettings: Hashable, Sendable {
     }
   }
 
-  /// The node's name for people.
+  /// The node's display name.
   package var name: String
-  /// Where the node listens for peers over QUIC.
+  /// The QUIC listen addresses for peers.
   package var transportListen: [NetworkAddress]
-  /// Where peers reach the node; the first listening address unless stated.
+  /// The address advertised to peers; defaults to the first listen address.
   package var transportAdvertise: NetworkAddress
-  /// Where members may be found while none is in reach.
+  /// The addresses to try while no member is reachable.
   package var transportSeeds: [SeedAddress] = []
-  /// Bytes of the largest packet to a peer; what every path passes unless the operator says more.
+  /// The maximum size of a packet to a peer; `nil` for a size that is safe on every path.
   package var transportPacketBytes: Int?
-  /// Where the node listens for agents.
+  /// The listen address of the API.
   package var apiListen: NetworkAddress
-  /// Where agents reach the node; the listening address unless stated.
+  /// The address advertised to agents; defaults to the listen address.
   package var apiAdvertise: NetworkAddress
-  /// Pages from there may use the API from within a browser, beside those of the node itself.
+  /// The browser origins that may use the API, besides the node's own.
   package var apiOrigins: [String] = []
-  /// Hosts and networks that webhooks may lead to, beside what everybody on the Internet reaches.
+  /// The hosts and networks that webhooks may target, besides public addresses.
   package var webhookHosts: [String] = []
   /// TLS for the API; plain HTTP when absent.
   package var apiTLS: TLSFiles?
-  /// Where agents reach the node, with the scheme.
+  /// The advertised API address, with its scheme.
   package var apiURL: String { "\(apiTLS == nil ? "http" : "https")://\(apiAdvertise)" }
-  /// The region that the node stands in; empty when all nodes stand in one.
+  /// The node's region; empty in a single-region cluster.
   package var region = ""
-  /// The part of the region that fails as one.
+  /// The failure domain within the region.
   package var zone = ""
-  /// Whether the node asks for the role `edge`: never a voter, relay or replica of memories.
+  /// Whether the node requests the role `edge`: never a voter, relay or replica of memories.
   package var isEdge = false
   /// Whether the node rejects the writes of clients.
   package var isReadOnly = false
   /// Whether the operator may inject network faults through the API.
   package var allowsRemoteFaults = false
-  /// What this node closes, whatever the cluster's settings say.
+  /// The restrictions that this node enforces regardless of the cluster's settings.
   package var access = NodeAccess.open
-  /// What the node is for: spaces with one of these labels are kept by the nodes that have it.
+  /// Placement labels: a space with a label is stored on the nodes that have it.
   package var labels: [String] = []
   /// Log lines below this level are not written.
   package var logLevel = LogLevel.info
-  /// How often the databases are read through, in seconds.
+  /// The interval between database scrubs.
   package var scrubSeconds = 86_400
   /// The days for which the files of a swarm stay in the trash.
   package var trashDays = 7
-  /// For how long every bundle is kept, in seconds.
+  /// The retention period of bundles.
   package var historySeconds = 2_592_000
-  /// For how much longer a bundle is kept that some member has not got, in seconds.
+  /// The additional retention of a bundle that some member has not received.
   package var absenceSeconds = 259_200
-  /// How a node without data comes to what others have.
   package var bootstrap = Bootstrap.snapshot
-  /// The archives that the node makes of its data; none unless the operator says where to.
+  /// The backup settings; `nil` disables backups.
   package var backup: BackupSettings?
-  /// Who says what texts mean, beside the node itself; nobody unless the operator names a server.
+  /// An optional embedding server, used in addition to the built-in embeddings.
   package var embeddings: EmbeddingSettings?
-  /// What the node may hold at once.
   package var limits = NodeLimits()
   /// The genesis document's file.
   package var genesisFile = Genesis.fileName
@@ -93,16 +90,16 @@ package struct NodeSettings: Hashable, Sendable {
   package var keyFile = NodeKey.fileName
   /// The file of the operator's token, or of its hash.
   package var operatorTokenFile = OperatorToken.fileName
-  /// The file of the ticket with which the node joins; absent for a founding voter.
-  package var ticketFile: String?
-  /// The file of the master key, with which the node encrypts what it stores.
+  /// The join token file; `nil` for an initial voter.
+  package var joinTokenFile: String?
+  /// The file of the master key for encryption at rest.
   package var masterKeyFile: String?
   /// The age at which data keys are rotated; 0 for never.
   package var keyRotationDays = 90
   /// The directory of the databases.
   package var dataDirectory = "data"
 
-  /// Chooses addresses and a name and keeps every default.
+  /// Creates default settings with the given name and addresses.
   package init(name: String, transport: NetworkAddress, api: NetworkAddress) {
     self.name = name
     transportListen = [transport]
@@ -140,8 +137,8 @@ package struct NodeSettings: Hashable, Sendable {
       }
       logLevel = level
     }
-    region = try NodeSettings.place("region", &fields)
-    zone = try NodeSettings.place("zone", &fields)
+    region = try NodeSettings.locationName("region", &fields)
+    zone = try NodeSettings.locationName("zone", &fields)
     isEdge = try fields.optionalFlag("edge") ?? false
     isReadOnly = try fields.optionalFlag("readOnly") ?? false
     allowsRemoteFaults = try fields.optionalFlag("remoteFaults") ?? false
@@ -154,10 +151,10 @@ package struct NodeSettings: Hashable, Sendable {
     historySeconds = try fields.optionalInteger("historySeconds", in: range) ?? historySeconds
     absenceSeconds = try fields.optionalInteger("absenceSeconds", in: range) ?? absenceSeconds
     if let text = try fields.optionalText("bootstrap") {
-      guard let way = Bootstrap(rawValue: text) else {
+      guard let mode = Bootstrap(rawValue: text) else {
         throw fields.refusal("bootstrap", text, "expected snapshot or replay")
       }
-      bootstrap = way
+      bootstrap = mode
     }
     backup = try fields.optionalObject("backup").map(BackupSettings.init)
     embeddings = try fields.optionalObject("embeddings").map(EmbeddingSettings.init)
@@ -173,12 +170,12 @@ package struct NodeSettings: Hashable, Sendable {
     genesisFile = try NodeSettings.file("genesisFile", &fields) ?? genesisFile
     keyFile = try NodeSettings.file("keyFile", &fields) ?? keyFile
     operatorTokenFile = try NodeSettings.file("operatorTokenFile", &fields) ?? operatorTokenFile
-    ticketFile = try NodeSettings.file("ticketFile", &fields)
+    joinTokenFile = try NodeSettings.file("ticketFile", &fields)
     dataDirectory = try NodeSettings.file("dataDirectory", &fields) ?? dataDirectory
   }
 
-  /// A name of a region or zone; empty when it is not given.
-  private static func place(_ key: String, _ fields: inout JSONFields) throws -> String {
+  /// Reads the name of a region or zone; empty if absent.
+  private static func locationName(_ key: String, _ fields: inout JSONFields) throws -> String {
     guard let text = try fields.optionalText(key), !text.isEmpty else { return "" }
     try Name.check(text, key: key, source: fields.source)
     guard text.utf8.count <= 32 else {
@@ -187,24 +184,24 @@ package struct NodeSettings: Hashable, Sendable {
     return text
   }
 
-  /// What stands under `transport`.
+  /// The `transport` object.
   private struct Transport {
     let listen: [NetworkAddress]
     let advertise: NetworkAddress
     let seeds: [SeedAddress]
     let packetBytes: Int?
 
-    init(_ given: JSONFields) throws {
-      var fields = given
+    init(_ object: JSONFields) throws {
+      var fields = object
       listen = try fields.addresses("listen", countMax: listenersMax)
-      advertise = try reachable(&fields, default: listen[0])
+      advertise = try advertisedAddress(&fields, default: listen[0])
       seeds = try fields.optionalSeeds("seeds") ?? []
       packetBytes = try fields.optionalInteger("packetBytes", in: packetBytesRange)
       try fields.expectNoMore()
     }
   }
 
-  /// What stands under `api`.
+  /// The `api` object.
   private struct API {
     let listen: NetworkAddress
     let advertise: NetworkAddress
@@ -212,10 +209,10 @@ package struct NodeSettings: Hashable, Sendable {
     let webhookHosts: [String]
     let tls: TLSFiles?
 
-    init(_ given: JSONFields) throws {
-      var fields = given
+    init(_ object: JSONFields) throws {
+      var fields = object
       listen = try fields.address("listen")
-      advertise = try reachable(&fields, default: listen)
+      advertise = try advertisedAddress(&fields, default: listen)
       origins = try fields.optionalOrigins("origins") ?? []
       webhookHosts = try fields.optionalHosts("webhookHosts") ?? []
       let certificate = try file("certificateFile", &fields)
@@ -233,7 +230,7 @@ package struct NodeSettings: Hashable, Sendable {
     }
   }
 
-  private static func reachable(
+  private static func advertisedAddress(
     _ fields: inout JSONFields, default listen: NetworkAddress
   ) throws -> NetworkAddress {
     let advertise = try fields.optionalAddress("advertise") ?? listen
@@ -254,16 +251,16 @@ package struct NodeSettings: Hashable, Sendable {
   }
 }
 
-/// How a node without data comes to what others have.
+/// The method by which a node without data catches up with its peers.
 package enum Bootstrap: String, Sendable {
-  /// By the newest snapshot that validators vouch for; by replay when nobody has one.
+  /// Imports the newest certified snapshot, or replays if no peer has one.
   case snapshot
-  /// By every bundle and every block since genesis, each checked and executed here.
+  /// Verifies and executes every bundle and block since genesis.
   case replay
 }
 
 extension NodeSettings {
-  /// The JSON form, with every key written out that has a value.
+  /// The JSON form, including every key that has a value.
   package var json: [UInt8] {
     var api = [
       JSONMember(key: "listen", value: .string(apiListen.description)),
@@ -284,7 +281,7 @@ extension NodeSettings {
       transport.append(
         JSONMember(key: "packetBytes", value: .integer(Int64(transportPacketBytes))))
     }
-    let members = [
+    let fields = [
       JSONMember(key: "version", value: .integer(Int64(NodeSettings.version))),
       JSONMember(key: "name", value: .string(name)),
       JSONMember(key: "transport", value: .object(transport)),
@@ -299,38 +296,38 @@ extension NodeSettings {
       JSONMember(key: "absenceSeconds", value: .integer(Int64(absenceSeconds))),
       JSONMember(key: "bootstrap", value: .string(bootstrap.rawValue)),
     ]
-    return JSONLayout.bytes(.object(members + furtherMembers))
+    return JSONLayout.bytes(.object(fields + additionalFields))
   }
 
-  private var furtherMembers: [JSONMember] {
-    var members: [JSONMember] = []
-    // Left out when false: earlier programs reject fields that they do not know.
-    if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
-    if allowsRemoteFaults { members.append(JSONMember(key: "remoteFaults", value: .bool(true))) }
-    if trashDays != 7 { members.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
-    if access != .open { members.append(JSONMember(key: "access", value: access.json)) }
-    if let backup { members.append(JSONMember(key: "backup", value: backup.json)) }
-    if let embeddings { members.append(JSONMember(key: "embeddings", value: embeddings.json)) }
-    members += [
+  private var additionalFields: [JSONMember] {
+    var fields: [JSONMember] = []
+    // Omitted when false: earlier releases reject unknown fields.
+    if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
+    if allowsRemoteFaults { fields.append(JSONMember(key: "remoteFaults", value: .bool(true))) }
+    if trashDays != 7 { fields.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
+    if access != .open { fields.append(JSONMember(key: "access", value: access.json)) }
+    if let backup { fields.append(JSONMember(key: "backup", value: backup.json)) }
+    if let embeddings { fields.append(JSONMember(key: "embeddings", value: embeddings.json)) }
+    fields += [
       JSONMember(key: "limits", value: limits.json),
       JSONMember(key: "genesisFile", value: .string(genesisFile)),
       JSONMember(key: "keyFile", value: .string(keyFile)),
       JSONMember(key: "operatorTokenFile", value: .string(operatorTokenFile)),
     ]
-    if let ticketFile { members.append(JSONMember(key: "ticketFile", value: .string(ticketFile))) }
-    members.append(JSONMember(key: "dataDirectory", value: .string(dataDirectory)))
+    if let joinTokenFile { fields.append(JSONMember(key: "ticketFile", value: .string(joinTokenFile))) }
+    fields.append(JSONMember(key: "dataDirectory", value: .string(dataDirectory)))
     if let masterKeyFile {
-      members.append(JSONMember(key: "masterKeyFile", value: .string(masterKeyFile)))
+      fields.append(JSONMember(key: "masterKeyFile", value: .string(masterKeyFile)))
     }
     if keyRotationDays != 90 {
-      members.append(JSONMember(key: "keyRotationDays", value: .number(keyRotationDays)))
+      fields.append(JSONMember(key: "keyRotationDays", value: .number(keyRotationDays)))
     }
-    return members
+    return fields
   }
 }
 
 extension LogLevel {
-  /// The level's word in configuration and on the command line.
+  /// The level's name in configuration and on the command line.
   package var name: String {
     switch self {
     case .debug: "debug"
@@ -340,7 +337,7 @@ extension LogLevel {
     }
   }
 
-  /// The level of a word.
+  /// Parses a level's name.
   package init?(name: String) {
     guard let level = LogLevel.allCases.first(where: { $0.name == name }) else { return nil }
     self = level

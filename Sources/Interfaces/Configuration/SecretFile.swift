@@ -3,20 +3,20 @@ internal import Encryption
 internal import Platform
 internal import Glibc
 
-/// Files whose content must stay with their owner.
+/// Files that hold secrets, which only their owner may access.
 package enum SecretFile {
-  /// Bytes of the longest secret that is read.
+  /// The maximum size of a secret file.
   static let bytesMax = 65_536
   private static let wrappedPrefix = "encrypted:"
   private static let purpose = "secret file"
 
-  /// Who owns a file, and who may do what with it.
+  /// The ownership and permissions of a file.
   package struct Access: Hashable, Sendable {
     /// The permission bits.
     package var mode: UInt32
-    /// The owner's number.
+    /// The user ID.
     package var owner: UInt32
-    /// The group's number.
+    /// The group ID.
     package var group: UInt32
 
     package init(mode: UInt32, owner: UInt32, group: UInt32) {
@@ -25,27 +25,27 @@ package enum SecretFile {
       self.group = group
     }
 
-    /// Whether the file keeps a secret from all but its owner and a program with these `groups`.
+    /// Whether only the file's owner and a process with these `groups` can access it.
     ///
-    /// A secret that a container is given belongs to root and is readable by the program's group;
-    /// the program cannot change that, and nobody else is in the group.
+    /// A secret mounted into a container is owned by root and readable by the process's group. The
+    /// process cannot change that, and no other user is in the group.
     package func isSecret(toGroups groups: [UInt32]) -> Bool {
       mode & 0o077 == 0 || mode & 0o037 == 0 && owner == 0 && groups.contains(group)
     }
   }
 
-  /// Reads a secret without the blanks and line ends around it, refusing a file that others may
-  /// touch. One of an encrypted node is decrypted with that node's master key.
+  /// Reads a secret and trims whitespace, rejecting a file that other users can access. A secret of
+  /// an encrypted node is decrypted with that node's master key.
   package static func read(_ path: String) throws -> String {
     try check([path])
     do { return try unwrap(path).text } catch KeyError.needsMasterKey {
-      // Away from its node's directory, the file is refused below.
+      // Outside its node's directory, the file is rejected below.
       try (try? NodeEncryption(Files.parent(of: path)))?.unlock()
       return try unwrap(path).text
     }
   }
 
-  /// The content of a file for a secret, which is wrapped if there is a master key.
+  /// Returns the file content for a secret, wrapped if there is a master key.
   static func contents(_ text: String, under master: MasterKey?) -> [UInt8] {
     let line = master.map {
       wrappedPrefix + Hexadecimal.text($0.wrap(Array(text.utf8), purpose: purpose))
@@ -66,20 +66,20 @@ package enum SecretFile {
     return (String(decoding: secret.bytes, as: UTF8.self), secret.master)
   }
 
-  /// Refuses files that others may touch, with one command that repairs all of them: a copy may
-  /// have lost the modes of every file.
+  /// Rejects files that other users can access. The error has one command that fixes them all,
+  /// since copying may have lost the modes of every file.
   package static func check(_ paths: [String]) throws {
     let groups = ownGroups
-    var open: [(path: String, mode: UInt32)] = []
+    var exposed: [(path: String, mode: UInt32)] = []
     for path in paths {
       let status = try Files.status(of: path)
       guard !Files.isDirectory(path) else { throw IOError("read", path, code: EISDIR) }
       let access = Access(mode: status.mode, owner: status.owner.user, group: status.owner.group)
-      if !access.isSecret(toGroups: groups) { open.append((path, access.mode)) }
+      if !access.isSecret(toGroups: groups) { exposed.append((path, access.mode)) }
     }
-    guard let first = open.first else { return }
-    let others = open.count == 1 ? "" : " and \(open.count - 1) more"
-    let files = open.map { ShellText.quoted($0.path) }.joined(separator: " ")
+    guard let first = exposed.first else { return }
+    let others = exposed.count == 1 ? "" : " and \(exposed.count - 1) more"
+    let files = exposed.map { ShellText.quoted($0.path) }.joined(separator: " ")
     throw ConfigurationError(
       source: first.path, value: "mode \(String(first.mode, radix: 8))",
       reason: "other users can read or write this secret\(others); run: chmod 600 \(files)")

@@ -1,6 +1,6 @@
-/// Command lines that people are told to type.
+/// Shell quoting for command lines suggested to users.
 package enum ShellText {
-  /// A word as a shell reads it back: in quotes when it needs them.
+  /// Quotes a word for the shell, if necessary.
   package static func quoted(_ word: String) -> String {
     let isPlain = word.unicodeScalars.allSatisfy { scalar in
       switch scalar {

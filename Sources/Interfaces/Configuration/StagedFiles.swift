@@ -1,65 +1,64 @@
 internal import Platform
 
-/// Files and directories that appear in a directory together, or not at all, whenever their maker
-/// is interrupted.
+/// A set of files and directories that is created atomically, even if the process is interrupted.
 ///
-/// They are made in a directory of their own inside it, `last` as the last one, and then moved to
-/// their place, `last` again as the last one. So whoever finds `last` finds all; an interrupted
-/// move is gone on with, and an interrupted making leaves nothing that counts.
+/// They are created in a staging subdirectory and then moved into place, with `marker` last in both
+/// steps, so its presence implies that all files exist. An interrupted move is resumed, and an
+/// interrupted creation is discarded.
 package final class StagedFiles {
-  /// The name of the directory in which they are made.
+  /// The name of the staging directory.
   package static let name = ".unfinished"
 
-  /// Where the files are to be made.
-  package let place: String
-  /// Whether an interrupted move was gone on with: the files are there.
-  package let wentOn: Bool
+  /// The path of the staging directory.
+  package let staging: String
+  /// Whether an interrupted move was resumed, in which case the files now exist.
+  package let didResume: Bool
   private let directory: String
-  private let last: String
-  /// Held as long as the files are made: two makers would take each other's for remains.
+  private let marker: String
+  /// Held during creation: concurrent writers would delete each other's files as stale.
   private let lock: DiskFile
 
-  /// Begins with nothing: goes on with a move that was interrupted, and removes what else is left.
+  /// Resumes an interrupted move, and removes any other leftovers.
   ///
-  /// `last` is the file whose presence says that all the others are there. It must be written as a
-  /// whole, by ``Files/replace(_:with:mode:)``.
-  package init(in directory: String, last: String) throws {
+  /// `marker` is the file whose presence implies that all others exist. It must be written
+  /// atomically, by ``Files/replace(_:with:mode:)``.
+  package init(in directory: String, marker: String) throws {
     lock = try Directory(directory).lock()
     self.directory = directory
-    self.last = last
-    place = Files.resolve(StagedFiles.name, in: directory)
-    wentOn = Files.exists(Files.resolve(last, in: place))
-    if wentOn { try moveAll() }
-    try Files.removeTree(place)
+    self.marker = marker
+    staging = Files.resolve(StagedFiles.name, in: directory)
+    didResume = Files.exists(Files.resolve(marker, in: staging))
+    if didResume { try moveAll() }
+    try Files.removeTree(staging)
   }
 
-  /// Makes the files with `body` and moves them to their place. A failure of `body` leaves nothing.
-  package func make(_ body: (_ place: String) throws -> Void) throws {
+  /// Creates the files with `body` and moves them into place. If `body` throws, nothing is left.
+  package func make(_ body: (_ staging: String) throws -> Void) throws {
     do {
-      try Files.makeDirectory(place, mode: 0o700)
-      try body(place)
-      precondition(Files.exists(Files.resolve(last, in: place)), "\(last) was not made")
-      try checkPlaces()
+      try Files.makeDirectory(staging, mode: 0o700)
+      try body(staging)
+      precondition(Files.exists(Files.resolve(marker, in: staging)), "\(marker) was not made")
+      try checkDestinations()
     } catch {
-      // What cannot be removed now is by the next try.
-      try? Files.removeTree(place)
+      // The next attempt removes any leftovers.
+      try? Files.removeTree(staging)
       throw error
     }
     try moveAll()
-    try Files.removeTree(place)
+    try Files.removeTree(staging)
   }
 
-  /// Moves what has not been moved yet.
+  /// Moves the remaining staged files into place.
   private func moveAll() throws {
-    try checkPlaces()
-    for name in try Files.names(in: place).filter({ $0 != last }) + [last] {
-      try Files.move(Files.resolve(name, in: place), to: Files.resolve(name, in: directory))
+    try checkDestinations()
+    for name in try Files.names(in: staging).filter({ $0 != marker }) + [marker] {
+      try Files.move(Files.resolve(name, in: staging), to: Files.resolve(name, in: directory))
     }
   }
 
-  /// Nothing is moved over something else.
-  private func checkPlaces() throws {
-    for name in try Files.names(in: place) {
+  /// Throws if a move would overwrite an existing file.
+  private func checkDestinations() throws {
+    for name in try Files.names(in: staging) {
       let target = Files.resolve(name, in: directory)
       guard !Files.exists(target) else {
         throw ConfigurationError(

@@ -1,39 +1,37 @@
 internal import Platform
 internal import JSONText
 
-/// Reads a table as people save it: fields separated by commas, semicolons or tabs, the names of
-/// the columns above them.
+/// A lenient reader of tables with a header row and fields separated by commas, semicolons or tabs.
 ///
-/// Fields may stand in double quotes (RFC 4180); blanks around them are no part of them. Which
-/// separator it is, and which line has the names, is what makes the names known ones: titles above
-/// them are passed over, and so are rows without a text. Text that is no UTF-8 is read as
-/// Windows-1252, which spreadsheets write.
+/// Fields may be double-quoted (RFC 4180), and are trimmed. The separator and the header line are
+/// detected by searching for known column names. Title lines above the header and empty rows are
+/// skipped. Invalid UTF-8 is decoded as Windows-1252, which spreadsheets write.
 ///
-/// JSON Lines and a JSON list of objects are tables, too: each key is a column. The members of a
-/// nested object are columns of their own, and the elements of a list are numbered ones.
+/// It also reads JSON Lines and JSON arrays of objects, with one column per key. Nested objects are
+/// flattened, and array elements become numbered columns.
 package struct TableReader: Sendable {
   /// One row of a table.
   package struct Row: Hashable, Sendable {
-    /// The line that it begins in, from 1.
+    /// The 1-based line on which the row starts.
     package let line: Int
-    /// Its texts without the blanks around them.
+    /// The trimmed fields.
     package let fields: [String]
   }
 
   private static let separators = [UInt8(ascii: ","), UInt8(ascii: ";"), UInt8(ascii: "\t")]
   private static let quote = UInt8(ascii: "\"")
   private static let lineFeed = UInt8(ascii: "\n")
-  /// Lines in which the names of the columns are looked for.
+  /// The maximum number of lines searched for the header.
   private static let titleLinesMax = 100
-  /// Bytes of the longest field in quotes; a longer one is a quote that nothing closes.
+  /// The maximum size of a quoted field; a longer one is reported as an unterminated quote.
   private static let fieldBytesMax = 1 << 16
 
   private let source: String
   private let bytes: [UInt8]
   private var separator = separators[0]
-  private var place = 0
+  private var offset = 0
   private var line = 1
-  /// The rows that are left of a table in JSON, the names first.
+  /// The remaining rows of a JSON table, header first.
   private var objects: ArraySlice<Row>?
 
   /// Opens a file of at most `limit` bytes.
@@ -41,7 +39,7 @@ package struct TableReader: Sendable {
     try self.init(source: path, text: Files.readText(path, limit: limit))
   }
 
-  /// Takes the text of a table, as `Files.readText` gives it; refusals name its `source`.
+  /// Creates a reader for text as returned by `Files.readText`. `source` names the input in errors.
   package init(source: String, text: [UInt8]) throws(ConfigurationError) {
     (self.source, bytes) = (source, text)
     if text.isEmpty { throw ConfigurationError(source: source, reason: "the file is empty") }
@@ -55,37 +53,37 @@ package struct TableReader: Sendable {
     }
   }
 
-  /// The first row that `isHeader` accepts; the rows behind it follow with `next`.
+  /// Returns the first row that `isHeader` accepts; `next` returns the rows after it.
   package mutating func header(where isHeader: (Row) -> Bool) -> Row? {
     if objects != nil { return objects?.popFirst().flatMap { isHeader($0) ? $0 : nil } }
-    while line <= TableReader.titleLinesMax, place < bytes.count {
-      let start = (place, line)
+    while line <= TableReader.titleLinesMax, offset < bytes.count {
+      let start = (offset, line)
       for separator in TableReader.separators {
         self.separator = separator
-        (place, line) = start
-        // A title may hold a quote that nothing closes: then it is no header.
+        (offset, line) = start
+        // A title line may have an unterminated quote, in which case it is not the header.
         if let fields = try? fields() {
           let row = Row(line: start.1, fields: fields)
           if isHeader(row) { return row }
         }
       }
-      place = (bytes[start.0...].firstIndex(of: TableReader.lineFeed) ?? bytes.count - 1) + 1
+      offset = (bytes[start.0...].firstIndex(of: TableReader.lineFeed) ?? bytes.count - 1) + 1
       line = start.1 + 1
     }
     return nil
   }
 
-  /// The next row that has any text.
+  /// Returns the next non-empty row.
   package mutating func next() throws(ConfigurationError) -> Row? {
     if objects != nil { return objects?.popFirst() }
-    while place < bytes.count {
+    while offset < bytes.count {
       let row = Row(line: line, fields: try fields())
       if row.fields.contains(where: { !$0.isEmpty }) { return row }
     }
     return nil
   }
 
-  /// The refusal of what stands in a line.
+  /// Returns the error for an invalid line.
   package func refusal(line: Int, _ reason: String) -> ConfigurationError {
     ConfigurationError(source: source, key: "line \(line)", reason: reason)
   }
@@ -93,65 +91,65 @@ package struct TableReader: Sendable {
   private mutating func fields() throws(ConfigurationError) -> [String] {
     var fields: [String] = []
     while true {
-      skipBlanks()
-      let isQuoted = place < bytes.count && bytes[place] == TableReader.quote
+      skipSpaces()
+      let isQuoted = offset < bytes.count && bytes[offset] == TableReader.quote
       fields.append(isQuoted ? try quotedField() : plainField())
-      guard place < bytes.count else { return fields }
-      place += 1
-      if bytes[place - 1] == TableReader.lineFeed {
+      guard offset < bytes.count else { return fields }
+      offset += 1
+      if bytes[offset - 1] == TableReader.lineFeed {
         line += 1
         return fields
       }
     }
   }
 
-  private mutating func skipBlanks() {
-    while place < bytes.count, bytes[place] == UInt8(ascii: " ") { place += 1 }
+  private mutating func skipSpaces() {
+    while offset < bytes.count, bytes[offset] == UInt8(ascii: " ") { offset += 1 }
   }
 
   private var isAtEndOfField: Bool {
-    place == bytes.count || bytes[place] == separator || bytes[place] == TableReader.lineFeed
+    offset == bytes.count || bytes[offset] == separator || bytes[offset] == TableReader.lineFeed
   }
 
   private mutating func plainField() -> String {
-    let start = place
-    while !isAtEndOfField { place += 1 }
-    return TableReader.text(bytes[start..<place])
+    let start = offset
+    while !isAtEndOfField { offset += 1 }
+    return TableReader.text(bytes[start..<offset])
   }
 
   private mutating func quotedField() throws(ConfigurationError) -> String {
-    let opened = line
+    let startLine = line
     var content: [UInt8] = []
-    place += 1
-    while place < bytes.count, content.count < TableReader.fieldBytesMax {
-      let byte = bytes[place]
-      place += 1
+    offset += 1
+    while offset < bytes.count, content.count < TableReader.fieldBytesMax {
+      let byte = bytes[offset]
+      offset += 1
       if byte == TableReader.quote {
-        // Two quotes stand for one.
-        guard place < bytes.count, bytes[place] == TableReader.quote else {
-          skipBlanks()
+        // A doubled quote is an escaped quote.
+        guard offset < bytes.count, bytes[offset] == TableReader.quote else {
+          skipSpaces()
           guard isAtEndOfField else {
             throw refusal(line: line, "unexpected text after a closing quote")
           }
           return TableReader.text(content[...])
         }
-        place += 1
+        offset += 1
       }
       if byte == TableReader.lineFeed { line += 1 }
       content.append(byte)
     }
-    throw refusal(line: opened, "unterminated quote")
+    throw refusal(line: startLine, "unterminated quote")
   }
 
   private static func text(_ bytes: ArraySlice<UInt8>) -> String {
     let text =
       String(validating: bytes, as: UTF8.self)
       ?? String(String.UnicodeScalarView(bytes.map(windowsCharacter)))
-    // Pages and spreadsheets put blanks into names that look like others and are none.
+    // Web pages and spreadsheets put non-breaking spaces into names.
     return String(text.replacing("\u{A0}", with: " ").trimmed)
   }
 
-  /// What Windows-1252 has in place of the control characters 0x80 to 0x9F; the blanks are unused.
+  /// The Windows-1252 characters for 0x80 to 0x9F; spaces mark unassigned codes.
   private static let windowsCharacters = Array("€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ".unicodeScalars)
 
   private static func windowsCharacter(_ byte: UInt8) -> Unicode.Scalar {
@@ -162,10 +160,10 @@ package struct TableReader: Sendable {
 // MARK: - JSON
 
 extension TableReader {
-  /// The most columns of a table in JSON: every row has a field for each.
+  /// The maximum number of columns in a JSON table, since every row has a field for each.
   private static let columnsMax = 1_000
 
-  /// The objects of the text with their lines; those of a list are counted instead.
+  /// Returns the objects with their line numbers, or with their 1-based indices in an array.
   private func jsonObjects() throws(ConfigurationError) -> [(line: Int, value: JSONValue)] {
     let isList = bytes.first { $0 > 0x20 } == UInt8(ascii: "[")
     let texts =
@@ -215,7 +213,7 @@ extension TableReader {
 
   private static func cells(of value: JSONValue, named name: String) -> [(String, String)] {
     switch value {
-    case .object(let members): members.flatMap { cells(of: $0.value, named: $0.key) }
+    case .object(let fields): fields.flatMap { cells(of: $0.value, named: $0.key) }
     case .array(let elements):
       elements.enumerated().flatMap { cells(of: $1, named: "\(name)\($0 + 1)") }
     case .string(let text): [(name, String(text.trimmed))]

@@ -1,20 +1,20 @@
-/// Makes one text of a file however it was saved: UTF-8 with line feeds and without a mark.
+/// A streaming decoder that normalizes text to UTF-8 with line feeds and no byte-order mark (BOM).
 ///
-/// A byte-order mark is taken off. UTF-16 is known by its mark, or by the zero byte that a first
-/// character of ASCII has in it and UTF-8 has nowhere. CR LF and a lone CR become LF. Bytes are not
-/// checked to be UTF-8: whoever reads the text does that, and knows where.
+/// UTF-16 is detected by its BOM, or by the zero byte of a leading ASCII character, which UTF-8
+/// text never has. CR LF and a lone CR become LF. UTF-8 is not validated: the caller does that, and
+/// can report the location.
 ///
-/// Takes the text piece by piece, so that no file has to fit into memory.
+/// It works chunk by chunk, so a file need not fit in memory.
 package struct TextDecoder: Sendable {
-  private enum Form {
+  private enum Encoding {
     case utf8
     case utf16(isBigEndian: Bool)
   }
 
-  /// `nil` until the first bytes have shown it.
-  private var form: Form?
-  /// Bytes that only mean something together with those that follow.
-  private var held: [UInt8] = []
+  /// `nil` until detected from the first bytes.
+  private var encoding: Encoding?
+  /// An incomplete sequence, carried over to the next chunk.
+  private var pending: [UInt8] = []
   private var endsWithReturn = false
 
   package init() {}
@@ -25,24 +25,24 @@ package struct TextDecoder: Sendable {
     return decoder.decode(bytes, isLast: true)
   }
 
-  /// Decodes the next piece; what is incomplete at its end comes with the next one.
-  package mutating func decode(_ piece: [UInt8], isLast: Bool) -> [UInt8] {
-    var bytes = held.isEmpty ? piece[...] : (held + piece)[...]
-    held = []
-    if form == nil {
+  /// Decodes the next chunk, buffering an incomplete trailing sequence.
+  package mutating func decode(_ chunk: [UInt8], isLast: Bool) -> [UInt8] {
+    var bytes = pending.isEmpty ? chunk[...] : (pending + chunk)[...]
+    pending = []
+    if encoding == nil {
       guard bytes.count >= 3 || isLast else {
-        held = Array(bytes)
+        pending = Array(bytes)
         return []
       }
-      form = TextDecoder.takeMark(of: &bytes)
+      encoding = TextDecoder.detectEncoding(of: &bytes)
     }
-    guard case .utf16(let isBigEndian)? = form else { return withLineFeeds(bytes) }
+    guard case .utf16(let isBigEndian)? = encoding else { return withLineFeeds(bytes) }
     let text = utf16(bytes, isBigEndian: isBigEndian, isLast: isLast)
     return withLineFeeds(text[...])
   }
 
-  /// Tells the form by the first bytes, and takes the mark off.
-  private static func takeMark(of bytes: inout ArraySlice<UInt8>) -> Form {
+  /// Detects the encoding from the first bytes, and strips the BOM.
+  private static func detectEncoding(of bytes: inout ArraySlice<UInt8>) -> Encoding {
     if bytes.starts(with: [0xEF, 0xBB, 0xBF]) {
       bytes = bytes.dropFirst(3)
       return .utf8
@@ -61,7 +61,8 @@ package struct TextDecoder: Sendable {
     }
   }
 
-  /// Turns whole characters of UTF-16 into UTF-8; half ones become U+FFFD at the very end only.
+  /// Transcodes UTF-16 to UTF-8. A partial character is buffered, or becomes U+FFFD at end of
+  /// input.
   private mutating func utf16(
     _ bytes: ArraySlice<UInt8>, isBigEndian: Bool, isLast: Bool
   ) -> [UInt8] {
@@ -80,7 +81,7 @@ package struct TextDecoder: Sendable {
         units.removeLast()
         index -= 2
       }
-      held = Array(bytes[index...])
+      pending = Array(bytes[index...])
     }
     return Array(String(decoding: units, as: UTF16.self).utf8)
   }
@@ -91,7 +92,7 @@ package struct TextDecoder: Sendable {
     var text: [UInt8] = []
     text.reserveCapacity(bytes.count)
     for byte in bytes {
-      // The line feed behind a carriage return belongs to it.
+      // CR LF is one line break.
       if byte != lineFeed || !endsWithReturn {
         text.append(byte == carriageReturn ? lineFeed : byte)
       }

@@ -1,6 +1,6 @@
 extension StringProtocol where SubSequence == Substring {
-  /// The text without the blanks and line ends around it, those included that nobody sees: editors
-  /// and the clipboard leave them around addresses and secrets.
+  /// The string without surrounding whitespace, including the invisible characters that editors and
+  /// clipboards leave around addresses and secrets.
   package var trimmed: Substring {
     let rest = drop(while: \.isBlank)
     guard let last = rest.lastIndex(where: { !$0.isBlank }) else { return "" }
@@ -9,6 +9,6 @@ extension StringProtocol where SubSequence == Substring {
 }
 
 extension Character {
-  /// White space, a byte-order mark or a space of no width.
+  /// Whether this is whitespace, a byte-order mark or a zero-width space.
   fileprivate var isBlank: Bool { isWhitespace || self == "\u{FEFF}" || self == "\u{200B}" }
 }

@@ -189,7 +189,7 @@ struct JoinDrill: Drill {
     let client = APIClient(
       endpoints: [cluster.file.nodes[0].api], token: token.text, persistence: .patient)
     let reply = try client.post("/v1/tickets", ["role": "learner"])
-    let ticket = try Ticket(text: reply["ticket"]?.string ?? "")
+    let ticket = try JoinToken(text: reply["ticket"]?.string ?? "")
     try Files.makeDirectory(place, mode: 0o700)
     _ = try NodeKey.create(at: Files.resolve(NodeKey.fileName, in: place))
     let reservation = PortReservation()
@@ -202,7 +202,7 @@ struct JoinDrill: Drill {
     settings.bootstrap = way
     settings.limits.snapshotBlocks = snapshotBlocks
     try NodeConfiguration.write(
-      settings, genesis: ticket.genesis, operatorToken: .make(), ticket: ticket, in: place)
+      settings, genesis: ticket.genesis, operatorToken: .generate(), joinToken: ticket, in: place)
     return "http://\(apiAddress)"
   }
 

@@ -13,7 +13,7 @@ internal import Wire
 ///
 /// It runs a transport and a loop of its own, so that the guest key never meets the node's.
 final class Joiner: VisitingDelegate {
-  private let ticket: Ticket
+  private let ticket: JoinToken
   private let request: JoinRequest
   private let logger: Logger
   private let loop: EventLoop
@@ -21,7 +21,7 @@ final class Joiner: VisitingDelegate {
   private var isAdmitted = false
   private var lastReason = "no response"
 
-  private init(_ configuration: NodeConfiguration, _ ticket: Ticket, _ logger: Logger) throws {
+  private init(_ configuration: NodeConfiguration, _ ticket: JoinToken, _ logger: Logger) throws {
     self.ticket = ticket
     self.logger = logger
     let settings = configuration.settings
@@ -34,8 +34,8 @@ final class Joiner: VisitingDelegate {
   }
 
   /// Asks to be admitted and waits for the answer, for at most 30 seconds.
-  static func join(_ configuration: NodeConfiguration, _ ticket: Ticket, _ logger: Logger) throws {
-    try ticket.checkEnd(atMilliseconds: SystemClock.wallMilliseconds)
+  static func join(_ configuration: NodeConfiguration, _ ticket: JoinToken, _ logger: Logger) throws {
+    try ticket.checkExpiry(atMilliseconds: SystemClock.wallMilliseconds)
     let joiner = try Joiner(configuration, ticket, logger)
     try joiner.run()
     guard joiner.isAdmitted else {

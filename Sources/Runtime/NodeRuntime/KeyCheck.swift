@@ -70,7 +70,7 @@ final class KeyCheck: VisitingDelegate {
       configuration.genesis.voter(configuration.node)?.transport.description,
       settings.transportAdvertise.description, KnownPeers.ownAddress(configuration),
     ]
-    let unusable = own + [NetworkAddress.nowhere.description]
+    let unusable = own + [NetworkAddress.placeholder.description]
     return known.compactMap(\.self).reduce(into: []) { places, address in
       if !unusable.contains(address), !places.contains(address) { places.append(address) }
     }

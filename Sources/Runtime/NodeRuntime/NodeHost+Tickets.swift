@@ -102,7 +102,7 @@ extension NodeHost {
     }
     let expiry = earlier?.expiresMilliseconds ?? now + UInt64(request.validSeconds) * 1_000
     let seed = guestSeed(for: request, until: expiry) ?? Entropy.digest()
-    let ticket = Ticket(
+    let ticket = JoinToken(
       genesis: configuration.genesis, address: configuration.settings.transportAdvertise,
       guestSeed: seed, expiresMilliseconds: expiry, checkpoint: checkpoint,
       signedWith: configuration.nodeKey.signingKey)

@@ -34,7 +34,7 @@ package enum NodeProgram {
       try Files.checkWritable(configuration.dataDirectory)
       try KeyCheck.run(configuration)
       let places = try NodeProcess.places(configuration)
-      if let ticket = configuration.ticket, !NodeStart.hasJoined(configuration) {
+      if let ticket = configuration.joinToken, !NodeStart.hasJoined(configuration) {
         try Joiner.join(configuration, ticket, logger)
         // Before the mark, since no later start reads the ticket.
         try KnownPeers.addIntroducer(of: ticket, configuration)

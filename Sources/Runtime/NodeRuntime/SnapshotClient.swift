@@ -74,7 +74,7 @@ final class SnapshotClient: VisitingDelegate {
     var targets = configuration.genesis.voters.filter { $0.node != configuration.node }
       .map { ($0.node.key, $0.transport.description) }
     targets += KnownPeers.read(configuration).entries.map { ($0.key.key, $0.value) }
-    for (key, address) in targets where address != NetworkAddress.nowhere.description {
+    for (key, address) in targets where address != NetworkAddress.placeholder.description {
       guard let target = SocketAddress(address),
         !connections.contains(where: { $0.key == key })
       else { continue }

@@ -13,7 +13,7 @@ import Wire
 final class MemoryClusterFixture: MemorySource {
   static let agent = AgentID(high: 1, low: 1)
 
-  let secret = ArchiveSecret.make()
+  let secret = ArchiveSecret.generate()
   let folder: Folder
   let nodes = (1...3).map { NodeID(key: Digest(words: UInt64($0), 0, 0, 0)) }
   /// The members that do not respond, and those that are not replicas.

@@ -27,7 +27,7 @@ enum BackupVerbs {
   ) { arguments, console in
     let path = try arguments.argument(0, "FILE")
     let isNew = !Files.exists(path)
-    if isNew { try ArchiveSecret.make().create(at: path) }
+    if isNew { try ArchiveSecret.generate().create(at: path) }
     let recipient = try ArchiveSecret(contentsOf: path).recipient.text
     console.write(
       arguments,

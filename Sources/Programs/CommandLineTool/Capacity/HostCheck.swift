@@ -154,7 +154,7 @@ struct HostSite {
   /// that are named take the place of those that the node's genesis names.
   init(_ directory: String, peers named: [String]) throws {
     let peers = try named.flatMap { text in
-      do throws(SeedAddress.Unreadable) {
+      do throws(SeedAddress.ParseError) {
         return try SeedAddress.list(text)
       } catch {
         throw UsageError("--peer is '\(error.text)': \(SeedAddress.expectation)")

@@ -38,7 +38,7 @@ struct DiagnosticBundle {
   mutating func add(_ doctor: NodeDoctor, _ found: [Examination], number: Int) {
     let settings = doctor.settings
     let secrets = [
-      settings.keyFile, settings.operatorTokenFile, settings.ticketFile,
+      settings.keyFile, settings.operatorTokenFile, settings.joinTokenFile,
       settings.apiTLS?.privateKey,
     ].compactMap(\.self)
     let filter = SecretFilter(files: secrets.map { Files.resolve($0, in: doctor.directory) })

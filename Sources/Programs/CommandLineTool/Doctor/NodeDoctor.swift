@@ -52,7 +52,7 @@ struct NodeDoctor {
     names = NodeNames(members: members ?? [], local: local)
     let addresses =
       members.map { $0.compactMap { $0["apiAddress"]?.string } }
-      ?? own?.genesis.voters.filter { !$0.isFoundByName }.map { "\($0.api)" } ?? []
+      ?? own?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" } ?? []
     let url = APIClient.address(settings.apiURL)
     let others = addresses.map { APICredentials.url(ofMember: $0, listedBy: url) }
     var shared = credentials

@@ -20,7 +20,7 @@ enum NodeVerbs {
     "seeds", "HOST:PORT,…", "peer addresses to try if the known ones have changed")
 
   private static func seeds(_ arguments: ArgumentList) throws -> [SeedAddress] {
-    do throws(SeedAddress.Unreadable) {
+    do throws(SeedAddress.ParseError) {
       return try SeedAddress.list(arguments.values("seeds").joined(separator: ","))
     } catch {
       throw UsageError("--seeds contains '\(error.text)': \(SeedAddress.expectation)")
@@ -66,10 +66,10 @@ enum NodeVerbs {
     let credentials = try NodeCredentials(arguments.value("credentials"))
     credentials.apply(to: &settings)
     let ticket = try arguments.value("join").map(openTicket)
-    if ticket != nil { settings.ticketFile = NodeConfiguration.ticketFileName }
+    if ticket != nil { settings.joinTokenFile = NodeConfiguration.joinTokenFileName }
     try Files.makeDirectory(directory, mode: 0o700)
-    let files = try StagedFiles(in: directory, last: NodeSettings.fileName)
-    if !files.wentOn {
+    let files = try StagedFiles(in: directory, marker: NodeSettings.fileName)
+    if !files.didResume {
       try files.make { place in
         let master = try settings.masterKeyFile.map {
           try EncryptionVerbs.masterKey($0, for: NodeEncryption(directory, settings), console)
@@ -78,8 +78,8 @@ enum NodeVerbs {
         let genesis = try ticket?.genesis ?? founding(settings, key, arguments)
         try credentials.write(in: place)
         try NodeConfiguration.write(
-          settings, genesis: genesis, operatorToken: credentials.hasTokenHash ? nil : .make(),
-          ticket: ticket, under: master, in: place)
+          settings, genesis: genesis, operatorToken: credentials.hasTokenHash ? nil : .generate(),
+          joinToken: ticket, under: master, in: place)
       }
     }
     let node = try NodeConfiguration(loading: directory)
@@ -121,9 +121,9 @@ enum NodeVerbs {
       ])
   }
 
-  private static func openTicket(_ text: String) throws -> Ticket {
-    let ticket = try Ticket(text: text)
-    try ticket.checkEnd(atMilliseconds: SystemClock.wallMilliseconds)
+  private static func openTicket(_ text: String) throws -> JoinToken {
+    let ticket = try JoinToken(text: text)
+    try ticket.checkExpiry(atMilliseconds: SystemClock.wallMilliseconds)
     return ticket
   }
 
@@ -157,7 +157,7 @@ enum NodeVerbs {
     ) { arguments, _ in
       let node = try NodeConfiguration(
         loading: try arguments.required("dir"), seeds: try seeds(arguments),
-        reachedAt: try host(arguments))
+        advertising: try host(arguments))
       try checkPlace(of: node)
       return runNode(node)
     }
@@ -177,7 +177,7 @@ enum NodeVerbs {
   /// A founder whose address nobody knew on the first day must know it itself.
   private static func checkPlace(of node: NodeConfiguration) throws {
     let place = node.settings.transportAdvertise
-    let isFoundByName = node.genesis.voter(node.node)?.isFoundByName ?? false
+    let isFoundByName = node.genesis.voter(node.node)?.isDiscoveredBySeed ?? false
     guard isFoundByName, place.isLoopback, node.genesis.voters.count > 1 else { return }
     throw ConfigurationError(
       source: Files.resolve(NodeSettings.fileName, in: node.directory),
@@ -216,7 +216,7 @@ enum NodeVerbs {
     ]
     let reply = try APIOptions.authorized(arguments).post("/v1/tickets", body)
     // What cannot be used must not be handed out.
-    let ticket = try Ticket(text: reply["ticket"]?.string ?? "")
+    let ticket = try JoinToken(text: reply["ticket"]?.string ?? "")
     if arguments.wantsJSON {
       console.write(reply)
     } else {

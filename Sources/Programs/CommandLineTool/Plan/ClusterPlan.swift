@@ -80,7 +80,7 @@ struct ClusterPlan {
     for (index, place) in places.enumerated() {
       (file.nodes[index].api, file.nodes[index].quic) = place
     }
-    file.move(to: directory)
+    file.rebase(to: directory)
     try file.write(in: place)
   }
 

@@ -70,8 +70,8 @@ enum PlanVerb {
       source: directory, reason: "this directory already holds a cluster; choose another --dir")
     guard !ClusterFile.exists(in: directory) else { throw isHere }
     try Files.makeDirectory(directory, mode: 0o700)
-    let files = try StagedFiles(in: directory, last: ClusterFile.fileName)
-    if files.wentOn {
+    let files = try StagedFiles(in: directory, marker: ClusterFile.fileName)
+    if files.didResume {
       guard try plan.made(in: directory) else { throw isHere }
     } else {
       try files.make { try plan.write(in: $0, for: directory, archives: archives, with: state) }

@@ -99,7 +99,7 @@ package struct Founders: Sendable {
     if let state {
       genesis = try begin(genesis, directories, keys, masters, in: place, with: state)
     }
-    let token = OperatorToken.make()
+    let token = OperatorToken.generate()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: place)
     try token.create(at: tokenFile)
     var file = ClusterFile(
@@ -155,8 +155,8 @@ package struct Founders: Sendable {
       voters: zip(1..., zip(nodes, settings)).map { index, founder in
         let (node, settings) = founder
         return Voter(
-          node: node, transport: areFoundByName ? .nowhere : settings.transportAdvertise,
-          api: areFoundByName ? .nowhere : settings.apiAdvertise,
+          node: node, transport: areFoundByName ? .placeholder : settings.transportAdvertise,
+          api: areFoundByName ? .placeholder : settings.apiAdvertise,
           validates: validators.contains(index))
       })
   }

@@ -62,13 +62,13 @@ package struct LocalCluster: Sendable {
     precondition((1...ClusterFile.nodesMax).contains(count), "a cluster of \(count) nodes")
     let directory = try Files.absolute(directory)
     try Files.makeDirectory(directory)
-    let files = try StagedFiles(in: directory, last: ClusterFile.fileName)
-    if !files.wentOn {
+    let files = try StagedFiles(in: directory, marker: ClusterFile.fileName)
+    if !files.didResume {
       let nodes = try LocalCluster.addresses(count: count, basePort: basePort)
       try files.make { place in
         var file = try LocalCluster.write(
           nodes, logLevel: logLevel, masterKeyFile, in: place, state)
-        file.move(to: directory)
+        file.rebase(to: directory)
         try file.write(in: place)
       }
     }

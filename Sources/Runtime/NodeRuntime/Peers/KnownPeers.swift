@@ -26,7 +26,7 @@ enum KnownPeers {
 
   /// Adds the member that admitted this node, which may be the only one that it knows.
   static func addIntroducer(
-    of ticket: Ticket, _ configuration: NodeConfiguration
+    of ticket: JoinToken, _ configuration: NodeConfiguration
   ) throws(IOError) {
     var addresses = all(configuration)
     addresses[ticket.introducer] = ticket.address.description

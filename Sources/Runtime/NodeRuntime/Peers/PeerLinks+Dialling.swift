@@ -30,7 +30,7 @@ extension PeerLinks {
       guard isVoter || dialled[member] != nil || dialled.count < dialledMax else { continue }
       // Also who cannot be dialled is a member that seeds may lead to.
       dialled[member] = address
-      guard address != NetworkAddress.nowhere.description else { continue }
+      guard address != NetworkAddress.placeholder.description else { continue }
       // What a member announces was written by somebody else: a name, or a family of addresses that
       // this node has no socket for.
       guard let target = SocketAddress(address), families.contains(target.family) else {
@@ -89,7 +89,7 @@ extension PeerLinks {
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
     guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
     let announced = dialled[voter.node].flatMap { SocketAddress($0) }
-    let founding = voter.isFoundByName ? announced : SocketAddress(voter.transport.description)
+    let founding = voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
     guard let other = address == founding ? announced : founding, other != address,
       transport.boundAddresses.contains(where: { $0.family == other.family })
     else { return }

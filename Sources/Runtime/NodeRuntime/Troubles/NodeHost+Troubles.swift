@@ -100,7 +100,7 @@ extension NodeHost {
     if !links.dialled.isEmpty, !links.hasPeers {
       let seeds = configuration.settings.transportSeeds.map(\.description)
       let known = links.dialled.entries.map(\.value)
-        .filter { $0 != NetworkAddress.nowhere.description }
+        .filter { $0 != NetworkAddress.placeholder.description }
       found.append(
         (
           .alone,

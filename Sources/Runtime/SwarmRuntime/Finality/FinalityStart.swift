@@ -54,7 +54,7 @@ enum FinalityStart {
     var isOpen = false
     defer { if !isOpen { snapshots.stop() } }
     var state = try execution(
-      chain, founders, opening, base: setup.base, rules: setup.configuration.genesis.chainRules,
+      chain, founders, opening, base: setup.base, rules: setup.configuration.genesis.chainProtocolVersion,
       lanes: storage.makeReader(),
       snapshots: snapshots)
 

@@ -194,7 +194,7 @@ extension SwarmHost {
     switch notice {
     case .epochBegan(let epoch, let set):
       stores?.gate.learn(set, epoch: epoch)
-      if setup.isMain, let checkpoint = configuration.ticket?.checkpoint,
+      if setup.isMain, let checkpoint = configuration.joinToken?.checkpoint,
         !checkpoint.allows(set, in: epoch)
       {
         fail(

@@ -68,7 +68,7 @@ final class ArchivedChain {
     chain = trust.chain
     validators = trust.validators
     isBased = genesis.chainBase != nil
-    rules = genesis.chainRules
+    rules = genesis.chainProtocolVersion
     paths = SwarmPaths(data: directory)
     last = BlockReference(
       epoch: LedgerTrust.firstEpoch, view: 0, height: 0, hash: trust.chain.digest)

@@ -40,7 +40,7 @@ package final class SnapshotDownload {
     self.setup = setup
     self.isNeeded = isNeeded
     (paths, chain) = (setup.paths, setup.chain)
-    checkpoint = setup.isMain ? setup.configuration.ticket?.checkpoint : nil
+    checkpoint = setup.isMain ? setup.configuration.joinToken?.checkpoint : nil
     fetch = SnapshotFetch(
       chain: chain, genesis: genesis, checkpoint: checkpoint, tables: Ledger.schemas)
     try resume(genesis)

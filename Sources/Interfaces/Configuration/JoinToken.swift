@@ -3,38 +3,35 @@ package import Primitives
 package import Records
 internal import Wire
 
-/// What a new node needs to join: the cluster, somebody who lets it in, and a key to knock with.
+/// The credential with which a new node joins: the genesis, the introducer, and a guest key.
 ///
 /// The text is `sot1_` and the base 32 of: version 1 · genesis · introducer key · introducer
-/// address · guest seed · expiry · the introducer's signature over the hash of all before · eight
-/// bytes of the hash of all before. Version 2 has a checkpoint after the expiry. Whoever
-/// holds the text can join until it expires: it is a secret.
-package struct Ticket: Hashable, SignedValue {
+/// address · guest seed · expiry · the introducer's signature over the hash of the preceding bytes
+/// · eight bytes of the hash of the preceding bytes. Version 2 has a checkpoint after the expiry.
+/// It is a bearer secret: any holder can join until it expires.
+package struct JoinToken: Hashable, SignedValue {
   package static let signatureDomain = SignatureDomain.joinToken
-  /// What every text starts with, whatever its version: scripts find tickets by it.
+  /// The prefix of all versions, by which scripts recognize join tokens.
   private static let prefix = "sot1_"
-  /// What texts of version 2 started with for a while.
-  private static let formerPrefix = "sot2_"
-  /// Characters of the longest text that is read.
+  /// A legacy prefix of version 2, which is still accepted.
+  private static let legacyPrefix = "sot2_"
   package static let textBytesMax = 32_768
   private static let versions: ClosedRange<UInt8> = 1...2
   private static let checksumBytes = 8
 
-  /// The cluster's first document.
   package let genesis: Genesis
-  /// The node that made the ticket and admits its bearer.
+  /// The node that issued the token and admits its bearer.
   package let introducer: NodeID
-  /// Where the introducer is reached over QUIC.
+  /// The introducer's QUIC address.
   package let address: NetworkAddress
   /// The seed of the key with which the bearer connects before it is a member.
   package let guestSeed: Digest
-  /// When the ticket ends, in milliseconds since 1970 in UTC.
+  /// The expiry time, in Unix milliseconds.
   package let expiresMilliseconds: UInt64
-  /// The validators of the latest epoch when the ticket was made; `nil` in version 1.
+  /// The validators of the latest epoch at issue time; `nil` in version 1.
   package let checkpoint: EpochCheckpoint?
   package let signature: Signature
 
-  /// The cluster's name.
   package var cluster: ClusterID { genesis.cluster }
   /// The key with which the bearer connects before it is a member.
   package var guestKey: SigningKey { SigningKey(seed: guestSeed) }
@@ -42,7 +39,7 @@ package struct Ticket: Hashable, SignedValue {
   package var signedDigest: Digest { Blake2b.hash(body, .joinToken) }
   package var isConsistent: Bool { address.port != 0 && !address.isUnspecified }
 
-  /// Issues a ticket in the name of `key`, the introducer's.
+  /// Issues a join token, signed with the introducer's `key`.
   package init(
     genesis: Genesis, address: NetworkAddress, guestSeed: Digest, expiresMilliseconds: UInt64,
     checkpoint: EpochCheckpoint? = nil, signedWith key: SigningKey
@@ -55,30 +52,30 @@ package struct Ticket: Hashable, SignedValue {
     self.guestSeed = guestSeed
     self.expiresMilliseconds = expiresMilliseconds
     self.checkpoint = checkpoint
-    let body = Ticket.body(
+    let body = JoinToken.body(
       genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
     signature = key.sign(Blake2b.hash(body, .joinToken), as: .joinToken)
   }
 
-  /// Refuses a ticket that has ended at `milliseconds` since 1970, this host's time, and tells both
-  /// times: with a wrong clock every new ticket has ended, too.
-  package func checkEnd(atMilliseconds milliseconds: UInt64) throws {
+  /// Throws if the token has expired at this host's Unix time. The error reports both times,
+  /// because with a wrong clock even a new token appears expired.
+  package func checkExpiry(atMilliseconds milliseconds: UInt64) throws {
     guard milliseconds >= expiresMilliseconds else { return }
-    throw Ticket.refusal(
+    throw JoinToken.refusal(
       "it expired at \(CalendarTime.text(milliseconds: expiresMilliseconds)), and this "
         + "host's clock reads \(CalendarTime.text(milliseconds: milliseconds)); ask the "
         + "cluster's operator for a new one, or correct the clock")
   }
 
-  /// The text to hand over.
+  /// The text encoding.
   package var text: String {
     let content = body + signature.bytes
-    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(Ticket.checksumBytes)
-    return Ticket.prefix + Base32.text(content + checksum)
+    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(JoinToken.checksumBytes)
+    return JoinToken.prefix + Base32.text(content + checksum)
   }
 
   private var body: [UInt8] {
-    Ticket.body(genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
+    JoinToken.body(genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
   }
 
   private static func body(
@@ -97,30 +94,30 @@ package struct Ticket: Hashable, SignedValue {
   }
 }
 
-extension Ticket {
-  /// Reads a text; surrounding white space is allowed, any other difference is refused.
+extension JoinToken {
+  /// Parses and verifies a token, ignoring surrounding whitespace.
   package init(text: String) throws {
     let characters = text.trimmed
-    guard characters.utf8.count <= Ticket.textBytesMax else {
-      throw Ticket.refusal(
-        "longer than \(Ticket.textBytesMax) characters; this is not a join token")
+    guard characters.utf8.count <= JoinToken.textBytesMax else {
+      throw JoinToken.refusal(
+        "longer than \(JoinToken.textBytesMax) characters; this is not a join token")
     }
-    guard characters.hasPrefix(Ticket.prefix) || characters.hasPrefix(Ticket.formerPrefix) else {
-      throw Ticket.refusal("a join token starts with \(Ticket.prefix)")
+    guard characters.hasPrefix(JoinToken.prefix) || characters.hasPrefix(JoinToken.legacyPrefix) else {
+      throw JoinToken.refusal("a join token starts with \(JoinToken.prefix)")
     }
-    guard let bytes = Base32.bytes(characters.dropFirst(Ticket.prefix.count)),
-      bytes.count > Ticket.checksumBytes
-    else { throw Ticket.damaged }
-    let content = Array(bytes.dropLast(Ticket.checksumBytes))
-    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(Ticket.checksumBytes)
-    guard checksum.elementsEqual(bytes.suffix(Ticket.checksumBytes)) else { throw Ticket.damaged }
+    guard let bytes = Base32.bytes(characters.dropFirst(JoinToken.prefix.count)),
+      bytes.count > JoinToken.checksumBytes
+    else { throw JoinToken.corrupt }
+    let content = Array(bytes.dropLast(JoinToken.checksumBytes))
+    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(JoinToken.checksumBytes)
+    guard checksum.elementsEqual(bytes.suffix(JoinToken.checksumBytes)) else { throw JoinToken.corrupt }
     do {
       try self.init(content: content)
     } catch {
-      throw Ticket.refusal("its content is malformed: \(error)")
+      throw JoinToken.refusal("its content is malformed: \(error)")
     }
     guard Verified(checking: self) != nil else {
-      throw Ticket.refusal("the issuer's signature is not valid; ask for a new join token")
+      throw JoinToken.refusal("the issuer's signature is not valid; ask for a new join token")
     }
   }
 
@@ -128,7 +125,7 @@ extension Ticket {
     var cursor = WireCursor()
     let span = content.span.bytes
     let version = try cursor.readUInt8(span)
-    guard Ticket.versions.contains(version) else { throw .unknownTag(version) }
+    guard JoinToken.versions.contains(version) else { throw .unknownTag(version) }
     genesis = try Genesis(from: span, at: &cursor)
     introducer = NodeID(key: try cursor.readDigest(span))
     address = try cursor.readAddress(span)
@@ -142,7 +139,7 @@ extension Ticket {
     try cursor.expectEnd(span)
   }
 
-  private static var damaged: ConfigurationError {
+  private static var corrupt: ConfigurationError {
     refusal("corrupt: a character is missing, added or changed; copy the whole string again")
   }
 

@@ -1,14 +1,14 @@
-/// Where a page in a browser comes from (RFC 6454), as `api.origins` lists it.
-enum PageOrigin {
-  /// Origins that one node may be given.
+/// A browser origin (RFC 6454), as listed in `api.origins`.
+enum WebOrigin {
+  /// The maximum number of configured origins.
   static let countMax = 64
-  /// What a refused text should have been.
+  /// The accepted format, for error messages.
   static let expectation =
     "expected a browser origin, such as https://app.example or http://localhost:5173"
 
-  /// Whether browsers write an origin so: small letters, no port that follows from the scheme, and
-  /// nothing behind it. Any other text would never match.
-  static func isOne(_ text: String) -> Bool {
+  /// Whether `text` is an origin as browsers serialize it: lowercase, without a default port or a
+  /// path. Any other form would never match.
+  static func isValid(_ text: String) -> Bool {
     for (scheme, port) in [("http://", ":80"), ("https://", ":443")] where text.hasPrefix(scheme) {
       let host = text.dropFirst(scheme.count)
       let isPlain = host.utf8.allSatisfy { byte in
@@ -29,10 +29,10 @@ enum PageOrigin {
 }
 
 extension JSONFields {
-  /// Takes a list of origins, which may be empty; `nil` when the key is absent.
+  /// Reads a list of origins, which may be empty; `nil` when the key is absent.
   mutating func optionalOrigins(_ key: String) throws -> [String]? {
-    try optionalList(key, count: 0...PageOrigin.countMax, of: "origins", PageOrigin.expectation) {
-      PageOrigin.isOne($0) ? $0 : nil
+    try optionalList(key, count: 0...WebOrigin.countMax, of: "origins", WebOrigin.expectation) {
+      WebOrigin.isValid($0) ? $0 : nil
     }
   }
 }
