@@ -239,10 +239,10 @@ struct LeaseLockRouteTests {
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 10_000)
     // Simulates a lagging node that misses the notification and installs a snapshot.
-    let watch = http.node.controlWatch
-    http.node.controlWatch = nil
+    let watch = http.node.controlObserver
+    http.node.controlObserver = nil
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
-    http.node.controlWatch = watch
+    http.node.controlObserver = watch
     #expect(sent.reply == nil)
     try http.node.restoreControl()
     while http.node.hasPending { http.node.runNext() }

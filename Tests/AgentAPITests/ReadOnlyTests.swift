@@ -31,7 +31,7 @@ struct ReadOnlyTests {
         MemberStatus(
           node: NodeID(key: Digest(words: number, 9, 9, 9)), name: role, role: role,
           transportAddress: "",
-          apiAddress: "http://\(role)", isReachable: isReachable, view: nil, life: nil,
+          apiAddress: "http://\(role)", isReachable: isReachable, view: nil, incarnation: nil,
           votes: false,
           isLeader: false)
       }

@@ -92,7 +92,7 @@ package final class AgentAPI {
       }
     hub = WatchHub(service)
     subscriptions = MCPSubscriptions(service.backend)
-    service.backend.controlPlane.controlWatch = hub
+    service.backend.controlPlane.controlObserver = hub
     service.onSuspend = { [weak self] in self?.disconnectSubscribers() }
   }
 

@@ -4,18 +4,18 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// What the control plane refuses.
+/// Error responses of the control plane.
 extension APIProblem {
-  /// The refusal of a request that has no result and no answer.
+  /// Returns the problem for a reply that has neither a command result nor a query result.
   static func of(_ reply: ControlReply) -> APIProblem {
     switch reply {
     case .result, .answer: preconditionFailure("a request was answered as another kind: \(reply)")
     case .unknown: return commandUnknown
     case .unavailable(let leader):
-      let known = leader.map { "the leader was \($0.key.short)" } ?? "no leader is known"
+      let leaderHint = leader.map { "the leader was \($0.key.short)" } ?? "no leader is known"
       return APIProblem(
         .noLeader,
-        "the request was not applied: no Raft leader responded in time (\(known)); retry, or"
+        "the request was not applied: no Raft leader responded in time (\(leaderHint)); retry, or"
           + " increase timeout",
         pauseSeconds: 1,
         causes: [.stopping, .removed, .diskFull, .alone, .noQuorum, .noLeader]
@@ -34,7 +34,7 @@ extension APIProblem {
     }
   }
 
-  /// The refusal that says neither yes nor no (A3).
+  /// The problem for a command whose outcome is unknown (A3).
   static var commandUnknown: APIProblem {
     APIProblem(
       .outcomeUnknown,
@@ -43,14 +43,14 @@ extension APIProblem {
     ).with("consistency", "unknown")
   }
 
-  /// What the state refused, as of a revision.
+  /// Returns the problem for a command that the state machine rejected at `revision`.
   static func of(_ refusal: ControlRefusal, revision: UInt64) -> APIProblem {
-    let problem = bare(refusal)
+    let problem = baseProblem(refusal)
     return problem.kind == .outcomeUnknown
       ? problem : problem.with("revision", revision).with("consistency", "ordered")
   }
 
-  private static func bare(_ refusal: ControlRefusal) -> APIProblem {
+  private static func baseProblem(_ refusal: ControlRefusal) -> APIProblem {
     switch refusal {
     case .conditionFailed(let version):
       return APIProblem(
@@ -92,7 +92,7 @@ extension APIProblem {
   }
 
   private static func limitReached(_ refusal: ControlRefusal) -> APIProblem {
-    let what =
+    let detail =
       switch refusal {
       case .storeFull: "the key-value store is full; delete keys or release locks"
       case .tooManyLeases: "the maximum number of leases is reached"
@@ -107,17 +107,17 @@ extension APIProblem {
         .sessionExpired, .tooManyNames, .notOwner, .suspended, .swarm:
         preconditionFailure("\(refusal) is no bound")
       }
-    return APIProblem(.limitReached, what)
+    return APIProblem(.limitReached, detail)
   }
 
-  /// The refusal that names who holds a lock.
+  /// Returns the problem for a lock that was not granted, naming its holder.
   static func lockTaken(_ holder: LeaseID?, _ token: UInt64?) -> APIProblem {
-    let who = holder.map { "lease \($0) holds the lock" } ?? "the lock was not granted"
-    return APIProblem(.lockTaken, who + "; wait with waitMilliseconds, or retry")
+    let detail = holder.map { "lease \($0) holds the lock" } ?? "the lock was not granted"
+    return APIProblem(.lockTaken, detail + "; wait with waitMilliseconds, or retry")
       .with("holder", holder).with("token", token)
   }
 
-  /// Creates the problem for a refused command about a swarm.
+  /// Creates the problem for a rejected swarm command.
   package init(_ refusal: SwarmRefusal) {
     let (kind, detail): (ProblemKind, String) =
       switch refusal {

@@ -3,67 +3,65 @@ package import NodeCore
 package import Primitives
 package import Records
 
-/// The control plane of the node; called as `ClockBackend` is.
+/// The node's control plane. The calling conventions of `ClockBackend` apply.
 package protocol ControlBackend: AnyObject {
-  /// The settings of the control state here.
+  /// The settings in the local control state.
   var settings: ControlSettings { get }
-  /// Whether the control state here has an agent as suspended.
+  /// Whether an agent is suspended in the local control state.
   func isSuspended(_ agent: AgentID) -> Bool
   /// The members of the cluster in ascending order.
   var members: [MemberStatus] { get }
-  /// Hands a command or a query to the control plane, under the name that it is given; completes
-  /// once, at the deadline of the event at the latest.
+  /// Submits the command or query that `make` builds for a new request ID. Completes once, no later
+  /// than the event's deadline.
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void)
-  /// What the control state here answers, whether or not it is up to date.
-  func answer(_ query: ControlQuery) -> ControlQueryResult
-  /// What a watch is to show of the history after a revision, at most so many events besides those
-  /// that share the last one's revision.
+  /// Queries the local control state, which may be stale.
+  func readLocal(_ query: ControlQuery) -> ControlQueryResult
+  /// Returns the watch events after a revision: at most `limit`, plus any that share the last one's
+  /// revision.
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse
   /// The protocol version for commands. A swarm's is lower while it replays its ledger.
-  var commandRules: UInt16 { get }
-  /// The latest revision of the control state here.
+  var commandVersion: UInt16 { get }
+  /// The latest revision of the local control state.
   var controlRevision: UInt64 { get }
-  /// Who is told when the control state moves; held weakly.
-  var controlWatch: (any ControlWatching)? { get set }
-  /// Calls `timeReached` once at this instant, or in the loop's next turn when it has passed, and
-  /// at no other that was asked for before.
-  func wakeControlWatch(at instant: Instant)
-  /// Hands leadership over, when it is here: to the node named, or to whoever is best.
+  /// The observer of control state changes; held weakly.
+  var controlObserver: (any ControlObserver)? { get set }
+  /// Schedules one call of `timeReached`, replacing any earlier schedule. A past instant fires in
+  /// the next loop iteration.
+  func scheduleControlTimer(at instant: Instant)
+  /// If this node leads, transfers leadership to `node`, or to the best candidate for `nil`.
   func transferLeadership(to node: NodeID?)
-  /// Puts a lease of network faults in force at this node, or returns why not.
+  /// Activates a lease of network faults at this node, or returns the reason for rejecting it.
   func grant(_ lease: FaultLease) -> FaultLease.Refusal?
-  /// What the control plane says about itself.
   var controlStatus: ControlStatus { get }
 }
 
-/// Hears of what the control state did, on the loop thread, between requests.
-package protocol ControlWatching: AnyObject {
-  /// There are new events: ask for those that are wanted.
+/// An observer of the control state, called on the loop thread between requests.
+package protocol ControlObserver: AnyObject {
+  /// Signals that new events can be fetched.
   func eventsAdded()
-  /// The whole state was replaced: the history before it is gone.
+  /// Signals that the whole state was replaced, which discards earlier history.
   func restored()
-  /// The instant that `scheduleControlTimer` was asked for has come.
+  /// Signals that the timer set by `scheduleControlTimer` has fired.
   func timeReached()
 }
 
-/// What the control plane says about itself.
+/// The status of the control plane at this node.
 package struct ControlStatus: Sendable {
-  /// A member of the control log.
+  /// A Raft voter or learner.
   package struct Voter: Sendable {
-    /// The node.
     package var node: NodeID
-    /// Which life of its control log.
-    package var life: UInt64
-    /// Whether it votes; otherwise it learns.
+    /// The incarnation of its Raft log.
+    package var incarnation: UInt64
+    /// False for a learner.
     package var isVoter: Bool
-    /// How far its log is known to match this node's, which leads; `nil` elsewhere.
+    /// Its Raft match index; `nil` unless this node is the leader.
     package var match: UInt64?
 
-    package init(node: NodeID, life: UInt64, isVoter: Bool, match: UInt64?) {
+    package init(node: NodeID, incarnation: UInt64, isVoter: Bool, match: UInt64?) {
       self.node = node
-      self.life = life
+      self.incarnation = incarnation
       self.isVoter = isVoter
       self.match = match
     }
@@ -71,59 +69,56 @@ package struct ControlStatus: Sendable {
 
   /// `follower`, `preCandidate`, `candidate` or `leader`.
   package var role: String
-  /// The term.
   package var term: UInt64
   /// The leader, as far as this node knows.
   package var leader: NodeID?
-  /// The last entry that is committed.
+  /// The commit index.
   package var commit: UInt64
-  /// The last entry that is applied.
+  /// The index of the last applied entry.
   package var applied: UInt64
-  /// The last entry of the log.
+  /// The index of the last log entry.
   package var lastIndex: UInt64
   /// The revision of the control state.
   package var revision: UInt64
-  /// For how long this node has not known whether it is up to date, in milliseconds.
+  /// The time since this node last knew that it was up to date.
   package var staleMilliseconds: UInt64?
-  /// The members of the log.
+  /// The Raft voters and learners.
   package var members: [Voter]
-  /// Whether voters are changing at present.
+  /// Whether a change of voters is in progress.
   package var isChanging: Bool
   /// `led`, `partitioned` or `settling`.
   package var coordination: String
-  /// Who coordinates the nodes that this one reaches.
+  /// The coordinator of the reachable nodes.
   package var coordinator: NodeID?
-  /// How own bundles spread: `direct`, `gateways` or `relays`.
+  /// The broadcast mode of this node's bundles: `direct`, `gateways` or `relays`.
   package var dissemination: String
-  /// Who lives, as this node sees it.
+  /// The liveness of members, as seen by this node.
   package var view: [MemberView]
-  /// The rules by which this node may write, and the highest that its program knows.
-  package var rules: (inForce: UInt16, known: UInt16)
+  /// The active protocol version, and the highest that this node supports.
+  package var protocolVersion: (active: UInt16, known: UInt16)
 
-  /// A node as membership sees it.
+  /// A node's entry in the membership view.
   package struct MemberView: Sendable {
-    /// The node.
     package var node: NodeID
     /// `alive`, `suspect`, `down`, `left` or `removed`.
     package var state: String
-    /// What it is to be: `voter`, `learner`, `edge`; `nil` when it was removed.
+    /// The assigned role: `voter`, `learner` or `edge`; `nil` if removed.
     package var role: String?
-    /// The number by which it objects to what is said of it.
+    /// A counter that the node increments to refute suspicion.
     package var incarnation: UInt64
     /// Its region; empty when there is only one.
     package var region: String
-    /// Its zone.
     package var zone: String
-    /// How loaded it last said it is.
+    /// Its last reported load, in writes per second.
     package var load: UInt16
-    /// For how long it has been so, in milliseconds.
+    /// The time spent in the current state.
     package var sinceMilliseconds: UInt64
-    /// The highest rules that its program knows; 0 while that was not heard.
-    package var rules: UInt16
+    /// The highest protocol version that it supports; 0 if unknown.
+    package var protocolVersion: UInt16
 
     package init(
       node: NodeID, state: String, role: String?, incarnation: UInt64, region: String,
-      zone: String, load: UInt16, sinceMilliseconds: UInt64, rules: UInt16
+      zone: String, load: UInt16, sinceMilliseconds: UInt64, protocolVersion: UInt16
     ) {
       self.node = node
       self.state = state
@@ -133,7 +128,7 @@ package struct ControlStatus: Sendable {
       self.zone = zone
       self.load = load
       self.sinceMilliseconds = sinceMilliseconds
-      self.rules = rules
+      self.protocolVersion = protocolVersion
     }
   }
 
@@ -141,7 +136,7 @@ package struct ControlStatus: Sendable {
     role: String, term: UInt64, leader: NodeID?, commit: UInt64, applied: UInt64,
     lastIndex: UInt64, revision: UInt64, staleMilliseconds: UInt64?, members: [Voter],
     isChanging: Bool, coordination: String, coordinator: NodeID?, dissemination: String,
-    view: [MemberView], rules: (inForce: UInt16, known: UInt16)
+    view: [MemberView], protocolVersion: (active: UInt16, known: UInt16)
   ) {
     self.role = role
     self.term = term
@@ -157,6 +152,6 @@ package struct ControlStatus: Sendable {
     self.coordinator = coordinator
     self.dissemination = dissemination
     self.view = view
-    self.rules = rules
+    self.protocolVersion = protocolVersion
   }
 }

@@ -34,18 +34,18 @@ private struct TransferRequest: Request {
 
 private struct Transfer: DescribedObject {
   let leader: NodeID
-  let heir: NodeID?
+  let successor: NodeID?
 
   static var title: String? { "Transfer" }
   static let properties: [Property<Transfer>] = [
     Property("leader") { $0.leader },
-    Property("to", note: "The requested successor; null if the leader chooses.") { $0.heir },
+    Property("to", note: "The requested successor; null if the leader chooses.") { $0.successor },
   ]
 }
 
 /// A leadership transfer that this node began for a request with an idempotency key.
 struct KeyedTransfer {
-  /// How many are remembered.
+  /// The maximum number of transfers retained.
   fileprivate static let countMax = 64
 
   fileprivate let key: String
@@ -55,7 +55,7 @@ struct KeyedTransfer {
 extension ControlStatus: DescribedObject {
   package static var title: String? { "Control" }
 
-  /// What there is to say of a control plane but its members.
+  /// The status properties without the member lists.
   package static let summary: [Property<ControlStatus>] = [
     Property("role", as: .word(["follower", "preCandidate", "candidate", "leader"])) { $0.role },
     Property("term", note: "The current Raft term.") { $0.term },
@@ -92,10 +92,10 @@ extension ControlStatus: DescribedObject {
         "rules",
         of: [
           Property("inForce", note: "The protocol version in force in the cluster.") {
-            $0.rules.inForce
+            $0.protocolVersion.active
           },
           Property("known", note: "The highest protocol version that this node supports.") {
-            $0.rules.known
+            $0.protocolVersion.known
           },
         ]),
     ]
@@ -105,7 +105,7 @@ extension ControlStatus.Voter: DescribedObject {
   package static let properties: [Property<ControlStatus.Voter>] = [
     Property("node") { $0.node },
     Property("life", note: "The Raft log's incarnation; 0 for an initial member's original log.") {
-      "\($0.life)"
+      "\($0.incarnation)"
     },
     Property("votes", note: "True for a voter, false for a learner.") { $0.isVoter },
     Property(
@@ -116,16 +116,16 @@ extension ControlStatus.Voter: DescribedObject {
 }
 
 extension ControlStatus.MemberView: Described {
-  private static let shown: [Property<ControlStatus.MemberView>] = [
+  private static let allProperties: [Property<ControlStatus.MemberView>] = [
     Property("node") { $0.node }, Property("role", as: RoleNames.shape) { $0.role },
     Property(all: properties) { $0 },
   ]
 
-  package static var shape: Shape { .object(shown.flatMap(\.members)) }
+  package static var shape: Shape { .object(allProperties.flatMap(\.members)) }
 
   package func write(to writer: inout JSONWriter) {
     writer.beginObject()
-    for property in ControlStatus.MemberView.shown { property.write(self, &writer) }
+    for property in ControlStatus.MemberView.allProperties { property.write(self, &writer) }
     writer.endObject()
   }
 }
@@ -138,30 +138,30 @@ extension ControlHandler {
   fileprivate func transferLeadership(
     _ request: TransferRequest
   ) throws(APIProblem) -> Deferred<Transfer> {
-    var heir: NodeID?
+    var successor: NodeID?
     if let text = request.node {
       guard let key = Digest(hexadecimal: text) else {
         throw APIProblem(field: "node", rule: "format", "must be 64 hexadecimal digits")
       }
-      heir = NodeID(key: key)
+      successor = NodeID(key: key)
     }
     let key = context.options.idempotencyKey
-    if let earlier = plane.transfers.first(where: { $0.key == key && $0.transfer.heir == heir }) {
+    if let earlier = plane.transfers.first(where: { $0.key == key && $0.transfer.successor == successor }) {
       return .now(earlier.transfer)
     }
     let status = backend.controlStatus
     guard let leader = status.leader else { throw .of(.unavailable(leader: nil)) }
     // A retry at another node, after the first request has had its effect.
-    if key != nil, leader == heir { return .now(Transfer(leader: leader, heir: heir)) }
+    if key != nil, leader == successor { return .now(Transfer(leader: leader, successor: successor)) }
     guard status.role == "leader" else {
       throw APIProblem(.notLeader, "the leader is \(leader.key.short); send the request there")
         .with("leader", leader)
     }
-    if let heir, !status.members.contains(where: { $0.node == heir && $0.isVoter }) {
-      throw APIProblem(.notFound, "\(heir.key.short) is not a voter, so it cannot become leader")
+    if let successor, !status.members.contains(where: { $0.node == successor && $0.isVoter }) {
+      throw APIProblem(.notFound, "\(successor.key.short) is not a voter, so it cannot become leader")
     }
-    backend.transferLeadership(to: heir)
-    let transfer = Transfer(leader: leader, heir: heir)
+    backend.transferLeadership(to: successor)
+    let transfer = Transfer(leader: leader, successor: successor)
     if let key {
       if plane.transfers.count == KeyedTransfer.countMax { plane.transfers.removeFirst() }
       plane.transfers.append(KeyedTransfer(key: key, transfer: transfer))

@@ -3,9 +3,10 @@ internal import Primitives
 package import Records
 internal import ServiceKit
 
-/// Network faults that a remote drill holds at one node. They end unless the drill renews them.
+/// Network faults that a remote drill injects at one node. They expire unless the drill renews
+/// them.
 package struct FaultLease: Hashable, Sendable {
-  /// A disturbance of the packets between this node and one peer.
+  /// A fault on the link between this node and one peer.
   package struct Fault: Hashable, Sendable {
     package fileprivate(set) var peer = NodeID(key: .zero)
     package fileprivate(set) var blocksIn = false
@@ -15,7 +16,7 @@ package struct FaultLease: Hashable, Sendable {
     package fileprivate(set) var lossMillionths: UInt32 = 0
   }
 
-  /// The reason why a node grants no lease.
+  /// The reason for rejecting a lease.
   package enum Refusal: Sendable {
     case disabled
     /// Another drill has the lease.

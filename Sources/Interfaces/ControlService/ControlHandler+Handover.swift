@@ -4,18 +4,18 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// Letting a member hand over its memories before it leaves.
+/// Handover of a member's memories before its removal.
 ///
 /// An edge replicates no space and moves what it stores to the nodes that do. So a live member
 /// becomes an edge first, and is removed when it reports that nothing is left.
 extension ControlHandler {
-  private static var handoverPause: TimeSpan { .milliseconds(100) }
+  private static var handoverPollInterval: TimeSpan { .milliseconds(100) }
 
-  /// Waits until a member can leave without taking memories with it. `isEdge` says that this
-  /// request has already made it an edge.
+  /// Waits until a member can be removed without losing memories. `isEdge` means that this request
+  /// has already made it an edge.
   func awaitHandover(of node: NodeID, isEdge: Bool) throws(APIProblem) -> Deferred<Void> {
     let role = backend.members.first { $0.node == node }?.role
-    // If it is no edge although it was made one, the command was a replay and changed nothing.
+    // If it is not an edge despite `isEdge`, the command was a replay and changed nothing.
     guard let memories = plane.memories, role != nil, !isEdge || role == "edge" else {
       return .now(())
     }
@@ -41,18 +41,18 @@ extension ControlHandler {
           _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true)
         }
       case .pending, .unknown:
-        return try askAgain(node, isEdge: isEdge, hasAnswered: state == .pending)
+        return try pollAgain(node, isEdge: isEdge, hasResponded: state == .pending)
       }
     }
   }
 
-  private func askAgain(
-    _ node: NodeID, isEdge: Bool, hasAnswered: Bool
+  private func pollAgain(
+    _ node: NodeID, isEdge: Bool, hasResponded: Bool
   ) throws(APIProblem) -> Deferred<Void> {
-    let next = clock.now + Self.handoverPause
-    guard next + Self.handoverPause < context.deadline else {
+    let next = clock.now + Self.handoverPollInterval
+    guard next + Self.handoverPollInterval < context.deadline else {
       let state =
-        hasAnswered
+        hasResponded
         ? "the node is now an edge node and is still handing over its memories"
         : "the node is considered alive but has not reported whether it handed over its memories"
       throw APIProblem(
@@ -60,13 +60,13 @@ extension ControlHandler {
         "\(state); retry on any node, or stop the node to proceed without them",
         pauseSeconds: 1)
     }
-    let pause: Deferred<Void> = .later { done in
+    let delay: Deferred<Void> = .later { done in
       clock.wait(for: .control, until: next) {
         Void?.none
       } completion: { _ in
         done(.success(()))
       }
     }
-    return try pause.then { _ throws(APIProblem) in try awaitHandover(of: node, isEdge: isEdge) }
+    return try delay.then { _ throws(APIProblem) in try awaitHandover(of: node, isEdge: isEdge) }
   }
 }

@@ -49,7 +49,7 @@ private struct PutRequest: Request {
       "The lease to attach. The key is deleted when the lease ends."),
   ]
 
-  /// The value, however it was given.
+  /// Returns the value from whichever of the two fields is set.
   func valueBytes() throws(APIProblem) -> [UInt8] {
     switch (value, bytes) {
     case (let text?, nil): return Array(text.utf8)
@@ -116,10 +116,9 @@ private struct KeyRequest: Request {
 /// A key as one caller may see it.
 package struct KeyView: ControlListed {
   let entry: ControlEntry
-  /// `nil` when the key belongs to somebody else.
+  /// `nil` if the caller may not read the key.
   let value: [UInt8]?
 
-  /// Shows a key to a caller.
   package init(_ entry: ControlEntry, to credentials: Credentials, under access: AccessControl) {
     self.entry = entry
     value = access.shows(keyOf: entry.owner, to: credentials) ? entry.value : nil
@@ -131,7 +130,7 @@ package struct KeyView: ControlListed {
   package static var plural: String { "entries" }
   package static let properties: [Property<KeyView>] = [
     Property("key") { $0.entry.key },
-    // As text when it is UTF-8, else in base 64.
+    // A string if the value is valid UTF-8, otherwise Base64.
     Property(optional: "value") { $0.value.flatMap { String(validating: $0, as: UTF8.self) } },
     Property(
       optional: "valueBase64", as: .base64, note: "The value in Base64, if it is not valid UTF-8."
@@ -143,8 +142,8 @@ package struct KeyView: ControlListed {
     Property(optional: "lease") { $0.entry.lease },
   ]
 
-  /// Writes its members, to stand among others.
-  package func writeMembers(to writer: inout JSONWriter) { writeProperties(to: &writer) }
+  /// Writes its fields into an enclosing object.
+  package func writeFields(to writer: inout JSONWriter) { writeProperties(to: &writer) }
 }
 
 extension ControlHandler {

@@ -11,7 +11,7 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "keepLease", .init(.post, "/v1/leases/{leaseId}/keepalive", sdk: "leases.keep"),
       "Renews a lease, resetting its TTL.", .agentOrOperator, .command,
-      policy: .command(needing: .node, audit: .none), ControlHandler.keepLease),
+      policy: .command(needing: .node, audit: .none), ControlHandler.renewLease),
     Endpoint(
       "revokeLease", .init(.delete, "/v1/leases/{leaseId}", sdk: "leases.revoke"),
       "Revokes a lease, deleting its keys and releasing its locks.", .agentOrOperator, .command,
@@ -79,25 +79,25 @@ private struct GrantedLease: DescribedObject {
   ]
 }
 
-private struct KeptLease: DescribedObject {
+private struct RenewedLease: DescribedObject {
   let lease: LeaseID
   let milliseconds: UInt32
   let renewals: UInt64
 
   static var title: String? { "LeaseKept" }
-  static let properties: [Property<KeptLease>] = [
+  static let properties: [Property<RenewedLease>] = [
     Property("lease") { $0.lease }, Property("ttlMilliseconds") { $0.milliseconds },
     Property("renewals") { $0.renewals },
   ]
 }
 
-private struct EndedLease: DescribedObject {
+private struct RevokedLease: DescribedObject {
   let lease: LeaseID
   let keys: UInt32
   let locks: UInt32
 
   static var title: String? { "LeaseEnded" }
-  static let properties: [Property<EndedLease>] = [
+  static let properties: [Property<RevokedLease>] = [
     Property("lease") { $0.lease },
     Property("keys", note: "The number of keys deleted.") { $0.keys },
     Property("locks", note: "The number of locks released.") { $0.locks },
@@ -116,21 +116,21 @@ extension ControlHandler {
     }
   }
 
-  fileprivate func keepLease() throws(APIProblem) -> Deferred<Ordered<KeptLease>> {
+  fileprivate func renewLease() throws(APIProblem) -> Deferred<Ordered<RenewedLease>> {
     try order(.renewLease(try context.leaseID())) { result in
       guard case .leaseRenewed(let lease, let milliseconds, let renewals) = result.outcome else {
         preconditionFailure("a renewal came to \(result.outcome)")
       }
-      return KeptLease(lease: lease, milliseconds: milliseconds, renewals: renewals)
+      return RenewedLease(lease: lease, milliseconds: milliseconds, renewals: renewals)
     }
   }
 
-  fileprivate func revokeLease() throws(APIProblem) -> Deferred<Ordered<EndedLease>> {
+  fileprivate func revokeLease() throws(APIProblem) -> Deferred<Ordered<RevokedLease>> {
     try order(.revokeLease(try context.leaseID())) { result in
       guard case .leaseEnded(let lease, let keys, let locks) = result.outcome else {
         preconditionFailure("a revocation came to \(result.outcome)")
       }
-      return EndedLease(lease: lease, keys: keys, locks: locks)
+      return RevokedLease(lease: lease, keys: keys, locks: locks)
     }
   }
 

@@ -98,7 +98,7 @@ extension ControlHandler {
     _ request: ReleaseRequest
   ) throws(APIProblem) -> Deferred<Ordered<ReleasedLock>> {
     let released = ReleasedLock(
-      lock: try context.controlName(), lease: try Self.given(request.lease))
+      lock: try context.controlName(), lease: try Self.required(request.lease))
     return try order(
       .releaseLock(name: released.lock, lease: released.lease, token: request.token)
     ) { _ in released }
@@ -123,79 +123,78 @@ extension ControlHandler {
     }
   }
 
-  private static func given(_ lease: LeaseID?) throws(APIProblem) -> LeaseID {
+  private static func required(_ lease: LeaseID?) throws(APIProblem) -> LeaseID {
     guard let lease else { throw APIProblem(field: "lease", rule: "required", "is required") }
     return lease
   }
 
-  // MARK: Taking a lock
+  // MARK: Acquiring a lock
 
   /// A request for a lock.
   private struct Claim {
     let name: ControlName
     let lease: LeaseID
-    /// Until when it waits.
-    let end: Instant
+    let deadline: Instant
   }
 
-  /// How the wait for a lock ended.
-  private enum WaitEnd {
+  /// The result of waiting for a lock.
+  private enum WaitResult {
     /// The lease holds the lock.
     case held(token: UInt64)
-    /// The lease is not in line any more.
-    case gone
-    /// The client has gone away, or is no longer authorized; the lease still waits.
-    case left
+    /// The lease is no longer in the wait queue.
+    case dequeued
+    /// The client has disconnected, or is no longer authorized; the lease is still queued.
+    case abandoned
   }
 
-  /// How often it is looked whether a client that waits for a lock is still there.
-  private static let lookSpan = TimeSpan.milliseconds(250)
+  /// The interval between checks that a waiting client is still connected.
+  private static let clientPollInterval = TimeSpan.milliseconds(250)
 
   fileprivate func acquireLock(
     _ request: LockRequest
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
     let milliseconds = request.waitMilliseconds
     let claim = Claim(
-      name: try context.controlName(), lease: try Self.given(request.lease),
-      end: context.start + .milliseconds(UInt64(milliseconds)))
-    return try order(taking(claim, milliseconds)).then { result throws(APIProblem) in
-      guard context.options.idempotencyKey != nil, backend.commandRules >= 2,
+      name: try context.controlName(), lease: try Self.required(request.lease),
+      deadline: context.start + .milliseconds(UInt64(milliseconds)))
+    return try order(acquireCommand(claim, milliseconds)).then { result throws(APIProblem) in
+      guard context.options.idempotencyKey != nil, backend.commandVersion >= 2,
         case .lockQueued = result.outcome
-      else { return try take(result, claim) }
-      // What a name stands for may have been done for a former client, which left, and whose wait
-      // ends: this one makes a wait of its own.
-      let left = claim.end.since(min(clock.now, claim.end)).nanoseconds / 1_000_000
-      return try submit(taking(claim, UInt32(max(1, left))), named: nil, until: context.deadline)
+      else { return try handle(result, claim) }
+      // The idempotency key may replay the result of an earlier client, whose wait ends because it
+      // disconnected. So this request starts its own wait.
+      let remaining = claim.deadline.since(min(clock.now, claim.deadline)).nanoseconds / 1_000_000
+      return try submit(acquireCommand(claim, UInt32(max(1, remaining))), named: nil, until: context.deadline)
         .then {
-          result throws(APIProblem) in try take(result, claim)
+          result throws(APIProblem) in try handle(result, claim)
         }
     }
   }
 
-  /// The command that takes a lock, or waits for it for so long.
-  private func taking(_ claim: Claim, _ milliseconds: UInt32) -> ControlOperation {
-    guard backend.commandRules >= 2, milliseconds > 0 else {
+  /// Returns the command that acquires a lock, waiting up to `milliseconds`.
+  private func acquireCommand(_ claim: Claim, _ milliseconds: UInt32) -> ControlOperation {
+    guard backend.commandVersion >= 2, milliseconds > 0 else {
       return .acquireLock(name: claim.name, lease: claim.lease, wait: milliseconds > 0)
     }
     return .awaitLock(name: claim.name, lease: claim.lease, milliseconds: milliseconds)
   }
 
-  private func take(
+  private func handle(
     _ result: ControlResult, _ claim: Claim
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
     switch result.outcome {
     case .lockHeld(let token): return .now(held(claim, token, at: result.revision))
     case .lockQueued:
-      return try waitInLine(claim).then { end throws(APIProblem) in
+      return try waitInQueue(claim).then { waitResult throws(APIProblem) in
         if let refusal = plane.access.refusal(of: context.credentials) {
           return try Deferred.attempt { () throws(APIProblem) in
-            try giveUp(claim, wait: result.revision, isAbandoned: true)
+            try cancelWait(claim, wait: result.revision, isAbandoned: true)
           }.map { _ throws(APIProblem) -> Ordered<HeldLock> in throw refusal }
         }
-        switch end {
+        switch waitResult {
         case .held(let token)?: return .now(held(claim, token, at: token))
-        case .gone?: return .now(try standing(of: claim))
-        case .left?, nil: return try giveUp(claim, wait: result.revision, isAbandoned: end != nil)
+        case .dequeued?: return .now(try currentResult(of: claim))
+        case .abandoned?, nil: return try cancelWait(claim, wait: result.revision, isAbandoned: waitResult != nil)
         }
       }
     case .put, .deleted, .leaseGranted, .leaseRenewed, .leaseEnded, .lockReleased,
@@ -209,67 +208,68 @@ extension ControlHandler {
     ordered(HeldLock(lock: claim.name, lease: claim.lease, token: token), at: revision)
   }
 
-  /// Waits until the state here says that the lease has the lock, or is in line no more.
-  private func waitInLine(_ claim: Claim) -> Deferred<WaitEnd?> {
+  /// Waits until the local state shows that the lease holds the lock or is no longer queued.
+  private func waitInQueue(_ claim: Claim) -> Deferred<WaitResult?> {
     .later { done in
-      var due = clock.now + Self.lookSpan
-      var seen: UInt64?
-      clock.wait(for: .lock, until: claim.end) { () -> WaitEnd? in
-        // The line can be long, and turns are many: it is looked at when something has changed.
-        if seen != backend.controlRevision {
-          seen = backend.controlRevision
+      var due = clock.now + Self.clientPollInterval
+      var seenRevision: UInt64?
+      clock.wait(for: .lock, until: claim.deadline) { () -> WaitResult? in
+        // This runs every loop iteration and the queue can be long, so scan it only after a change.
+        if seenRevision != backend.controlRevision {
+          seenRevision = backend.controlRevision
           let lock = lock(claim.name)
           if let lock, lock.holder == claim.lease { return .held(token: lock.token) }
-          if lock?.waiters.contains(claim.lease) != true { return .gone }
+          if lock?.waiters.contains(claim.lease) != true { return .dequeued }
         }
         guard due <= clock.now else { return nil }
-        due = clock.now + Self.lookSpan
+        due = clock.now + Self.clientPollInterval
         return context.hasLeft() || plane.access.refusal(of: context.credentials) != nil
-          ? .left : nil
+          ? .abandoned : nil
       } completion: {
         done(.success($0))
       }
     }
   }
 
-  /// The wait is over without the lock: leaves the line, unless the lock came in the meantime. An
-  /// abandoned one gives that back; nobody reads the answer then.
-  private func giveUp(
+  /// Leaves the wait queue, unless the lock was granted meanwhile. An abandoned wait releases such
+  /// a lock, since no client reads the response.
+  private func cancelWait(
     _ claim: Claim, wait: UInt64, isAbandoned: Bool
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
-    let end = clock.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
-    let leaving: ControlOperation =
-      if backend.commandRules >= 2 {
+    let deadline = clock.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
+    let command: ControlOperation =
+      if backend.commandVersion >= 2 {
         .endWait(name: claim.name, lease: claim.lease, wait: wait, isAbandoned: isAbandoned)
       } else {
         .cancelWait(name: claim.name, lease: claim.lease)
       }
-    let reply = request { .submit($0, leaving, idempotencyKey: nil, deadline: end) }
+    let reply = request { .submit($0, command, idempotencyKey: nil, deadline: deadline) }
     return try reply.map { reply throws(APIProblem) in
-      // The lease may still wait when the log did not take this: nobody knows what comes of it.
+      // If the command was not committed, the lease may still be queued, so the outcome is unknown.
       guard case .result(let result) = reply, !result.isRefused else { throw .commandUnknown }
       if case .lockHeld(let token) = result.outcome {
         return held(claim, token, at: result.revision)
       }
-      return try standing(of: claim)
+      return try currentResult(of: claim)
     }
   }
 
-  /// Says who holds a lock that was not granted, or that the lease that waited is gone.
-  private func standing(of claim: Claim) throws(APIProblem) -> Ordered<HeldLock> {
-    if case .lease(nil) = backend.answer(.lease(claim.lease)).content {
+  /// Returns the lock if the lease holds it; otherwise throws, naming the holder or the ended
+  /// lease.
+  private func currentResult(of claim: Claim) throws(APIProblem) -> Ordered<HeldLock> {
+    if case .lease(nil) = backend.readLocal(.lease(claim.lease)).content {
       throw .of(.leaseUnknown, revision: backend.controlRevision)
     }
     let lock = lock(claim.name)
-    // A request of the same lease that was not this one may have got it.
+    // Another request with the same lease may have acquired it.
     if let lock, lock.holder == claim.lease {
       return held(claim, lock.token, at: backend.controlRevision)
     }
     throw .lockTaken(lock?.holder, lock?.token).with("consistency", "ordered")
   }
 
-  /// The lock as it is here.
+  /// Reads a lock from the local state.
   private func lock(_ name: ControlName) -> ControlLock? {
-    if case .lock(let lock) = backend.answer(.lock(name: name)).content { lock } else { nil }
+    if case .lock(let lock) = backend.readLocal(.lock(name: name)).content { lock } else { nil }
   }
 }

@@ -30,9 +30,8 @@ extension Endpoint<ControlHandler> {
   ]
 }
 
-/// What a node may be, as clients name it.
+/// The API names of node roles.
 package enum RoleNames {
-  /// The names.
   package static let all = ["voter", "learner", "edge"]
   package static let shape = Shape.optional(.word(all))
 }
@@ -67,7 +66,7 @@ private struct ChangedMember: DescribedObject {
 }
 
 extension ControlStatus.MemberView {
-  /// How a node is heard of.
+  /// The liveness properties of a node.
   package static let properties: [Property<ControlStatus.MemberView?>] = [
     Property(
       "state", as: .word(["alive", "suspect", "down", "left", "removed", "unknown"]),
@@ -86,7 +85,7 @@ extension ControlStatus.MemberView {
     },
     Property(
       "rules", note: "The highest protocol version that the node supports; 0 if not yet known."
-    ) { $0?.rules ?? 0 },
+    ) { $0?.protocolVersion ?? 0 },
   ]
 }
 
@@ -117,9 +116,9 @@ extension MemberStatus: DescribedObject {
     Property(all: ControlStatus.MemberView.properties) { $0.view },
     Property("votes", note: "Whether the node is currently a Raft voter.") { $0.votes },
     Property("leader") { $0.isLeader },
-    // Any number of 64 bits, which not every reader of JSON can hold.
+    // A string, because not every JSON parser can represent 64-bit integers.
     Property("life", note: "The incarnation of its Raft log; null outside the Raft group.") {
-      $0.life.map { "\($0)" }
+      $0.incarnation.map { "\($0)" }
     },
   ]
 }

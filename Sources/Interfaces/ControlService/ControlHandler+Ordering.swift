@@ -5,10 +5,10 @@ package import Records
 package import ServiceKit
 internal import SwarmState
 
-/// When a command was carried out.
+/// The revision and position at which a command was applied.
 package struct OrderedAt: DescribedObject {
   let revision: UInt64
-  /// Whoever is that far sees it.
+  /// A read at or after this position observes the command.
   package let position: SwarmPosition
 
   package static let properties: [Property<OrderedAt>] = [
@@ -20,7 +20,7 @@ package struct OrderedAt: DescribedObject {
   ]
 }
 
-/// How fresh an answer is.
+/// The freshness of a read.
 package struct Freshness: DescribedObject {
   let revision: UInt64
   let consistency: String
@@ -41,20 +41,20 @@ package struct Freshness: DescribedObject {
   ]
 }
 
-/// What a command came to.
+/// The response to a command.
 package typealias Ordered<Result: DescribedObject> = MergedResponse<Result, OrderedAt>
-/// What the control state answers.
+/// The response to a query.
 package typealias Fresh<Result: DescribedObject> = MergedResponse<Result, Freshness>
 
-/// Something that the control state lists by name or number.
+/// An item that the control state lists by name or ID.
 package protocol ControlListed: DescribedObject {
-  /// The name of the list in the description.
+  /// The list's schema name in the API description.
   static var listTitle: String { get }
-  /// The member that holds the elements.
+  /// The JSON field that holds the elements.
   static var plural: String { get }
 }
 
-/// Elements in their order, and whether there are more.
+/// A page of elements, and whether more follow.
 package struct ControlList<Element: ControlListed>: DescribedObject {
   let elements: [Element]
   let more: Bool
@@ -70,7 +70,7 @@ package struct ControlList<Element: ControlListed>: DescribedObject {
   }
 }
 
-/// What a request for such a list says.
+/// A request for a page of keys or locks.
 struct NamesRequest: Request {
   var prefix = ""
   var after: String?
@@ -94,29 +94,29 @@ struct NamesRequest: Request {
   }
 }
 
-/// The ways from a request to the control plane and back.
+/// Submission of commands and queries to the control plane.
 extension ControlHandler {
-  /// Orders a command; what the state refuses is thrown.
+  /// Commits a command through Raft; throws if the state machine rejects it.
   package func order(_ operation: ControlOperation) throws(APIProblem) -> Deferred<ControlResult> {
     try LaneWrite(plane.writer, context).admit(operation)
     return try submit(operation, named: context.commandName, until: context.deadline)
   }
 
-  /// Orders a command and answers with what `make` makes of its result.
+  /// Commits a command, and maps its result to a response with `make`.
   package func order<Result: DescribedObject>(
     _ operation: ControlOperation, _ make: @escaping (ControlResult) -> Result
   ) throws(APIProblem) -> Deferred<Ordered<Result>> {
     try order(operation).map { ordered(make($0), at: $0.revision) }
   }
 
-  /// Orders a command under a name and a deadline of its own, without a rate limit.
+  /// Commits a command with an explicit idempotency ID and deadline, without a rate limit.
   package func submit(
     _ operation: ControlOperation, named name: Identifier<ControlIdempotency>?,
     until deadline: Instant
   ) throws(APIProblem) -> Deferred<ControlResult> {
     var operation = operation
     if let agent = context.credentials.agent?.agent, operation.subjects != nil,
-      backend.commandRules >= ControlOperation.accessVersion
+      backend.commandVersion >= ControlOperation.accessVersion
     {
       operation = .asAgent(agent, operation)
     }
@@ -136,10 +136,10 @@ extension ControlHandler {
       result, OrderedAt(revision: revision, position: context.position(after: revision)))
   }
 
-  /// Asks the control state, as fresh as the request wants it or at a level of its own, and answers
-  /// with what `make` makes of that; where that is nothing, with the problem that `absence` names.
+  /// Queries the control state at `level`, or else at the request's consistency level, and maps the
+  /// result with `make`. If that returns `nil`, throws a not-found problem with `notFoundDetail`.
   package func query<Result: DescribedObject>(
-    _ query: ControlQuery, _ level: ControlReadLevel? = nil, orElse absence: String = "",
+    _ query: ControlQuery, _ level: ControlReadLevel? = nil, orElse notFoundDetail: String = "",
     _ make: @escaping (ControlQueryResult.Content) -> Result?
   ) throws(APIProblem) -> Deferred<Fresh<Result>> {
     let isLocal = context.options.consistency == "local"
@@ -157,7 +157,7 @@ extension ControlHandler {
         revision: answer.revision, consistency: isLocal ? "local" : "linearizable",
         staleMilliseconds: freshness.staleMilliseconds, leader: freshness.leader)
       guard let result = make(answer.content) else {
-        throw APIProblem(.notFound, absence).with("revision", fresh.revision)
+        throw APIProblem(.notFound, notFoundDetail).with("revision", fresh.revision)
           .with("consistency", fresh.consistency)
           .with("staleMilliseconds", fresh.staleMilliseconds).with("leader", fresh.leader)
       }
@@ -165,14 +165,14 @@ extension ControlHandler {
     }
   }
 
-  /// Hands something to the control plane.
+  /// Sends a request to the control plane.
   func request(
     _ make: @escaping (ControlRequestID) -> ControlPlaneEvent
   ) -> Deferred<ControlReply> {
     .later { done in backend.request(make) { done(.success($0)) } }
   }
 
-  /// Waits until the control state here is as fresh as the request wants it.
+  /// Waits until the local control state satisfies the request's consistency level.
   package func synchronize() throws(APIProblem) -> Deferred<Void> {
     guard context.options.consistency != "local" else { return .now(()) }
     return try request { .read($0, .settings, .linearizable, deadline: context.deadline) }.map {

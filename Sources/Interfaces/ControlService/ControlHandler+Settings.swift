@@ -35,19 +35,19 @@ private struct SettingRequest: Request {
 
   /// Reads the value as a field of one kind.
   func read<Value: FieldReadable>(_ kind: FieldRule.Kind) throws(APIProblem) -> Value {
-    // The text was written from a parsed value; null would break the rule of either kind.
+    // The text came from a parsed value, so it parses; null would fail validation anyway.
     let json = (try? JSONValue.parse(Array(value.utf8))) ?? .null
     switch FieldRule("value", kind, "").read(json) {
     case .success(let value): return Value(field: value)
-    case .failure(let broken): throw APIProblem(field: "value", rule: broken.rule, broken.detail)
+    case .failure(let violation): throw APIProblem(field: "value", rule: violation.rule, violation.detail)
     }
   }
 }
 
 private struct SettingsView: DescribedObject {
   let settings: ControlSettings
-  /// What is on at this node in any case.
-  let floor: Set<ControlSetting>
+  /// The restrictions that this node enforces regardless of the settings.
+  let enforced: Set<ControlSetting>
 
   static var title: String? { "Settings" }
   static let properties: [Property<SettingsView>] = [
@@ -73,7 +73,7 @@ private struct SettingsView: DescribedObject {
       optional: "closedAtNode",
       note: "The access restrictions that node.json enforces on this node regardless."
     ) {
-      $0.floor.isEmpty ? nil : $0.floor.map(\.name).sorted()
+      $0.enforced.isEmpty ? nil : $0.enforced.map(\.name).sorted()
     },
   ]
 }
@@ -111,7 +111,7 @@ extension ControlHandler {
       guard case .settings(let settings) = content else {
         preconditionFailure("settings were asked for")
       }
-      return SettingsView(settings: settings, floor: plane.access.floor)
+      return SettingsView(settings: settings, enforced: plane.access.floor)
     }
   }
 
@@ -155,17 +155,17 @@ extension ControlHandler {
   ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
     let texts: [String] = try request.read(
       .lines(each: 1...256, count: 0...RecipientSetting.countMax))
-    var found: Set<ArchiveRecipient> = []
+    var unique: Set<ArchiveRecipient> = []
     for (index, text) in texts.enumerated() {
       do {
-        found.insert(try ArchiveRecipient(text: text))
+        unique.insert(try ArchiveRecipient(text: text))
       } catch {
         let reason = (error as? ConfigurationError)?.reason ?? "\(error)"
         throw APIProblem(
           field: "value[\(index)]", rule: "format", "is not a valid recipient: \(reason)")
       }
     }
-    let recipients = found.sorted()
+    let recipients = unique.sorted()
     return (.setBackupRecipients(recipients.map(\.key)), .list(recipients.map(\.text)))
   }
 }

@@ -2,8 +2,8 @@ package import ServiceKit
 
 /// The handler of one request to the control plane.
 ///
-/// `ControlService` serves what Raft orders: the linearizable key-value store, leases, locks,
-/// cluster membership and settings. It reads no data of a swarm.
+/// `ControlService` serves the state that Raft replicates: the linearizable key-value store,
+/// leases, locks, cluster membership and settings. It reads no data of a swarm.
 package struct ControlHandler {
   let plane: ControlPlaneState
   let context: RequestContext
@@ -40,6 +40,6 @@ package final class ControlPlaneState {
 }
 
 extension Endpoint<ControlHandler> {
-  /// The endpoints of the control plane, in the order of the description.
+  /// The endpoints of the control plane, in the order of the API description.
   package static let all = keys + leases + locks + settings + controlPlane + members + faults
 }

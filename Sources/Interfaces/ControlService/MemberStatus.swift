@@ -1,32 +1,29 @@
 package import Records
 internal import ServiceKit
 
-/// A member of the cluster, as it was announced, as it is to be, and as it is heard of.
+/// A cluster member's announced addresses, assigned role and observed liveness.
 package struct MemberStatus: Sendable {
-  /// The node.
   package var node: NodeID
-  /// Its name, which no other present member has.
+  /// Its name, unique among current members.
   package var name: String
-  /// What it is to be: `voter`, `learner`, `edge`; `nil` when it was removed.
+  /// The assigned role: `voter`, `learner` or `edge`; `nil` if removed.
   package var role: String?
-  /// Where it takes QUIC connections.
+  /// Its QUIC address.
   package var transportAddress: String
-  /// Where it serves agents.
   package var apiAddress: String
   /// Whether this node is connected to it, or it is this node.
   package var isReachable: Bool
-  /// What membership says of it; `nil` when it has not heard of it.
+  /// Its entry in the membership view; `nil` if unknown.
   package var view: ControlStatus.MemberView?
-  /// Which life of it takes part in the control log; `nil` when none does.
-  package var life: UInt64?
-  /// Whether that votes.
+  /// Its incarnation in the Raft group; `nil` if it is not in the group.
+  package var incarnation: UInt64?
+  /// Whether that incarnation is a voter.
   package var votes: Bool
-  /// Whether it leads.
   package var isLeader: Bool
 
   package init(
     node: NodeID, name: String, role: String?, transportAddress: String, apiAddress: String,
-    isReachable: Bool, view: ControlStatus.MemberView?, life: UInt64?, votes: Bool, isLeader: Bool
+    isReachable: Bool, view: ControlStatus.MemberView?, incarnation: UInt64?, votes: Bool, isLeader: Bool
   ) {
     self.node = node
     self.name = name
@@ -35,7 +32,7 @@ package struct MemberStatus: Sendable {
     self.apiAddress = apiAddress
     self.isReachable = isReachable
     self.view = view
-    self.life = life
+    self.incarnation = incarnation
     self.votes = votes
     self.isLeader = isLeader
   }
@@ -44,8 +41,8 @@ package struct MemberStatus: Sendable {
 extension APIProblem {
   /// Rejects a write at a read-only node, and names the API addresses of the others: first those
   /// that are reachable, and among them edges last, since those may be read-only as well.
-  package init(readOnlyAt own: NodeID, among members: [MemberStatus]) {
-    let others = members.filter { $0.node != own && $0.role != nil && !$0.apiAddress.isEmpty }
+  package init(readOnlyAt localNode: NodeID, among members: [MemberStatus]) {
+    let others = members.filter { $0.node != localNode && $0.role != nil && !$0.apiAddress.isEmpty }
     func rank(_ member: MemberStatus) -> Int {
       (member.isReachable ? 0 : 2) + (member.role == "edge" ? 1 : 0)
     }

@@ -103,9 +103,9 @@ extension NodeHost {
     switch notice {
     case .raft(let notice): hear(notice)
     case .eventsAdded:
-      for swarm in fleet.hosted { swarm.controlWatch?.eventsAdded() }
+      for swarm in fleet.hosted { swarm.controlObserver?.eventsAdded() }
     case .restored:
-      for swarm in fleet.hosted { swarm.controlWatch?.restored() }
+      for swarm in fleet.hosted { swarm.controlObserver?.restored() }
     // Who waits looks at the state at the end of the turn.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):

@@ -29,8 +29,8 @@ extension NodeHost {
           incarnation: member.incarnation, region: member.attributes.region,
           zone: member.attributes.zone, load: member.load,
           sinceMilliseconds: now.instant.since(member.since).nanoseconds / 1_000_000,
-          rules: member.attributes.protocolVersion)
-      }, rules: (main.rules, ProtocolVersion.latest))
+          protocolVersion: member.attributes.protocolVersion)
+      }, protocolVersion: (main.rules, ProtocolVersion.latest))
   }
 
   private var logMembers: [ControlStatus.Voter] {
@@ -41,7 +41,7 @@ extension NodeHost {
         member.id == raft.id
         ? raft.isLeader ? raft.lastIndex : nil : peers.first { $0.id == member.id }?.match
       return ControlStatus.Voter(
-        node: member.node, life: member.incarnation, isVoter: raft.configuration.isVoter(member.id),
+        node: member.node, incarnation: member.incarnation, isVoter: raft.configuration.isVoter(member.id),
         match: match)
     }
   }

@@ -73,7 +73,7 @@ extension NodeHost {
         node: entry.key, name: name, role: core.control.desiredRole(of: entry.key).map { "\($0)" },
         transportAddress: entry.value.transport, apiAddress: entry.value.api,
         isReachable: entry.key == configuration.node || links.isConnected(entry.key),
-        view: status.view.first { $0.node == entry.key }, life: life?.life,
+        view: status.view.first { $0.node == entry.key }, incarnation: life?.incarnation,
         votes: life?.isVoter ?? false, isLeader: status.leader == entry.key)
     }
   }

@@ -107,7 +107,7 @@ extension TestNode: ControlBackend {
     let (result, notices) = commit(operation, nil)
     notify(notices)
     // Pending requests are rechecked only if a watch is attached.
-    if controlWatch != nil { requestWaits.look() }
+    if controlObserver != nil { requestWaits.look() }
     return result
   }
 
@@ -124,7 +124,7 @@ extension TestNode: ControlBackend {
   private func notify(_ notices: [ControlNotice]) {
     for notice in notices {
       switch notice {
-      case .eventsAdded: controlWatch?.eventsAdded()
+      case .eventsAdded: controlObserver?.eventsAdded()
       case .memberChanged(let member):
         feedWatch?.membersChanged([member], at: control.state.revision)
       case .lockGranted, .waitEnded, .waitArmed, .leaseArmed, .leaseGone, .settingChanged,
@@ -138,11 +138,11 @@ extension TestNode: ControlBackend {
   func restoreControl() throws {
     control.state = try ControlState(
       snapshot: control.state.snapshotBytes, through: control.index)
-    controlWatch?.restored()
+    controlObserver?.restored()
     requestWaits.look()
   }
 
-  func wakeControlWatch(at instant: Instant) { wakeAt = instant }
+  func scheduleControlTimer(at instant: Instant) { wakeAt = instant }
 
   func events(
     after revision: UInt64, _ filter: ControlFilter, limit: Int
@@ -150,7 +150,7 @@ extension TestNode: ControlBackend {
     control.state.events(after: revision, matching: filter, limit: limit)
   }
 
-  func answer(_ query: ControlQuery) -> ControlQueryResult { control.state.evaluate(query) }
+  func readLocal(_ query: ControlQuery) -> ControlQueryResult { control.state.evaluate(query) }
 
   var settings: ControlSettings { control.state.settings }
 
@@ -166,17 +166,17 @@ extension TestNode: ControlBackend {
       commit: control.index, applied: control.index, lastIndex: control.index + 1,
       revision: control.state.revision, staleMilliseconds: control.staleMilliseconds,
       members: [
-        .init(node: node, life: 0, isVoter: true, match: control.index),
+        .init(node: node, incarnation: 0, isVoter: true, match: control.index),
         .init(
-          node: NodeID(key: Digest(words: 4, 4, 4, 4)), life: .max, isVoter: false, match: nil),
+          node: NodeID(key: Digest(words: 4, 4, 4, 4)), incarnation: .max, isVoter: false, match: nil),
       ], isChanging: false, coordination: "led", coordinator: node, dissemination: "direct",
       view: [
         .init(
           node: node, state: "alive", role: "voter", incarnation: 2, region: "", zone: "", load: 0,
-          sinceMilliseconds: 5, rules: 2)
-      ], rules: (rules, 2))
+          sinceMilliseconds: 5, protocolVersion: 2)
+      ], protocolVersion: (rules, 2))
   }
 
-  var commandRules: UInt16 { control.protocolVersion }
+  var commandVersion: UInt16 { control.protocolVersion }
   var rules: UInt16 { replayedVersion ?? control.protocolVersion }
 }

@@ -72,7 +72,7 @@ final class TestNode {
   let requestWaits = PendingRequests()
   /// Status that only a real process has, such as its connections.
   var host = SampleHost()
-  weak var controlWatch: (any ControlWatching)?
+  weak var controlObserver: (any ControlObserver)?
   weak var feedWatch: (any FeedWatching)?
   /// The wake-up times that the control watch and the feed requested.
   var wakeAt: Instant?
@@ -180,7 +180,7 @@ final class TestNode {
     }
     if let wake = wakeAt, wake <= now {
       wakeAt = nil
-      controlWatch?.timeReached()
+      controlObserver?.timeReached()
     }
     if let wake = feedWakeAt, wake <= now {
       feedWakeAt = nil

@@ -76,7 +76,7 @@ enum EventText {
       let entry = ControlEntry(
         key: key, value: value, version: record.revision, created: created, lease: lease,
         owner: owner)
-      view(entry).writeMembers(to: &writer)
+      view(entry).writeFields(to: &writer)
     case .deleted(let key, let formerVersion):
       writer.key("key")
       writer.string(key.text)

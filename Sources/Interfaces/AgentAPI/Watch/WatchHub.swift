@@ -21,7 +21,7 @@ internal import ServiceKit
 /// - **W2** All events through a bookmark's revision have been delivered.
 /// - **W3** If the history does not reach back to a watch's position, the watch reports that and
 ///   ends.
-package final class WatchHub: ControlWatching {
+package final class WatchHub: ControlObserver {
   /// The media type of a watch (HTML, section 9.2).
   static let mediaType = "text/event-stream"
   /// The maximum number of watches and event streams per node.
@@ -90,7 +90,7 @@ package final class WatchHub: ControlWatching {
   private func wake(at instant: Instant) {
     if let wakeAt, wakeAt <= instant { return }
     wakeAt = instant
-    backend.controlPlane.wakeControlWatch(at: instant)
+    backend.controlPlane.scheduleControlTimer(at: instant)
   }
 
   // MARK: Watches

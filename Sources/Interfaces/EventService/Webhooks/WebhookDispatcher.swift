@@ -148,7 +148,7 @@ package final class WebhookDispatcher {
 
   private func compare(_ id: WebhookID) {
     guard let errand = errands[id] else { return }
-    guard case .webhook(let webhook?) = shared.backend.controlPlane.answer(.webhook(id)).content,
+    guard case .webhook(let webhook?) = shared.backend.controlPlane.readLocal(.webhook(id)).content,
       webhook.isOpen
     else {
       errand.stop()

@@ -185,7 +185,7 @@ extension WebhookHandler {
   fileprivate func createWebhook(
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
-    guard backend.commandRules >= WebhookSpec.protocolVersion else {
+    guard backend.commandVersion >= WebhookSpec.protocolVersion else {
       throw APIProblem(needingRules: WebhookSpec.protocolVersion, "webhooks are available")
     }
 
@@ -223,7 +223,7 @@ extension WebhookHandler {
 
   /// The webhook as this node has it, after a command for it was carried out here.
   private func known(_ id: WebhookID) throws(APIProblem) -> Webhook {
-    guard case .webhook(let webhook?) = backend.answer(.webhook(id)).content else {
+    guard case .webhook(let webhook?) = backend.readLocal(.webhook(id)).content else {
       throw APIProblem(
         .notFound,
         "webhook \(id) has been deleted, or the first request with this Idempotency-Key was"

@@ -21,7 +21,7 @@ extension HostedSwarm: SwarmNode {
   var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var version: String { NodeProgram.version }
   var members: [MemberStatus] { node.members }
-  var commandRules: UInt16 { node.commandRules }
+  var commandVersion: UInt16 { node.commandRules }
   var controlRevision: UInt64 { node.controlRevision }
   var controlStatus: ControlStatus { node.controlStatus }
 
@@ -80,13 +80,13 @@ extension HostedSwarm: SwarmNode {
 
   func isSuspended(_ agent: AgentID) -> Bool { readScope { $0.isSuspended(agent) } }
 
-  func answer(_ query: ControlQuery) -> ControlQueryResult { readScope { $0.evaluate(query) } }
+  func readLocal(_ query: ControlQuery) -> ControlQueryResult { readScope { $0.evaluate(query) } }
 
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse {
     readScope { $0.events(after: revision, matching: filter, limit: limit) }
   }
 
-  func wakeControlWatch(at instant: Instant) { node.loop.arm(watchTimer, at: instant.nanoseconds) }
+  func scheduleControlTimer(at instant: Instant) { node.loop.arm(watchTimer, at: instant.nanoseconds) }
 
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent, completion: @escaping (ControlReply) -> Void
@@ -109,7 +109,7 @@ extension HostedSwarm: SwarmNode {
       }
     } completion: { [self] reply in
       guard let asked, case .answer(_, let freshness) = reply else { return completion(reply) }
-      completion(.answer(answer(asked), freshness))
+      completion(.answer(readLocal(asked), freshness))
     }
   }
 

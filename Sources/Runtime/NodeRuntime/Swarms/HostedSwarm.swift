@@ -36,9 +36,9 @@ final class HostedSwarm {
   var debouncer = TroubleDebouncer()
   var lookedAt: Instant?
   private(set) lazy var history = NodeHistory(at: node.moment.instant)
-  weak var controlWatch: (any ControlWatching)?
+  weak var controlObserver: (any ControlObserver)?
   private(set) lazy var watchTimer = node.loop.makeTimer { [weak self] in
-    self?.controlWatch?.timeReached()
+    self?.controlObserver?.timeReached()
   }
 
   init(_ setup: SwarmSetup, as index: SwarmIndex, at node: NodeHost, tenant: Tenant? = nil) {
