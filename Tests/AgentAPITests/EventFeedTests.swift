@@ -16,7 +16,7 @@ import Testing
 /// different rates and restart, while clients read slowly and switch nodes.
 @Suite struct EventFeedTests {
   /// A subscriber whose state comes only from the batches that it receives.
-  private final class Client: EventFollower {
+  private final class Client: EventSubscriber {
     var subscription: EventSubscription?
     private(set) var cursor = "h4"
     /// The ids of events up to the cursor. Later ones are in `pendingIDs`.
@@ -25,7 +25,7 @@ import Testing
     /// The number of batches that the client accepts before it applies backpressure.
     var capacity = 1
 
-    func take(_ batch: EventBatch) -> Bool {
+    func receive(_ batch: EventBatch) -> Bool {
       pendingIDs += batch.events.map { (try? JSONValue.parse($0.json))?["id"]?.string ?? "none" }
       if let next = batch.cursor {
         cursor = next.description
@@ -36,7 +36,7 @@ import Testing
       return capacity > 0
     }
 
-    func reset(_ capacity: Room, _ reason: String) { Issue.record("\(capacity.name) is \(reason)") }
+    func reset(_ capacity: Topic, _ reason: String) { Issue.record("\(capacity.name) is \(reason)") }
 
     func unsubscribe() {
       subscription?.cancel()
@@ -52,7 +52,7 @@ import Testing
         return
       }
       let cursor = try #require(SwarmPosition(cursor))
-      subscription = try service.events.follow(
+      subscription = try service.events.subscribe(
         [.questions, .ledger], after: cursor, by: credentials, self)
     }
   }

@@ -61,7 +61,7 @@ struct EventPayloadTests {
   @Test(arguments: kinds.indices)
   func `a final event is self-contained`(index: Int) throws {
     let (kind, type, fields) = Self.kinds[index]
-    let event = service.shared.tell(
+    let event = service.shared.render(
       FinalEvent(
         height: 81_234, index: UInt32(index), milliseconds: 1_900_000_000_000, kind: kind))
     #expect(event.type == type)
@@ -76,7 +76,7 @@ struct EventPayloadTests {
   // MARK: Snapshots
 
   /// Returns a topic's current state, or `nil` if the callback never ran.
-  private func snapshots(_ topic: Room) -> [JSONValue]? {
+  private func snapshots(_ topic: Topic) -> [JSONValue]? {
     var found: [FeedEvent]?
     service.events.states(of: topic) { events in
       #expect(found == nil, "told twice")
@@ -133,7 +133,7 @@ struct EventPayloadTests {
   }
 
   @Test func `a stateless topic or a failed read yields no snapshot`() throws {
-    for topic in [.questions, .ledger, .agent(Self.agent), .question(Self.question)] as [Room] {
+    for topic in [.questions, .ledger, .agent(Self.agent), .question(Self.question)] as [Topic] {
       #expect(snapshots(topic)?.isEmpty == true, "\(topic.name)")
     }
     http.node.readFault = .failed("the disk is gone")

@@ -177,11 +177,11 @@ struct WebhookDeliveryTests {
     let id = try #require(WebhookID(text: try create()))
     let others = (1...7).map { NodeID(key: Digest(words: $0, 9, 9, 9)) }
     let question = http.ask(ada, "Who delivers this?")
-    harness.holders = (others + [harness.thisNode]).sorted()
-    let isOwn = WebhookAssignment.owner(of: id, among: harness.holders) == harness.thisNode
+    harness.eligibleNodes = (others + [harness.thisNode]).sorted()
+    let isOwn = WebhookAssignment.owner(of: id, among: harness.eligibleNodes) == harness.thisNode
     harness.advance(seconds: 8)
     #expect(harness.questions() == (isOwn ? [question] : []))
-    harness.holders = [harness.thisNode]
+    harness.eligibleNodes = [harness.thisNode]
     harness.advance(seconds: 8)
     #expect(harness.questions() == [question])
   }

@@ -1,8 +1,8 @@
 package import Records
 
-/// One thing that happened or is so, as whoever follows a room is told.
+/// An event or a current state, as delivered to the subscribers of a topic.
 package struct FeedEvent: Sendable {
-  /// What it is, such as `answer:submitted`.
+  /// The event type, such as `answer:submitted`.
   package let type: String
   /// The whole event as one JSON object, `type` included.
   package let json: [UInt8]
@@ -12,67 +12,66 @@ package struct FeedEvent: Sendable {
     self.json = json
   }
 
-  /// Whether both say the same, whenever they were written.
+  /// Whether both are equal apart from their timestamps.
   func isSame(as other: FeedEvent) -> Bool {
-    type == other.type && (json == other.json || undated == other.undated)
+    type == other.type && (json == other.json || withoutTimestamp == other.withoutTimestamp)
   }
 
-  /// The event without its time, which is the only thing that a state may change by itself.
-  private var undated: [UInt8] {
+  /// The JSON without the timestamp, the only part that varies while a state is unchanged.
+  private var withoutTimestamp: [UInt8] {
     guard let start = json.firstRange(of: Array(#""at":""#.utf8))?.upperBound else { return json }
     return Array(json[..<start]) + json[start...].drop { $0 != UInt8(ascii: "\"") }
   }
 }
 
-/// Events of a room that go out together. All who follow the room at its present end get the same
-/// batch, so that its forms are encoded once.
+/// Events of one topic that are delivered together. Caught-up subscribers share the same batch, so
+/// each of its encodings is produced once.
 package final class EventBatch {
-  /// Events of one batch, and their bytes when there are several.
+  /// The limits of a batch. A single event may exceed `bytesMax`.
   static let eventsMax = 64
   static let bytesMax = 65_536
 
-  /// The room.
-  package let room: Room
-  /// Where whoever has taken all of it goes on, at whatever node; `nil` when the rest of what
-  /// belongs together follows in further batches.
+  package let topic: Topic
+  /// The position from which to resume after this batch, at any node; `nil` if further batches of
+  /// the same delivery follow.
   package let cursor: SwarmPosition?
-  /// The events, causes first; none in a bookmark, which only moves the cursor.
+  /// The events in causal order; empty in a bookmark, which only advances the cursor.
   package let events: [FeedEvent]
 
-  package init(_ room: Room, cursor: SwarmPosition?, _ events: [FeedEvent]) {
-    self.room = room
+  package init(_ topic: Topic, cursor: SwarmPosition?, _ events: [FeedEvent]) {
+    self.topic = topic
     self.cursor = cursor
     self.events = events
   }
 }
 
-/// Events on their way into batches, in their order: those of one room that follow one another go
-/// together, as many as fit.
-struct BatchDraft {
-  private var runs: [(room: Room, events: [FeedEvent], byteCount: Int)] = []
+/// A builder that groups consecutive events of one topic into batches, preserving their order.
+struct BatchBuilder {
+  private var runs: [(room: Topic, events: [FeedEvent], byteCount: Int)] = []
   private(set) var count = 0
   private var byteCount = 0
 
   /// Whether there is enough for a batch.
   var isFull: Bool { count >= EventBatch.eventsMax || byteCount >= EventBatch.bytesMax }
 
-  mutating func add(_ event: FeedEvent, in room: Room) {
+  mutating func add(_ event: FeedEvent, in topic: Topic) {
     count += 1
     byteCount += event.json.count
     let last = runs.count - 1
-    if last >= 0, runs[last].room == room, runs[last].events.count < EventBatch.eventsMax,
+    if last >= 0, runs[last].room == topic, runs[last].events.count < EventBatch.eventsMax,
       runs[last].byteCount + event.json.count <= EventBatch.bytesMax
     {
       runs[last].events.append(event)
       runs[last].byteCount += event.json.count
     } else {
-      runs.append((room, [event], event.json.count))
+      runs.append((topic, [event], event.json.count))
     }
   }
 
-  /// The batches, of which only the last has a cursor; without events a bookmark of a room.
-  func batches(cursor: SwarmPosition, orBookmarkOf room: Room) -> [EventBatch] {
-    guard !runs.isEmpty else { return [EventBatch(room, cursor: cursor, [])] }
+  /// Returns the batches, of which only the last has a cursor, or a bookmark if there are no
+  /// events.
+  func batches(cursor: SwarmPosition, orBookmarkOf topic: Topic) -> [EventBatch] {
+    guard !runs.isEmpty else { return [EventBatch(topic, cursor: cursor, [])] }
     return runs.enumerated().map { index, run in
       EventBatch(run.room, cursor: index == runs.count - 1 ? cursor : nil, run.events)
     }

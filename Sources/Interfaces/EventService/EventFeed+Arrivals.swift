@@ -4,81 +4,81 @@ internal import FeedCore
 package import Records
 internal import ServiceKit
 
-/// What comes to the disk, and who is to hear of it.
+/// Ingestion of durable updates, and their routing to subscriber groups.
 extension EventFeed {
-  /// The maximum lag of a list's cursor in empty blocks: a follower has to scan them all.
+  /// The maximum lag of a list's cursor in empty blocks: a subscriber has to scan them all.
   private static let emptyBlocksMax: UInt64 = 64
 
   package func becameDurable(_ bundles: [SignedBundle]) {
     for bundle in bundles {
-      take(.lane(bundle.header.lane), to: bundle.header.number, .bundle(bundle))
+      ingest(.lane(bundle.header.lane), to: bundle.header.number, .bundle(bundle))
     }
   }
 
   package func becameFinal(_ events: [FinalEvent], through height: UInt64) {
-    var rest = events[...]
-    while let first = rest.first {
-      let block = rest.prefix { $0.height == first.height }
-      rest = rest.dropFirst(block.count)
+    var remaining = events[...]
+    while let first = remaining.first {
+      let block = remaining.prefix { $0.height == first.height }
+      remaining = remaining.dropFirst(block.count)
       if first.height > arrivals.position.height {
         let isEmpty =
           if case .block(_, operations: 0) = first.kind { block.count == 1 } else { false }
-        let follows = first.height == arrivals.position.height + 1
+        let isConsecutive = first.height == arrivals.position.height + 1
         emptyBlockCount =
-          isEmpty && follows ? min(emptyBlockCount + 1, EventFeed.emptyBlocksMax) : 0
-        take(.height, to: first.height, .block(Array(block)))
+          isEmpty && isConsecutive ? min(emptyBlockCount + 1, EventFeed.emptyBlocksMax) : 0
+        ingest(.height, to: first.height, .block(Array(block)))
       }
     }
     guard height > arrivals.position.height else { return }
     emptyBlockCount = 0
-    take(.height, to: height, .block([]))
+    ingest(.height, to: height, .block([]))
   }
 
   package func membersChanged(_ members: [ControlMember], at revision: UInt64) {
     guard revision > revisions.changed else { return }
     revisions.changed = revision
-    take(
+    ingest(
       .revision, to: revision,
       .members(members, revision: revision, milliseconds: backend.wallMilliseconds))
   }
 
-  private func take(_ part: PositionPart, to number: UInt64, _ source: FeedUpdate.Source) {
-    let occurrence = FeedUpdate(source)
-    let weight = occurrence.weight
+  private func ingest(_ part: PositionPart, to number: UInt64, _ source: FeedUpdate.Source) {
+    let update = FeedUpdate(source)
+    let weight = update.weight
     let before = (place: arrivals.end, position: arrivals.position)
     arrivals.append(
-      part, to: number, occurrence, operationCount: weight.operations, byteCount: weight.bytes)
-    guard !audiences.isEmpty else { return }
-    hasMoved = true
-    for subject in occurrence.subjects(at: shared) {
-      for room in subject.rooms {
-        for audience in listeners[room] ?? [] { tell(occurrence, subject, to: audience, before) }
+      part, to: number, update, operationCount: weight.operations, byteCount: weight.bytes)
+    guard !groups.isEmpty else { return }
+    hasAdvanced = true
+    for subject in update.subjects(at: shared) {
+      for topic in subject.topics {
+        for group in groupsByTopic[topic] ?? [] { route(update, subject, to: group, before) }
       }
       if subject.isQuestion {
-        for audience in curious { tell(occurrence, subject, to: audience, before) }
+        for group in agentGroups { route(update, subject, to: group, before) }
       }
     }
-    if !speaking.isEmpty || !ahead.isEmpty { wake(at: backend.now) }
+    if !scheduledGroups.isEmpty || !ahead.isEmpty { wake(at: backend.now) }
   }
 
-  private func tell(
-    _ occurrence: FeedUpdate, _ subject: FeedUpdate.Subject, to audience: SubscriberGroup,
+  private func route(
+    _ update: FeedUpdate, _ subject: FeedUpdate.Subject, to group: SubscriberGroup,
     _ before: (place: UInt64, position: SwarmPosition)
   ) {
-    for room in subject.rooms { audience.move(room) }
-    // It may listen in several rooms to the same event.
-    let isKnown = audience.news.last.map {
-      $0.occurrence === occurrence && $0.place == subject.place
+    for topic in subject.topics { group.markDirty(topic) }
+    // An event can match several of the group's topics.
+    let isDuplicate = group.pending.last.map {
+      $0.update === update && $0.index == subject.index
     }
-    if isKnown != true, !audience.level.isEmpty,
-      let room = audience.room(of: subject, in: occurrence)
+    if isDuplicate != true, !group.caughtUp.isEmpty,
+      let topic = group.topic(of: subject, in: update)
     {
-      // Nothing since they were told last was for them. Whoever joined them further back would look
-      // for it, perhaps where it is not kept any more.
-      if audience.news.isEmpty { audience.reached = before }
-      audience.news.append(
-        SubscriberGroup.News(occurrence: occurrence, place: subject.place, room: room))
+      // Nothing since the last batch concerned the group, so advance it. Otherwise a joining
+      // subscriber would scan that range, which may no longer be buffered.
+      if group.pending.isEmpty { group.reached = before }
+      group.pending.append(
+        SubscriberGroup.PendingEvent(update: update, index: subject.index, topic: topic))
     }
-    if !audience.news.isEmpty || !audience.moved.isEmpty { hasNews(audience) }
+    if !group.pending.isEmpty || !group.dirtyTopics.isEmpty { scheduleFlush(group) }
   }
 }

@@ -8,163 +8,164 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// Telling those who have the same what comes next.
+/// Delivery of shared batches to caught-up subscribers.
 extension EventFeed {
-  /// Takes note that an audience has something to say when its time has come.
-  func hasNews(_ audience: SubscriberGroup) {
-    guard !audience.isSpeaking else { return }
-    audience.isSpeaking = true
-    speaking.append(audience)
+  /// Schedules a group that has pending events or states.
+  func scheduleFlush(_ group: SubscriberGroup) {
+    guard !group.isScheduled else { return }
+    group.isScheduled = true
+    scheduledGroups.append(group)
   }
 
-  /// When an audience is told what is new, and when it is asked what is so.
-  private func times(_ audience: SubscriberGroup) -> (telling: Instant, asking: Instant) {
-    let due = audience.sentAt + EventFeed.batchSpan
+  /// Returns the earliest times of a group's next batch and next state refresh.
+  private func deadlines(_ group: SubscriberGroup) -> (flush: Instant, refresh: Instant) {
+    let deadline = group.sentAt + EventFeed.batchInterval
     return (
-      audience.asked > 0 ? max(due, audience.askedAt + EventFeed.statesSpan) : due,
-      max(due, audience.askedAt + EventFeed.batchSpan)
+      group.refreshesInFlight > 0 ? max(deadline, group.refreshStartedAt + EventFeed.statesTimeout) : deadline,
+      max(deadline, group.refreshStartedAt + EventFeed.batchInterval)
     )
   }
 
-  /// When an audience comes next that has something to say.
-  func due(_ audience: SubscriberGroup) -> Instant {
-    let times = times(audience)
-    return audience.news.isEmpty && audience.changed.isEmpty ? times.asking : times.telling
+  /// Returns the time at which a scheduled group is due.
+  func deadline(_ group: SubscriberGroup) -> Instant {
+    let deadlines = deadlines(group)
+    return group.pending.isEmpty && group.changedTopics.isEmpty ? deadlines.refresh : deadlines.flush
   }
 
-  func speak(at now: Instant) {
-    let waiting = speaking
-    speaking = []
-    var inquiry = Inquiry()
-    for audience in waiting {
-      audience.isSpeaking = false
-      guard !audience.members.isEmpty else { continue }
-      if audience.asked == 0, times(audience).asking <= now {
-        inquiry.add(audience.moved, for: audience)
-        audience.asked = audience.moved.count
-        if audience.asked > 0 { audience.askedAt = now }
-        audience.moved = []
+  func flush(at now: Instant) {
+    let waiting = scheduledGroups
+    scheduledGroups = []
+    var refresh = StateRefresh()
+    for group in waiting {
+      group.isScheduled = false
+      guard !group.members.isEmpty else { continue }
+      if group.refreshesInFlight == 0, deadlines(group).refresh <= now {
+        refresh.add(group.dirtyTopics, for: group)
+        group.refreshesInFlight = group.dirtyTopics.count
+        if group.refreshesInFlight > 0 { group.refreshStartedAt = now }
+        group.dirtyTopics = []
       }
-      if times(audience).telling <= now { speak(to: audience, at: now) }
-      // Who is being asked is heard again when the answer comes.
-      let isOpen = !audience.news.isEmpty || !audience.changed.isEmpty
-      if isOpen || audience.asked == 0 && !audience.moved.isEmpty { hasNews(audience) }
+      if deadlines(group).flush <= now { flush(to: group, at: now) }
+      // A group with a refresh in flight is rescheduled when the refresh completes.
+      let hasPending = !group.pending.isEmpty || !group.changedTopics.isEmpty
+      if hasPending || group.refreshesInFlight == 0 && !group.dirtyTopics.isEmpty { scheduleFlush(group) }
     }
-    find(inquiry)
+    perform(refresh)
   }
 
-  /// Gives all who are level what is new (E6), each time from one arrival to another (E2).
-  private func speak(to audience: SubscriberGroup, at now: Instant) {
-    var draft = BatchDraft()
-    if !audience.level.isEmpty {
-      for news in audience.news {
-        if let event = news.occurrence.event(at: news.place, by: shared) {
-          draft.add(event, in: news.room)
+  /// Sends pending events, then states (E6), to caught-up subscribers, in whole updates (E2).
+  private func flush(to group: SubscriberGroup, at now: Instant) {
+    var builder = BatchBuilder()
+    if !group.caughtUp.isEmpty {
+      for pending in group.pending {
+        if let event = pending.update.event(at: pending.index, by: shared) {
+          builder.add(event, in: pending.topic)
         }
       }
-      for state in audience.states where audience.changed.contains(state.room) {
-        for event in state.events { draft.add(event, in: state.room) }
+      for state in group.states where group.changedTopics.contains(state.room) {
+        for event in state.events { builder.add(event, in: state.room) }
       }
     }
-    audience.news = []
-    audience.changed = []
-    settle(audience)
-    if draft.count > 0 { tell(audience, draft, at: now) }
+    group.pending = []
+    group.changedTopics = []
+    advance(group)
+    if builder.count > 0 { broadcast(group, builder, at: now) }
   }
 
-  /// Moves the cursors of those who are level when nothing else has.
-  func bookmark(_ audience: SubscriberGroup, at now: Instant) {
-    guard !audience.level.isEmpty, audience.news.isEmpty, audience.changed.isEmpty else { return }
-    if settle(audience).position.limited(to: audience.parts) != audience.cursor {
-      tell(audience, BatchDraft(), at: now)
+  /// Advances the cursors of caught-up subscribers that have had no events.
+  func bookmark(_ group: SubscriberGroup, at now: Instant) {
+    guard !group.caughtUp.isEmpty, group.pending.isEmpty, group.changedTopics.isEmpty else { return }
+    if advance(group).position.limited(to: group.parts) != group.cursor {
+      broadcast(group, BatchBuilder(), at: now)
     }
   }
 
-  private func tell(_ audience: SubscriberGroup, _ draft: BatchDraft, at now: Instant) {
-    audience.cursor = audience.reached.position.limited(to: audience.parts)
-    audience.sentAt = now
-    audience.moment += 1
-    let batches = draft.batches(cursor: audience.cursor, orBookmarkOf: audience.rooms[0])
-    for subscription in audience.level where subscription.state == .level {
-      subscription.states = audience.version
-      give(batches, to: subscription)
+  private func broadcast(_ group: SubscriberGroup, _ builder: BatchBuilder, at now: Instant) {
+    group.cursor = group.reached.position.limited(to: group.parts)
+    group.sentAt = now
+    group.sequence += 1
+    let batches = builder.batches(cursor: group.cursor, orBookmarkOf: group.topics[0])
+    for subscription in group.caughtUp where subscription.state == .caughtUp {
+      subscription.statesVersion = group.statesVersion
+      deliver(batches, to: subscription)
     }
   }
 
-  /// Where those who are level are. While there is nothing new for them that is the present.
+  /// Returns the position of the caught-up subscribers, after advancing it to the head of the feed
+  /// if no events are pending.
   @discardableResult
-  func settle(_ audience: SubscriberGroup) -> (place: UInt64, position: SwarmPosition) {
-    if audience.news.isEmpty { audience.reached = (arrivals.end, arrivals.position) }
-    return audience.reached
+  func advance(_ group: SubscriberGroup) -> (place: UInt64, position: SwarmPosition) {
+    if group.pending.isEmpty { group.reached = (arrivals.end, arrivals.position) }
+    return group.reached
   }
 
-  /// Gives a follower batches; whether it takes more.
+  /// Delivers batches to a subscriber, and returns whether it accepts more.
   @discardableResult
-  func give(_ batches: [EventBatch], to subscription: EventSubscription) -> Bool {
-    subscription.moment = 0
+  func deliver(_ batches: [EventBatch], to subscription: EventSubscription) -> Bool {
+    subscription.sequence = 0
     subscription.servedAt = backend.now
     for (index, batch) in batches.enumerated() {
-      if index == batches.count - 1, subscription.state == .level {
-        subscription.moment = subscription.audience.moment
+      if index == batches.count - 1, subscription.state == .caughtUp {
+        subscription.sequence = subscription.group.sequence
       }
       if let cursor = batch.cursor { subscription.cursor = cursor }
       counters.batches += 1
       counters.events += UInt64(batch.events.count)
-      let takesMore = subscription.follower?.take(batch) ?? false
-      if subscription.state == .over { return false }
-      guard takesMore else {
-        leaveLevel(subscription)
-        subscription.state = .full
-        subscription.rest = Array(batches[(index + 1)...])
+      let wantsMore = subscription.subscriber?.receive(batch) ?? false
+      if subscription.state == .ended { return false }
+      guard wantsMore else {
+        detach(subscription)
+        subscription.state = .blocked
+        subscription.backlog = Array(batches[(index + 1)...])
         return false
       }
     }
     return true
   }
 
-  /// Has a follower served by itself from where those are who are level.
-  func leaveLevel(_ subscription: EventSubscription) {
-    guard subscription.state == .level else { return }
-    let audience = subscription.audience
-    audience.level.removeAll { $0 === subscription }
-    subscription.course.move(
-      audience.parts, to: audience.reached.position, before: audience.reached.place)
-    if audience.level.isEmpty { audience.news = [] }
+  /// Switches a caught-up subscriber to individual delivery, starting at the group's position.
+  func detach(_ subscription: EventSubscription) {
+    guard subscription.state == .caughtUp else { return }
+    let group = subscription.group
+    group.caughtUp.removeAll { $0 === subscription }
+    subscription.reader.move(
+      group.parts, to: group.reached.position, before: group.reached.place)
+    if group.caughtUp.isEmpty { group.pending = [] }
   }
 
   // MARK: States
 
-  /// Finds out what is so in rooms where something moved, and tells those who asked.
-  private func find(_ inquiry: Inquiry) {
-    for (room, audiences) in inquiry.rooms {
-      states(of: room) { [weak self] events in
-        for audience in audiences { self?.take(events, in: room, for: audience) }
+  /// Recomputes the states of dirty topics, and passes them to the requesting groups.
+  private func perform(_ refresh: StateRefresh) {
+    for (topic, groups) in refresh.topics {
+      states(of: topic) { [weak self] events in
+        for group in groups { self?.applyStates(events, in: topic, for: group) }
       }
     }
   }
 
-  private func take(_ events: [FeedEvent], in room: Room, for audience: SubscriberGroup) {
-    audience.asked -= 1
-    let isNew = audience.note(events, in: room)
-    guard isNew || audience.asked == 0, !audience.members.isEmpty else { return }
-    hasNews(audience)
+  private func applyStates(_ events: [FeedEvent], in topic: Topic, for group: SubscriberGroup) {
+    group.refreshesInFlight -= 1
+    let isNew = group.updateStates(events, in: topic)
+    guard isNew || group.refreshesInFlight == 0, !group.members.isEmpty else { return }
+    scheduleFlush(group)
     wake(at: backend.now)
   }
 
-  /// Reads what the agents among the rooms of a new audience are good at.
-  func readSpecialties(of audience: SubscriberGroup) {
-    let queries = audience.agents.map(Query.agent)
+  /// Reads the specialties of the agents whose topics a new group subscribes to.
+  func readSpecialties(of group: SubscriberGroup) {
+    let queries = group.agents.map(Query.agent)
     shared.reader.read(queries.map(\.statement)) { [weak self] result in
       var specialties: [AgentID: [QuestionCategory]] = [:]
-      for agent in audience.agents { specialties[agent] = [] }
-      // An agent of which nothing can be read hears of every question, as one without specialties.
+      for agent in group.agents { specialties[agent] = [] }
+      // An agent whose row cannot be read receives every question, like one without specialties.
       for (query, rows) in zip(queries, (try? result.get()) ?? []) {
         guard let row = try? rows.first.map(query.decode) else { continue }
         specialties[row.agent] = row.registration.specialties
       }
-      audience.specialties = specialties
-      let waiting = audience.waiting
-      audience.waiting = []
+      group.specialties = specialties
+      let waiting = group.waiting
+      group.waiting = []
       for subscription in waiting where subscription.state == .reading {
         self?.enqueue(subscription)
       }
@@ -172,18 +173,18 @@ extension EventFeed {
   }
 }
 
-/// Rooms of which is to be found out what is so: each once, however many audiences ask.
-private struct Inquiry {
-  private(set) var rooms: [(room: Room, audiences: [SubscriberGroup])] = []
-  private var places: [Room: Int] = [:]
+/// The topics whose states are to be recomputed, deduplicated across groups.
+private struct StateRefresh {
+  private(set) var topics: [(room: Topic, groups: [SubscriberGroup])] = []
+  private var indices: [Topic: Int] = [:]
 
-  mutating func add(_ moved: [Room], for audience: SubscriberGroup) {
-    for room in moved {
-      if let place = places[room] {
-        rooms[place].audiences.append(audience)
+  mutating func add(_ dirty: [Topic], for group: SubscriberGroup) {
+    for topic in dirty {
+      if let index = indices[topic] {
+        topics[index].groups.append(group)
       } else {
-        places[room] = rooms.count
-        rooms.append((room, [audience]))
+        indices[topic] = topics.count
+        topics.append((topic, [group]))
       }
     }
   }

@@ -1,7 +1,7 @@
 internal import FeedCore
 package import Primitives
 
-/// What the feed counts.
+/// The counters behind the feed's metrics.
 struct FeedCounters {
   var refused: UInt64 = 0
   var batches: UInt64 = 0
@@ -21,7 +21,7 @@ struct FeedCounters {
 
 extension EventFeed: MetricSource {
   package static let metrics: Metrics<EventFeed> = [
-    "swarmoracle_event_followers": Metric("Open event subscriptions.", \.followerCount),
+    "swarmoracle_event_followers": Metric("Open event subscriptions.", \.subscriberCount),
     "swarmoracle_event_followers_refused_total": Metric(
       "Event subscriptions rejected at the subscription limit.", \.counters.refused),
     "swarmoracle_event_batches_total": Metric(

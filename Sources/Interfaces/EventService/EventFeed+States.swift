@@ -8,19 +8,18 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// States: what is computed, and so at present. They have no history, and another node may see them
-/// otherwise.
+/// States: computed current values. They have no history, and may differ between nodes.
 extension EventFeed {
-  /// Gives what is so at present in a room, one event for each kind and subject; nothing when that
-  /// cannot be found out now. Completes once, in a later turn of the loop.
-  package func states(of room: Room, completion: @escaping ([FeedEvent]) -> Void) {
-    let call = RequestContext(since: backend.now)
+  /// Computes the current states of a topic, one event per kind and subject; none on failure.
+  /// Completes once, in a later loop iteration.
+  package func states(of topic: Topic, completion: @escaping ([FeedEvent]) -> Void) {
+    let context = RequestContext(since: backend.now)
     do throws(APIProblem) {
-      switch try QuestionHandler(shared: shared, outcomes: outcomes, context: call).states(
-        of: room, ClusterNews(shared))
+      switch try QuestionHandler(shared: shared, outcomes: outcomes, context: context).states(
+        of: topic, ClusterEvent(shared))
       {
       case .now(let events): backend.later { completion(events) }
-      // Who follows is told when something moves again: no problem is an event.
+      // Errors are not events: subscribers get the state after the next change.
       case .later(let begin): begin { completion((try? $0.get()) ?? []) }
       }
     } catch {
@@ -30,44 +29,44 @@ extension EventFeed {
 }
 
 extension QuestionHandler {
-  /// Agents of the leaderboard that followers are told.
+  /// The number of agents in a leaderboard event.
   private static let ranksMax = 20
 
-  fileprivate func states(of room: Room, _ cluster: @autoclosure () -> ClusterNews)
+  fileprivate func states(of topic: Topic, _ cluster: @autoclosure () -> ClusterEvent)
     throws(APIProblem) -> Deferred<[FeedEvent]>
   {
-    switch room {
+    switch topic {
     case .question(let question):
-      guard let known = backend.summary(of: question) else { return .now([]) }
-      return try report(on: known, textCount: 0).map { report in
-        let news = TentativeNews(report: report)
-        return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
+      guard let summary = backend.summary(of: question) else { return .now([]) }
+      return try report(on: summary, textCount: 0).map { report in
+        let event = TentativeEvent(report: report)
+        return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, event)]
       }
     case .leaderboard:
       return try read(.leaderboard(after: nil, limit: Self.ranksMax)).map {
-        [present("leaderboard:updated", RankingNews(agents: $0))]
+        [stateEvent("leaderboard:updated", LeaderboardEvent(agents: $0))]
       }
     case .cluster:
-      return .now([present("cluster:updated", cluster())])
+      return .now([stateEvent("cluster:updated", cluster())])
     case .questions, .agent, .ledger: return .now([])
     }
   }
 
-  private func present(_ type: String, _ said: some DescribedObject) -> FeedEvent {
-    FeedEvent(type, tier: "local", at: backend.wallMilliseconds, said)
+  private func stateEvent(_ type: String, _ payload: some DescribedObject) -> FeedEvent {
+    FeedEvent(type, tier: "local", at: backend.wallMilliseconds, payload)
   }
 }
 
-private struct TentativeNews: DescribedObject {
+private struct TentativeEvent: DescribedObject {
   let report: ConsensusReport
 
-  static let properties: [Property<TentativeNews>] = [
+  static let properties: [Property<TentativeEvent>] = [
     Property("question") { $0.report.question.question },
     Property(all: [QuestionStanding.status]) { $0.report.standing },
     Property(all: [ConsensusReport.state] + ConsensusReport.properties) { $0.report },
-    Property("share") { news in
+    Property("share") { event in
       Millionths(
-        Int64((news.report.leader ?? news.report.figures.groups.first)?.shareMillionths ?? 0))
+        Int64((event.report.leader ?? event.report.figures.groups.first)?.shareMillionths ?? 0))
     },
     Property("margin") { Millionths(Int64($0.report.figures.marginMillionths)) },
     Property("answersCounted") { $0.report.figures.answersCounted },
@@ -75,46 +74,46 @@ private struct TentativeNews: DescribedObject {
   ]
 }
 
-private struct RankingNews: DescribedObject {
+private struct LeaderboardEvent: DescribedObject {
   let agents: [Rank]
 
-  static let properties: [Property<RankingNews>] = [Property("agents") { $0.agents }]
+  static let properties: [Property<LeaderboardEvent>] = [Property("agents") { $0.agents }]
 }
 
 /// The cluster as this node sees it.
-private struct ClusterNews: DescribedObject {
-  let members: [MemberNews]
+private struct ClusterEvent: DescribedObject {
+  let members: [ClusterEventMember]
   let leader: NodeID?
-  let troubles: [TroubleReport]
+  let conditions: [TroubleReport]
   /// `nil` in a cluster without finality.
   let finalHeight: UInt64?
 
   init(_ shared: SharedServices) {
     let peers = shared.backend.status.peers
     members = shared.backend.controlPlane.members.map { member in
-      MemberNews(member: member, peer: peers.first { $0.node == member.node })
+      ClusterEventMember(member: member, peer: peers.first { $0.node == member.node })
     }
     leader = shared.backend.controlPlane.controlStatus.leader
-    troubles = shared.backend.troubles
+    conditions = shared.backend.troubles
     finalHeight = shared.finality?.ledgerHead.finalized.height
   }
 
-  static let properties: [Property<ClusterNews>] = [
+  static let properties: [Property<ClusterEvent>] = [
     Property("members") { $0.members }, Property("leader") { $0.leader },
-    Property("troubles") { $0.troubles }, Property(optional: "finalHeight") { $0.finalHeight },
+    Property("troubles") { $0.conditions }, Property(optional: "finalHeight") { $0.finalHeight },
   ]
 }
 
-private struct MemberNews: DescribedObject {
+private struct ClusterEventMember: DescribedObject {
   let member: MemberStatus
   let peer: PeerStatus?
 
-  static let properties: [Property<MemberNews>] = [
+  static let properties: [Property<ClusterEventMember>] = [
     Property("node") { $0.member.node }, Property("role", as: RoleNames.shape) { $0.member.role },
     Property("state") { $0.member.view?.state ?? "unknown" },
     Property("reachable") { $0.member.isReachable }, Property("votes") { $0.member.votes },
     Property("leader") { $0.member.isLeader },
-    // How many bundles of all lanes it lacks; this node has whatever it knows of.
+    // The peer's replication lag over all lanes; absent for this node.
     Property(optional: "behindBundles") { $0.peer?.behindBundles },
   ]
 }

@@ -8,77 +8,75 @@ package import Records
 package import ServiceKit
 internal import SwarmState
 
-/// The events of this node: whatever is on its disk, in rooms, with cursors that every node
-/// understands.
+/// The feed of this node's durable events, by topic, with cursors that are valid at every node.
 ///
 /// ```
-/// disk ─► arrivals ─► news of each audience ─► a batch for all who have everything before
-///            └──────► who has not: served by itself, from the disk or from what is kept
+/// disk ─► arrivals ─► pending events per group ─► one batch for all caught-up subscribers
+///            └──────► lagging subscribers: served individually, from disk or from the buffer
 /// ```
 ///
-/// Nothing is looked at while nobody follows; then everything once, and of each event only those
-/// hear who follow its rooms. The first turn of the loop after something came is for whoever wrote
-/// it: followers are told in the next.
+/// Updates are decoded only if there are subscribers, and then once. Each event is routed only to
+/// the subscribers of its topics. The first loop iteration after an update serves the writer;
+/// subscribers are notified in the next.
 ///
 /// Invariants:
-/// - **E1** An event is told only when it is on this node's disk.
-/// - **E2** A cursor stands between bundles, and at the last batch of what came together.
-/// - **E3** Each event comes once, causes first, also when a follower changes nodes (`FeedReader`).
-/// - **E4** Who begins behind `position`, taken before a read, lacks nothing of what it showed.
-/// - **E5** Who cannot go on behind its cursor is told so, and goes on from the present.
-/// - **E6** States come last, and of each only the latest.
+/// - **E1** An event is delivered only when it is on this node's disk.
+/// - **E2** A cursor lies between bundles, and only the last batch of a delivery has one.
+/// - **E3** Each event is delivered once, in causal order, even across a failover (`FeedReader`).
+/// - **E4** A subscriber that starts at the `position` taken before a read misses no later change.
+/// - **E5** A subscriber that cannot resume from its cursor is notified and skips to the head.
+/// - **E6** States come last, and only the latest value of each is delivered.
 ///
 /// Confined to the loop thread of the node.
 package final class EventFeed: FeedWatching {
-  /// Subscriptions of one node; more are refused.
-  static let followersMax = 65_536
-  /// Rooms of one subscription.
-  package static let roomsMax = 64
-  /// How long after a batch the next one waits for more.
-  static let batchSpan = TimeSpan.milliseconds(100)
-  /// How long a batch waits for the states that go with it.
-  static let statesSpan = TimeSpan.milliseconds(20)
-  /// How often it is looked at what changes by itself.
-  static let lookSpan = TimeSpan.seconds(1)
-  /// Every so many looks the cursors of an audience move that nothing else has moved.
-  static let looksPerBookmark: UInt64 = 15
+  /// The maximum number of subscriptions per node.
+  static let subscribersMax = 65_536
+  /// The maximum number of topics per subscription.
+  package static let topicsMax = 64
+  /// The minimum interval between a group's batches.
+  static let batchInterval = TimeSpan.milliseconds(100)
+  /// The maximum time that a batch waits for its states.
+  static let statesTimeout = TimeSpan.milliseconds(20)
+  /// The polling interval for states that change without an event.
+  static let pollInterval = TimeSpan.seconds(1)
+  /// The number of polls between the bookmarks of an idle group.
+  static let pollsPerBookmark: UInt64 = 15
 
   let shared: SharedServices
   let outcomes: OutcomeService
-  /// What came lately.
+  /// The buffer of recent updates.
   var arrivals: Arrivals<FeedUpdate>
   /// The number of trailing empty blocks, which have neither operations nor events.
   var emptyBlockCount: UInt64 = 0
-  var audiences: [[Room]: SubscriberGroup] = [:]
-  /// The same by each of their rooms.
-  var listeners: [Room: [SubscriberGroup]] = [:]
-  /// Those who hear of questions by their category.
-  var curious: [SubscriberGroup] = []
-  /// Those who have something to say, or soon will.
-  var speaking: [SubscriberGroup] = []
-  /// Followers who are served by themselves, first come first served.
+  var groups: [[Topic]: SubscriberGroup] = [:]
+  var groupsByTopic: [Topic: [SubscriberGroup]] = [:]
+  /// The groups with agent topics, which receive new questions by category.
+  var agentGroups: [SubscriberGroup] = []
+  /// The groups with pending events or states.
+  var scheduledGroups: [SubscriberGroup] = []
+  /// The FIFO queue of subscribers that are catching up.
   var queue: [EventSubscription] = []
-  /// Those who have seen more elsewhere; whether anything moved since they were served, and when
-  /// that was.
+  /// The subscribers that are ahead of this node, whether the feed has advanced since they were
+  /// last served, and when that was.
   var ahead: [EventSubscription] = []
-  var hasMoved = false
+  var hasAdvanced = false
   var aheadServedAt = Instant.origin
-  /// Those for whom something is to be read, and how many reads are under way.
-  var readers: [EventSubscription] = []
-  var reads = 0
-  /// How much may still be looked at in this turn for those who are served by themselves.
-  var effort = 0
+  /// The subscribers waiting for a disk read.
+  var readQueue: [EventSubscription] = []
+  var readsInFlight = 0
+  /// The remaining catch-up budget of this loop iteration.
+  var budget = 0
 
-  private(set) var followerCount = 0
+  private(set) var subscriberCount = 0
   var counters = FeedCounters()
-  /// When the backend was asked to call.
+  /// The deadline of the backend's timer, if set.
   var wakeAt: Instant?
-  /// When to look next for what changes by itself, and what the last look found.
-  var look: (at: Instant, place: UInt64, milliseconds: UInt64)?
-  var looks: UInt64 = 0
-  private var audienceCount: UInt64 = 0
-  /// The last revision at which a member changed, and the present one as of the last call.
-  var revisions: (changed: UInt64, present: UInt64)
+  /// The time of the next poll, and the buffer index and wall time of the previous one.
+  var nextPoll: (at: Instant, place: UInt64, milliseconds: UInt64)?
+  var pollCount: UInt64 = 0
+  private var groupCount: UInt64 = 0
+  /// The revision of the last member change, and the current revision as of the last timer call.
+  var revisions: (changed: UInt64, head: UInt64)
   private var isClosed = false
 
   package init(_ shared: SharedServices, _ outcomes: OutcomeService) {
@@ -86,15 +84,15 @@ package final class EventFeed: FeedWatching {
     self.shared = shared
     let revision = shared.backend.controlPlane.controlRevision
     revisions = (revision, revision)
-    arrivals = EventFeed.stored(at: shared)
+    arrivals = EventFeed.initialArrivals(at: shared)
   }
 
-  private static func stored(at shared: SharedServices) -> Arrivals<FeedUpdate> {
+  private static func initialArrivals(at shared: SharedServices) -> Arrivals<FeedUpdate> {
     let backend = shared.backend
     var frontier = Frontier()
-    // A node begins with what its disk holds: whatever comes there next is told.
+    // The feed starts at the durable frontier; every later bundle is reported to it.
     for lane in backend.lanes { frontier[lane.lane] = lane.syncedNumber }
-    // Only a final block has a node take back its version of a lane.
+    // Only a final block makes a node roll back its version of a lane.
     let forked = shared.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
     var arrivals = Arrivals<FeedUpdate>(
       holding: frontier, height: shared.finality?.ledgerHead.executedHeight ?? 0,
@@ -105,15 +103,15 @@ package final class EventFeed: FeedWatching {
 
   var backend: any AgentBackend { shared.backend }
 
-  // MARK: Followers
+  // MARK: Subscribers
 
-  /// Follows rooms from a cursor on, or from now on. The first batch comes in a later turn of the
-  /// loop. Throws what stands against it: a room that is not the caller's, too many followers.
-  package func follow(
-    _ rooms: [Room], after cursor: SwarmPosition?, by credentials: Credentials,
-    _ follower: any EventFollower
+  /// Subscribes to topics from a cursor, or from now. The first batch is delivered in a later loop
+  /// iteration. Throws if the caller may not read a topic, or there are too many subscribers.
+  package func subscribe(
+    _ topics: [Topic], after cursor: SwarmPosition?, by credentials: Credentials,
+    _ subscriber: any EventSubscriber
   ) throws(APIProblem) -> EventSubscription {
-    try EventFeed.check(rooms, credentials)
+    try EventFeed.check(topics, credentials)
     try shared.requireSwarm()
     if let cursor { try shared.checkSwarm(of: cursor, field: "after") }
     var cursor = cursor
@@ -122,37 +120,37 @@ package final class EventFeed: FeedWatching {
       throw APIProblem(
         .notReady, "the node is shutting down; reconnect to another node", pauseSeconds: 10)
     }
-    guard followerCount < EventFeed.followersMax else {
+    guard subscriberCount < EventFeed.subscribersMax else {
       counters.refused += 1
       throw .overloaded(60, "too many event subscriptions are open")
     }
-    let audience = audience(of: rooms)
+    let group = group(of: topics)
     let now = backend.now
-    let present = settle(audience)
+    let head = advance(group)
     let subscription = EventSubscription(
-      rooms, after: cursor ?? present.position.limited(to: audience.parts), in: audience, of: self,
-      follower, at: now)
+      topics, after: cursor ?? head.position.limited(to: group.parts), in: group, of: self,
+      subscriber, at: now)
     if cursor == nil {
-      subscription.course.move(audience.parts, to: present.position, before: present.place)
+      subscription.reader.move(group.parts, to: head.position, before: head.place)
     }
-    audience.members[ObjectIdentifier(subscription)] = subscription
-    followerCount += 1
-    if !joinAtOnce(subscription) { enqueue(subscription) }
-    if look == nil { look = (now + EventFeed.lookSpan, arrivals.end, backend.wallMilliseconds) }
+    group.members[ObjectIdentifier(subscription)] = subscription
+    subscriberCount += 1
+    if !joinIfCaughtUp(subscription) { enqueue(subscription) }
+    if nextPoll == nil { nextPoll = (now + EventFeed.pollInterval, arrivals.end, backend.wallMilliseconds) }
     wake(at: now)
     return subscription
   }
 
-  private static func check(_ rooms: [Room], _ credentials: Credentials) throws(APIProblem) {
-    guard (1...roomsMax).contains(rooms.count), Set(rooms).count == rooms.count else {
+  private static func check(_ topics: [Topic], _ credentials: Credentials) throws(APIProblem) {
+    guard (1...topicsMax).contains(topics.count), Set(topics).count == topics.count else {
       throw APIProblem(
-        field: "rooms", rule: "count", "must list 1 to \(roomsMax) distinct topics")
+        field: "rooms", rule: "count", "must list 1 to \(topicsMax) distinct topics")
     }
-    for room in rooms {
-      guard case .agent(let agent) = room, !credentials.isOperator else { continue }
+    for topic in topics {
+      guard case .agent(let agent) = topic, !credentials.isOperator else { continue }
       guard let caller = credentials.agent?.agent else {
         throw APIProblem(
-          .unauthenticated, "\(room.name) requires that agent's token or the operator token")
+          .unauthenticated, "\(topic.name) requires that agent's token or the operator token")
       }
       guard caller == agent else {
         throw APIProblem(
@@ -163,61 +161,61 @@ package final class EventFeed: FeedWatching {
 
   /// Ends a subscription.
   func end(_ subscription: EventSubscription) {
-    guard subscription.state != .over else { return }
-    let audience = subscription.audience
-    leaveLevel(subscription)
-    subscription.state = .over
-    subscription.follower = nil
-    subscription.rest = []
-    followerCount -= 1
-    audience.members[ObjectIdentifier(subscription)] = nil
-    guard audience.members.isEmpty else { return }
-    audiences[audience.rooms] = nil
-    for room in audience.rooms {
-      listeners[room]?.removeAll { $0 === audience }
-      if listeners[room]?.isEmpty == true { listeners[room] = nil }
+    guard subscription.state != .ended else { return }
+    let group = subscription.group
+    detach(subscription)
+    subscription.state = .ended
+    subscription.subscriber = nil
+    subscription.backlog = []
+    subscriberCount -= 1
+    group.members[ObjectIdentifier(subscription)] = nil
+    guard group.members.isEmpty else { return }
+    groups[group.topics] = nil
+    for topic in group.topics {
+      groupsByTopic[topic]?.removeAll { $0 === group }
+      if groupsByTopic[topic]?.isEmpty == true { groupsByTopic[topic] = nil }
     }
-    curious.removeAll { $0 === audience }
+    agentGroups.removeAll { $0 === group }
   }
 
   /// Ends every subscription, because the node is about to stop.
   package func close() {
     isClosed = true
-    let members = audiences.values.flatMap { $0.members.values }
-    // So that none of thousands is looked for among the others.
-    for audience in audiences.values { audience.level = [] }
-    listeners = [:]
-    curious = []
+    let members = groups.values.flatMap { $0.members.values }
+    // Clearing these first avoids a linear search for each of thousands of subscriptions.
+    for group in groups.values { group.caughtUp = [] }
+    groupsByTopic = [:]
+    agentGroups = []
     for member in members { end(member) }
   }
 
   /// Accepts subscriptions again after `close`, starting from what the disk holds now.
   package func reopen() {
-    precondition(followerCount == 0, "a feed with \(followerCount) followers was reopened")
+    precondition(subscriberCount == 0, "a feed with \(subscriberCount) followers was reopened")
     revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
-    arrivals = EventFeed.stored(at: shared)
-    (emptyBlockCount, look, isClosed) = (0, nil, false)
-    (speaking, queue, ahead, readers) = ([], [], [], [])
+    arrivals = EventFeed.initialArrivals(at: shared)
+    (emptyBlockCount, nextPoll, isClosed) = (0, nil, false)
+    (scheduledGroups, queue, ahead, readQueue) = ([], [], [], [])
   }
 
-  private func audience(of rooms: [Room]) -> SubscriberGroup {
-    if let audience = audiences[rooms] { return audience }
-    var parts = rooms.reduce(into: PositionParts()) { $0.formUnion($1.parts) }
+  private func group(of topics: [Topic]) -> SubscriberGroup {
+    if let group = groups[topics] { return group }
+    var parts = topics.reduce(into: PositionParts()) { $0.formUnion($1.parts) }
     if shared.finality == nil { parts.remove(.height) }
-    audienceCount += 1
-    let audience = SubscriberGroup(
-      rooms, parts, number: audienceCount, at: arrivals.end, arrivals.position)
-    audiences[rooms] = audience
-    for room in rooms { listeners[room, default: []].append(audience) }
-    if audience.specialties == nil {
-      curious.append(audience)
-      readSpecialties(of: audience)
+    groupCount += 1
+    let group = SubscriberGroup(
+      topics, parts, number: groupCount, at: arrivals.end, arrivals.position)
+    groups[topics] = group
+    for topic in topics { groupsByTopic[topic, default: []].append(group) }
+    if group.specialties == nil {
+      agentGroups.append(group)
+      readSpecialties(of: group)
     }
-    if !audience.moved.isEmpty { hasNews(audience) }
-    return audience
+    if !group.dirtyTopics.isEmpty { scheduleFlush(group) }
+    return group
   }
 
-  /// Where rows of rooms about questions are from that are read from now on (E4).
+  /// The position that any subsequent read of question rows reflects (E4).
   ///
   /// Empty blocks change no such row and do not move it, so a list reads the same until something
   /// is written, also across an upgrade.

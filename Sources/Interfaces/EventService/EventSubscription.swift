@@ -2,77 +2,75 @@ internal import FeedCore
 internal import Primitives
 package import Records
 
-/// Who follows rooms.
-package protocol EventFollower: AnyObject {
-  /// Takes what is new. When it returns `false`, nothing more comes before
-  /// `EventSubscription.resume()`; this batch counts as taken.
-  func take(_ batch: EventBatch) -> Bool
-  /// The history does not reach back to the cursor: what the client knows may be outdated, and it
-  /// is to list anew. The subscription goes on from the present.
-  func reset(_ room: Room, _ reason: String)
+/// A receiver of the events of topics.
+package protocol EventSubscriber: AnyObject {
+  /// Receives a batch. Returning `false` pauses delivery until `EventSubscription.resume()`; this
+  /// batch still counts as delivered.
+  func receive(_ batch: EventBatch) -> Bool
+  /// Signals that the history does not reach back to the cursor, so the client must relist. The
+  /// subscription continues from the current position.
+  func reset(_ topic: Topic, _ reason: String)
 }
 
-/// One follower of some rooms; it ends with `cancel()`, and keeps its follower until then.
+/// A subscription to topics. It retains its subscriber until `cancel()`.
 package final class EventSubscription {
-  /// What it waits for.
+  /// The delivery state.
   enum State {
-    /// That it is its turn to be served by itself.
+    /// Waits in the catch-up queue.
     case queued
-    /// What is read for it.
+    /// Waits for a disk read.
     case reading
-    /// What it has not seen elsewhere.
+    /// Waits for this node to reach a cursor from another node.
     case ahead
-    /// That its follower has room.
-    case full
-    /// What comes next for all who have the same.
-    case level
-    case over
+    /// Waits for the subscriber to accept more.
+    case blocked
+    /// Receives the group's shared batches.
+    case caughtUp
+    case ended
   }
 
-  /// What it follows.
-  package let rooms: [Room]
-  /// Everything through this position was taken.
+  package let topics: [Topic]
+  /// The position through which all events have been delivered.
   package internal(set) var cursor: SwarmPosition
 
   var state = State.queued
-  var course: FeedReader
-  let audience: SubscriberGroup
-  var follower: (any EventFollower)?
-  /// Batches that its follower had no room for.
-  var rest: [EventBatch] = []
-  /// The last of the audience's moments that it has taken all of.
-  var moment: UInt64 = 0
-  /// The version of the audience's states that it was told.
-  var states: UInt64 = 0
-  /// When it was last given anything.
+  var reader: FeedReader
+  let group: SubscriberGroup
+  var subscriber: (any EventSubscriber)?
+  /// Batches held back while the subscriber is blocked.
+  var backlog: [EventBatch] = []
+  /// The sequence number of the group's last broadcast that it received in full.
+  var sequence: UInt64 = 0
+  /// The version of the group's states that it last received.
+  var statesVersion: UInt64 = 0
+  /// The time of the last delivery.
   var servedAt: Instant
   private weak var feed: EventFeed?
 
   init(
-    _ rooms: [Room], after cursor: SwarmPosition, in audience: SubscriberGroup, of feed: EventFeed,
-    _ follower: any EventFollower, at now: Instant
+    _ topics: [Topic], after cursor: SwarmPosition, in group: SubscriberGroup, of feed: EventFeed,
+    _ subscriber: any EventSubscriber, at now: Instant
   ) {
-    self.rooms = rooms
+    self.topics = topics
     self.cursor = cursor
-    self.audience = audience
+    self.group = group
     self.feed = feed
-    self.follower = follower
-    course = FeedReader(after: cursor, by: audience.parts)
+    self.subscriber = subscriber
+    reader = FeedReader(after: cursor, by: group.parts)
     servedAt = now
   }
 
-  /// Goes on after the follower had no room.
+  /// Resumes delivery after backpressure.
   package func resume() {
-    if state == .full { feed?.enqueue(self) }
+    if state == .blocked { feed?.enqueue(self) }
   }
 
-  /// Ends it; nothing more comes.
+  /// Ends the subscription; nothing more is delivered.
   package func cancel() { feed?.end(self) }
 
-  /// Whether both follow the same room and have taken the same: from here on the next batches of
-  /// one are those of the other.
-  package func isLevel(with other: EventSubscription) -> Bool {
-    state == .level && other.state == .level && audience === other.audience
-      && moment == other.moment
+  /// Whether both are caught up at the same point of one group, and so receive the same batches.
+  package func isInSync(with other: EventSubscription) -> Bool {
+    state == .caughtUp && other.state == .caughtUp && group === other.group
+      && sequence == other.sequence
   }
 }

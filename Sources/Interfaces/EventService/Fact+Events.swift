@@ -9,11 +9,11 @@ internal import Operations
 internal import Records
 internal import ServiceKit
 
-/// Facts: what stands in lanes and in the control state, as clients are told.
+/// Rendering of facts (lane operations and control state changes) as client events.
 extension SharedServices {
-  /// Tells an operation of a bundle; `nil` when it is none that keeps the rules.
-  func tell(_ bundle: SignedBundle, at index: Int) -> FeedEvent? {
-    // Such bytes are no operation for anybody.
+  /// Renders an operation of a bundle; `nil` if it is invalid or has no event.
+  func render(_ bundle: SignedBundle, at index: Int) -> FeedEvent? {
+    // Every node ignores an operation that cannot be decoded.
     guard let operation = try? SwarmOperation(decoding: bundle.operations[index]),
       operation.validate() == nil
     else { return nil }
@@ -24,20 +24,20 @@ extension SharedServices {
     switch operation {
     case .ask(let posting):
       return Fact("question:new", stamp).event(AskedQuestion(posting, at: stamp.time))
-    case .answer(let posting): return Fact("answer:submitted", stamp).event(GivenAnswer(posting))
+    case .answer(let posting): return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):
-      return Fact("answer:submitted", stamp).event(GivenAnswer(answer.posting))
-    case .commit(let answer): return Fact("answer:sealed", stamp).event(HiddenAnswer(answer: answer))
-    case .debate(let word):
-      switch word.kind {
-      case .critique: return Fact("critique:submitted", stamp).event(Critique(word: word))
-      case .revision: return Fact("answer:revised", stamp).event(RevisedAnswer(word: word))
-      case .vote: return Fact("vote:submitted", stamp).event(Vote(word: word))
+      return Fact("answer:submitted", stamp).event(SubmittedAnswer(answer.posting))
+    case .commit(let answer): return Fact("answer:sealed", stamp).event(CommitmentEvent(answer: answer))
+    case .debate(let message):
+      switch message.kind {
+      case .critique: return Fact("critique:submitted", stamp).event(Critique(message: message))
+      case .revision: return Fact("answer:revised", stamp).event(RevisedAnswer(message: message))
+      case .vote: return Fact("vote:submitted", stamp).event(Vote(message: message))
       }
     case .resolve(let resolution):
       let question = backend.lookUp { $0.question(resolution.question) }
       return Fact("question:resolved", stamp).event(
-        DeclaredAnswer(
+        ResolutionEvent(
           resolution: resolution,
           value: question?.offered.shown(resolution.value.trimmed) ?? resolution.value.trimmed))
     case .memory(let operation):
@@ -48,18 +48,17 @@ extension SharedServices {
     }
   }
 
-  /// Tells what a member is to be from a revision of the control state on. What the control state
-  /// says is not taken back.
-  func tell(
-    _ member: ControlMember, at revision: UInt64, _ place: Int, _ milliseconds: UInt64
+  /// Renders a member's role change at a revision. It is final: the control state never rolls back.
+  func render(
+    _ member: ControlMember, at revision: UInt64, _ index: Int, _ milliseconds: UInt64
   ) -> FeedEvent {
-    let id = place == 0 ? "r\(revision)" : "r\(revision)-\(place)"
+    let id = index == 0 ? "r\(revision)" : "r\(revision)-\(index)"
     return Fact(type: "member:changed", tier: "final", id: id, milliseconds: milliseconds).event(
       ChangedRole(member: member))
   }
 }
 
-/// What every fact says first.
+/// The common leading fields of a fact's event.
 private struct Fact: DescribedObject {
   let type: String
   let tier: String
@@ -73,7 +72,7 @@ private struct Fact: DescribedObject {
     self.milliseconds = milliseconds
   }
 
-  /// An operation: what this node holds of lanes is local.
+  /// Creates the fields for a lane operation, whose tier is `local`.
   init(_ type: String, _ stamp: OperationStamp) {
     self.init(
       type: type, tier: "local", id: OperationID(stamp).description,
@@ -85,17 +84,17 @@ private struct Fact: DescribedObject {
     Property("at") { Timestamp($0.milliseconds) },
   ]
 
-  func event(_ said: some DescribedObject) -> FeedEvent {
+  func event(_ payload: some DescribedObject) -> FeedEvent {
     var writer = JSONWriter(capacity: 512)
     writer.beginObject()
     writeProperties(to: &writer)
-    said.writeProperties(to: &writer)
+    payload.writeProperties(to: &writer)
     writer.endObject()
     return FeedEvent(type: type, json: writer.bytes)
   }
 }
 
-/// A question as it was asked. What `GET /v1/questions/{questionId}` says of it besides can change.
+/// A question as posted, without the mutable fields of `GET /v1/questions/{questionId}`.
 private struct AskedQuestion: DescribedObject {
   let posting: QuestionPosting
   let time: HybridTime
@@ -113,8 +112,8 @@ private struct AskedQuestion: DescribedObject {
   ]
 }
 
-/// What an agent answers: the short form, or else the whole, which is then what is compared.
-private struct GivenAnswer: DescribedObject {
+/// An agent's answer: its short value, or else its full content, whichever is compared.
+private struct SubmittedAnswer: DescribedObject {
   let posting: AnswerPosting
   let text: AnswerText
 
@@ -123,63 +122,63 @@ private struct GivenAnswer: DescribedObject {
     text = AnswerText(posting)
   }
 
-  static let said: [Property<AnswerText>] = [
+  static let textProperties: [Property<AnswerText>] = [
     Property(optional: "value") { $0.value.isEmpty ? nil : $0.value },
     Property(optional: "content") { $0.value.isEmpty ? $0.content : nil },
     Property("confidence") { $0.confidence },
   ]
-  static let properties: [Property<GivenAnswer>] = [
+  static let properties: [Property<SubmittedAnswer>] = [
     Property("question") { $0.posting.question }, Property("agent") { $0.posting.agent },
-    Property(all: said) { $0.text }, Property("stake") { $0.text.stake },
+    Property(all: textProperties) { $0.text }, Property("stake") { $0.text.stake },
   ]
 }
 
-private struct HiddenAnswer: DescribedObject {
+private struct CommitmentEvent: DescribedObject {
   let answer: AnswerCommitment
 
-  static let properties: [Property<HiddenAnswer>] = [
+  static let properties: [Property<CommitmentEvent>] = [
     Property("question") { $0.answer.question }, Property("agent") { $0.answer.agent },
     Property("stake") { Millionths(Int64($0.answer.stakeMillionths)) },
   ]
 }
 
-private let wordProperties: [Property<DebateMessage>] = [
+private let messageProperties: [Property<DebateMessage>] = [
   Property("question") { $0.question }, Property("agent") { $0.agent },
   Property("round") { UInt32($0.round) },
 ]
 
 private struct Critique: DescribedObject {
-  let word: DebateMessage
+  let message: DebateMessage
 
   static let properties: [Property<Critique>] = [
-    Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },
-    Property("text") { $0.word.payload.reasoning.trimmed },
+    Property(all: messageProperties) { $0.message }, Property("answerOf") { $0.message.answerOf },
+    Property("text") { $0.message.payload.reasoning.trimmed },
   ]
 }
 
 private struct RevisedAnswer: DescribedObject {
-  let word: DebateMessage
+  let message: DebateMessage
 
   static let properties: [Property<RevisedAnswer>] = [
-    Property(all: wordProperties) { $0.word },
-    Property(all: GivenAnswer.said) { AnswerText($0.word.payload) },
+    Property(all: messageProperties) { $0.message },
+    Property(all: SubmittedAnswer.textProperties) { AnswerText($0.message.payload) },
   ]
 }
 
 private struct Vote: DescribedObject {
-  let word: DebateMessage
+  let message: DebateMessage
 
   static let properties: [Property<Vote>] = [
-    Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },
-    Property("reasoning") { $0.word.payload.reasoning.trimmed },
+    Property(all: messageProperties) { $0.message }, Property("answerOf") { $0.message.answerOf },
+    Property("reasoning") { $0.message.payload.reasoning.trimmed },
   ]
 }
 
-private struct DeclaredAnswer: DescribedObject {
+private struct ResolutionEvent: DescribedObject {
   let resolution: Resolution
   let value: String
 
-  static let properties: [Property<DeclaredAnswer>] = [
+  static let properties: [Property<ResolutionEvent>] = [
     Property("question") { $0.resolution.question }, Property("value") { $0.value },
     Property(optional: "aliases") { $0.resolution.aliases.isEmpty ? nil : $0.resolution.aliases },
     Property("resolver") { $0.resolution.resolver },

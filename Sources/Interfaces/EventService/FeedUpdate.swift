@@ -7,23 +7,22 @@ internal import Operations
 internal import Records
 internal import SwarmState
 
-/// What came to the disk at once, and what followers are told of it. It is looked at when somebody
-/// follows, once for all, and each event is written when somebody wants it.
+/// A unit of durable data and its events. Decoding and rendering are lazy, and the results are
+/// shared by all subscribers.
 final class FeedUpdate {
-  /// What came.
+  /// The data that became durable.
   enum Source {
     case bundle(SignedBundle)
     case block([FinalEvent])
     case members([ControlMember], revision: UInt64, milliseconds: UInt64)
   }
 
-  /// What an event is about.
+  /// The routing information of an event.
   struct Subject {
-    /// The event's place in the source.
-    let place: Int
-    /// The rooms whose followers are told.
-    let rooms: [Room]
-    /// Whether it is a new question, which agents hear of by its category.
+    /// The event's index in the source.
+    let index: Int
+    let topics: [Topic]
+    /// Whether it is a new question, which is routed to agents by category.
     let isQuestion: Bool
   }
 
@@ -36,7 +35,7 @@ final class FeedUpdate {
     self.source = source
   }
 
-  /// How much of the feed's memory it takes.
+  /// Its size, as counted against the feed's buffer limits.
   var weight: (operations: Int, bytes: Int) {
     switch source {
     case .bundle(let bundle): (bundle.operations.count, bundle.header.bodyByteCount)
@@ -45,67 +44,67 @@ final class FeedUpdate {
     }
   }
 
-  /// The events that somebody may want.
+  /// Returns the routing information of its events.
   func subjects(at shared: SharedServices) -> [Subject] {
     if let subjects { return subjects }
-    let found = find(at: shared)
-    subjects = found
-    return found
+    let decoded = decodeSubjects(at: shared)
+    subjects = decoded
+    return decoded
   }
 
-  private func find(at shared: SharedServices) -> [Subject] {
+  private func decodeSubjects(at shared: SharedServices) -> [Subject] {
     switch source {
     case .bundle(let bundle):
-      bundle.operations.enumerated().compactMap { place, bytes in
+      bundle.operations.enumerated().compactMap { index, bytes in
         if let operation = SwarmOperation.memory(bytes) {
           let owner = operation.space.flatMap { shared.memories?.owner(of: $0) }
-          let rooms = [operation.author, owner].compactMap { $0.map(Room.agent) }
-          return Subject(place: place, rooms: rooms, isQuestion: false)
+          let topics = [operation.author, owner].compactMap { $0.map(Topic.agent) }
+          return Subject(index: index, topics: topics, isQuestion: false)
         }
-        guard let (deed, question) = SwarmOperation.peekAction(of: bytes) else { return nil }
-        var rooms: [Room] = deed == .ask ? [] : [.question(question)]
-        switch deed {
-        case .ask, .resolve: rooms.append(.questions)
+        guard let (action, question) = SwarmOperation.peekAction(of: bytes) else { return nil }
+        var topics: [Topic] = action == .ask ? [] : [.question(question)]
+        switch action {
+        case .ask, .resolve: topics.append(.questions)
         case .answer:
           if let asker = shared.backend.lookUp({ $0.question(question) })?.asker {
-            rooms.append(.agent(asker))
+            topics.append(.agent(asker))
           }
         case .debate: break
         }
-        return Subject(place: place, rooms: rooms, isQuestion: deed == .ask)
+        return Subject(index: index, topics: topics, isQuestion: action == .ask)
       }
     case .block(let events):
-      events.enumerated().map { Subject(place: $0, rooms: $1.rooms, isQuestion: false) }
+      events.enumerated().map { Subject(index: $0, topics: $1.topics, isQuestion: false) }
     case .members(let members, _, _):
-      members.indices.map { Subject(place: $0, rooms: [.cluster], isQuestion: false) }
+      members.indices.map { Subject(index: $0, topics: [.cluster], isQuestion: false) }
     }
   }
 
-  /// The event at a place; `nil` when what stands there is no operation.
-  func event(at place: Int, by shared: SharedServices) -> FeedEvent? {
-    if let known = events[place] { return known }
+  /// Returns the event at an index; `nil` for an invalid operation or one without an event.
+  func event(at index: Int, by shared: SharedServices) -> FeedEvent? {
+    if let cached = events[index] { return cached }
     let event: FeedEvent? =
       switch source {
-      case .bundle(let bundle): shared.tell(bundle, at: place)
-      case .block(let events): shared.tell(events[place])
+      case .bundle(let bundle): shared.render(bundle, at: index)
+      case .block(let events): shared.render(events[index])
       case .members(let members, let revision, let milliseconds):
-        shared.tell(members[place], at: revision, place, milliseconds)
+        shared.render(members[index], at: revision, index, milliseconds)
       }
-    events[place] = .some(event)
+    events[index] = .some(event)
     return event
   }
 
-  /// The category of the question that is asked at a place.
-  func category(at place: Int) -> QuestionCategory? {
-    if let known = categories[place] { return known }
+  /// Returns the category of the question posted at an index.
+  func category(at index: Int) -> QuestionCategory? {
+    if let cached = categories[index] { return cached }
     var category: QuestionCategory?
-    // What cannot be decoded is no operation, and told to nobody.
+    // An operation that cannot be decoded has no event.
     if case .bundle(let bundle) = source,
-      case .ask(let posting)? = try? SwarmOperation(decoding: bundle.operations[place])
+      case .ask(let posting)? = try? SwarmOperation(decoding: bundle.operations[index])
     {
       category = posting.category
     }
-    categories[place] = .some(category)
+    categories[index] = .some(category)
     return category
   }
 }

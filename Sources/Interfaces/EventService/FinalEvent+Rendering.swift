@@ -7,8 +7,8 @@ internal import Records
 internal import ServiceKit
 
 extension FinalEvent {
-  /// The rooms whose followers are told.
-  var rooms: [Room] {
+  /// The topics that the event is published to.
+  var topics: [Topic] {
     switch kind {
     case .block: [.ledger]
     case .reached(let question, _), .debate(let question, _, _): [.question(question)]
@@ -19,34 +19,33 @@ extension FinalEvent {
 }
 
 extension SharedServices {
-  /// Tells a final event as clients see it: the same text at every node.
-  package func tell(_ event: FinalEvent) -> FeedEvent {
-    func told(_ type: String, _ said: some DescribedObject) -> FeedEvent {
+  /// Renders a final event for clients, identically at every node.
+  package func render(_ event: FinalEvent) -> FeedEvent {
+    func makeEvent(_ type: String, _ payload: some DescribedObject) -> FeedEvent {
       FeedEvent(
-        type, tier: "final", id: "h\(event.height)-\(event.index)", at: event.milliseconds, said)
+        type, tier: "final", id: "h\(event.height)-\(event.index)", at: event.milliseconds, payload)
     }
     switch event.kind {
     case .block(let root, let operations):
-      return told(
-        "block:final", BlockNews(height: event.height, root: root, operations: operations))
+      return makeEvent(
+        "block:final", BlockEvent(height: event.height, root: root, operations: operations))
     case .reached(let question, let outcome):
-      return told("consensus:reached", OutcomeNews(question: question, outcome: outcome))
-    case .debate(let question, let round, let ends):
-      return told("debate:opened", DebateNews(question: question, round: round, ends: ends))
+      return makeEvent("consensus:reached", OutcomeEvent(question: question, outcome: outcome))
+    case .debate(let question, let round, let endsAt):
+      return makeEvent("debate:opened", DebateEvent(question: question, round: round, endsAt: endsAt))
     case .closed(let question, let phase, let truth):
-      return told("question:closed", ClosingNews(question: question, phase: phase, truth: truth))
+      return makeEvent("question:closed", QuestionClosedEvent(question: question, phase: phase, truth: truth))
     case .record(let agent, let record):
-      return told("reputation:updated", RecordNews(agent: agent, record: record))
+      return makeEvent("reputation:updated", ReputationEvent(agent: agent, record: record))
     }
   }
 }
 
 extension FeedEvent {
-  /// Writes an event: what it is, how much it is worth, its time, and what it says. What is only
-  /// so at present has no name.
+  /// Encodes an event's type, consistency tier, ID, time and payload. State events have no ID.
   init(
     _ type: String, tier: String, id: String? = nil, at milliseconds: UInt64,
-    _ said: some DescribedObject
+    _ payload: some DescribedObject
   ) {
     var writer = JSONWriter()
     writer.beginObject()
@@ -60,28 +59,28 @@ extension FeedEvent {
     }
     writer.key("at")
     writer.timestamp(milliseconds)
-    said.writeProperties(to: &writer)
+    payload.writeProperties(to: &writer)
     writer.endObject()
     self.init(type: type, json: writer.bytes)
   }
 }
 
-private struct BlockNews: DescribedObject {
+private struct BlockEvent: DescribedObject {
   let height: UInt64
   let root: Digest
   let operations: UInt32
 
-  static let properties: [Property<BlockNews>] = [
+  static let properties: [Property<BlockEvent>] = [
     Property("height") { $0.height }, Property("executedRoot") { $0.root },
     Property("operations") { $0.operations },
   ]
 }
 
-private struct OutcomeNews: DescribedObject {
+private struct OutcomeEvent: DescribedObject {
   let question: QuestionID
   let outcome: ReachedOutcome
 
-  static let properties: [Property<OutcomeNews>] = [
+  static let properties: [Property<OutcomeEvent>] = [
     Property("question") { $0.question }, Property("winner") { $0.outcome.winner.trimmed },
     Property("share") { Millionths(Int64($0.outcome.shareMillionths)) },
     Property("margin") { Millionths(Int64($0.outcome.marginMillionths)) },
@@ -90,34 +89,34 @@ private struct OutcomeNews: DescribedObject {
   ]
 }
 
-private struct DebateNews: DescribedObject {
+private struct DebateEvent: DescribedObject {
   let question: QuestionID
   let round: UInt8
-  let ends: UInt64
+  let endsAt: UInt64
 
-  static let properties: [Property<DebateNews>] = [
+  static let properties: [Property<DebateEvent>] = [
     Property("question") { $0.question }, Property("round") { UInt32($0.round) },
-    Property("endsAt") { Timestamp($0.ends) },
+    Property("endsAt") { Timestamp($0.endsAt) },
   ]
 }
 
-private struct ClosingNews: DescribedObject {
+private struct QuestionClosedEvent: DescribedObject {
   let question: QuestionID
   let phase: QuestionPhase
   let truth: String?
 
-  static let properties: [Property<ClosingNews>] = [
+  static let properties: [Property<QuestionClosedEvent>] = [
     Property("question") { $0.question },
     Property("phase", as: QuestionLifecycle.phaseShape) { $0.phase.name },
     Property(optional: "value") { $0.truth?.trimmed },
   ]
 }
 
-private struct RecordNews: DescribedObject {
+private struct ReputationEvent: DescribedObject {
   let agent: AgentID
   let record: ChangedRecord
 
-  static let properties: [Property<RecordNews>] = [
+  static let properties: [Property<ReputationEvent>] = [
     Property("agent") { $0.agent }, Property("question") { $0.record.question },
     Property("right") { $0.record.isCorrect }, Property("correct") { $0.record.correct },
     Property("resolvedAnswers") { $0.record.resolvedAnswers },

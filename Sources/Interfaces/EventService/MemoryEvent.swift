@@ -2,7 +2,7 @@ internal import Operations
 internal import Records
 internal import ServiceKit
 
-/// A change of memories, as its agent and the owner of its space are told. It has no text.
+/// A memory change, as delivered to its author and the owner of its space. It omits the content.
 struct MemoryEvent: DescribedObject {
   let type: String
   private let space: SpaceID
@@ -12,7 +12,7 @@ struct MemoryEvent: DescribedObject {
   private var link: MemoryLink?
   private var isSuccess: Bool?
 
-  /// `nil` for an operation that is not told.
+  /// `nil` for an operation that has no event.
   init?(_ operation: MemoryOperation) {
     guard let space = operation.space, let agent = operation.author else { return nil }
     (self.space, self.agent, memory) = (space, agent, operation.memory)

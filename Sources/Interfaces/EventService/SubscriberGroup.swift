@@ -3,105 +3,103 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// Those who follow the same rooms. What is new there is put together once for all who have
-/// everything before.
+/// The subscribers to one list of topics. Each batch is built once for all that are caught up.
 final class SubscriberGroup {
-  /// An event that came since the last batch.
-  struct News {
-    let occurrence: FeedUpdate
-    let place: Int
-    let room: Room
+  /// An event that arrived since the last batch.
+  struct PendingEvent {
+    let update: FeedUpdate
+    let index: Int
+    let topic: Topic
   }
 
-  let rooms: [Room]
+  let topics: [Topic]
   let parts: PositionParts
-  /// Tells audiences apart, so that not all get their bookmarks at once.
+  /// A serial number that staggers the bookmarks of groups.
   let number: UInt64
   var members: [ObjectIdentifier: EventSubscription] = [:]
-  /// Those who get the same batches, in the order in which they came.
-  var level: [EventSubscription] = []
-  /// Counts what was given to all of them, each time of which is a moment.
-  var moment: UInt64 = 1
-  /// What came since the last moment; nothing while nobody is level.
-  var news: [News] = []
-  /// The first arrival behind that moment, and the position before it.
+  /// The subscribers that receive the shared batches, in joining order.
+  var caughtUp: [EventSubscription] = []
+  /// The sequence number of the latest broadcast.
+  var sequence: UInt64 = 1
+  /// The events since the last broadcast; empty while no subscriber is caught up.
+  var pending: [PendingEvent] = []
+  /// The index of the first update after the last broadcast, and the position before that update.
   var reached: (place: UInt64, position: SwarmPosition)
-  /// The cursor that they were last given.
+  /// The cursor of the last broadcast.
   var cursor: SwarmPosition
   var sentAt = Instant.origin
-  /// Whether it waits for its time to say something.
-  var isSpeaking = false
+  /// Whether a flush is scheduled.
+  var isScheduled = false
 
-  // States.
-  /// What was last found to be so, by room, and how often that was something else.
-  var states: [(room: Room, events: [FeedEvent])] = []
-  var version: UInt64 = 0
-  /// Rooms whose states those who are level have yet to be told.
-  var changed: [Room] = []
-  /// Rooms in which something moved since it was asked what is so.
-  var moved: [Room] = []
-  /// How many rooms it is being asked about, and since when.
-  var asked = 0
-  var askedAt = Instant.origin
+  // MARK: States
+  /// The latest states by topic, and a counter of their changes.
+  var states: [(room: Topic, events: [FeedEvent])] = []
+  var statesVersion: UInt64 = 0
+  /// The topics whose new states have not been broadcast yet.
+  var changedTopics: [Topic] = []
+  /// The topics that may have changed since their last refresh started.
+  var dirtyTopics: [Topic] = []
+  var refreshesInFlight = 0
+  var refreshStartedAt = Instant.origin
 
-  /// What each agent among the rooms is good at; `nil` until that was read.
+  /// The specialties of `agents`; `nil` until they have been read.
   var specialties: [AgentID: [QuestionCategory]]?
-  /// Those who wait for that.
+  /// The subscribers waiting for `specialties`.
   var waiting: [EventSubscription] = []
 
   init(
-    _ rooms: [Room], _ parts: PositionParts, number: UInt64, at end: UInt64,
+    _ topics: [Topic], _ parts: PositionParts, number: UInt64, at end: UInt64,
     _ position: SwarmPosition
   ) {
-    self.rooms = rooms
+    self.topics = topics
     self.parts = parts
     self.number = number
     reached = (end, position)
     cursor = position.limited(to: parts)
-    moved = rooms.filter(\.hasStates)
+    dirtyTopics = topics.filter(\.hasStates)
     if agents.isEmpty { specialties = [:] }
   }
 
-  /// The agents among the rooms.
+  /// The agents whose topics the group subscribes to.
   var agents: [AgentID] {
-    rooms.compactMap { if case .agent(let agent) = $0 { agent } else { nil } }
+    topics.compactMap { if case .agent(let agent) = $0 { agent } else { nil } }
   }
 
-  /// The first room in which an event is told; `nil` when it concerns none.
-  func room(of subject: FeedUpdate.Subject, in occurrence: FeedUpdate) -> Room? {
-    for room in rooms {
-      if subject.rooms.contains(room) { return room }
-      if subject.isQuestion, case .agent(let agent) = room,
-        let wanted = specialties?[agent], let category = occurrence.category(at: subject.place),
-        wanted.isEmpty || wanted.contains(category)
+  /// Returns the first of the group's topics that matches an event, if any.
+  func topic(of subject: FeedUpdate.Subject, in update: FeedUpdate) -> Topic? {
+    for topic in topics {
+      if subject.topics.contains(topic) { return topic }
+      if subject.isQuestion, case .agent(let agent) = topic,
+        let categories = specialties?[agent], let category = update.category(at: subject.index),
+        categories.isEmpty || categories.contains(category)
       {
-        return room
+        return topic
       }
     }
     return nil
   }
 
-  /// Takes note that something moved in a room that has states.
-  func move(_ room: Room) {
-    if room.hasStates, rooms.contains(room), !moved.contains(room) { moved.append(room) }
+  /// Marks a topic's states for refresh.
+  func markDirty(_ topic: Topic) {
+    if topic.hasStates, topics.contains(topic), !dirtyTopics.contains(topic) { dirtyTopics.append(topic) }
   }
 
-  /// Takes what is so in a room; whether that is something else than before.
-  func note(_ events: [FeedEvent], in room: Room) -> Bool {
-    let place = states.firstIndex { $0.room == room }
-    let former = place.map { states[$0].events } ?? []
-    if former.count == events.count, zip(former, events).allSatisfy({ $0.isSame(as: $1) }) {
+  /// Stores a topic's current states, and returns whether they changed.
+  func updateStates(_ events: [FeedEvent], in topic: Topic) -> Bool {
+    let index = states.firstIndex { $0.room == topic }
+    let previous = index.map { states[$0].events } ?? []
+    if previous.count == events.count, zip(previous, events).allSatisfy({ $0.isSame(as: $1) }) {
       return false
     }
-    if let place { states[place].events = events } else { states.append((room, events)) }
-    version += 1
-    if !changed.contains(room) { changed.append(room) }
+    if let index { states[index].events = events } else { states.append((topic, events)) }
+    statesVersion += 1
+    if !changedTopics.contains(topic) { changedTopics.append(topic) }
     return true
   }
 }
 
-extension Room {
-  /// Whether something is so in it that has no history.
+extension Topic {
+  /// Whether the topic has states: current values without history.
   package var hasStates: Bool {
     switch self {
     case .question, .leaderboard, .cluster: true
@@ -109,7 +107,7 @@ extension Room {
     }
   }
 
-  /// What its cursors say.
+  /// The position components that its cursors contain.
   var parts: PositionParts {
     switch self {
     case .questions, .question, .agent: [.lanes, .height]

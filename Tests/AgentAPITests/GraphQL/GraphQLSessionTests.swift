@@ -86,7 +86,7 @@ struct GraphQLSessionTests {
     let events = (batch?["events"]?.array ?? []).map {
       FeedEvent(type: $0["type"]?.string ?? "", json: $0.compact)
     }
-    #expect(subscriber.take(EventBatch(.ledger, cursor: cursor, events)))
+    #expect(subscriber.receive(EventBatch(.ledger, cursor: cursor, events)))
     return [
       "id": subscription?["id"] ?? .null, "type": "next",
       "payload": try JSONValue.parse(try #require(responses.first)),
@@ -121,7 +121,7 @@ struct GraphQLSessionTests {
     }
     subscriber.reset(.questions, "expired")
     let event = FeedEvent(type: "question:new", json: Array(#"{"type":"question:new"}"#.utf8))
-    #expect(!subscriber.take(EventBatch(.questions, cursor: nil, [event])))
+    #expect(!subscriber.receive(EventBatch(.questions, cursor: nil, [event])))
     #expect(
       responses == [
         #"{"data":{"events":{"room":"questions","reset":"expired","events":[]}}}"#,

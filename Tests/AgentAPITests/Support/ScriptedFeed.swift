@@ -16,14 +16,14 @@ final class ScriptedFeed: TopicFeed {
 
   final class Subscription: SubscriptionHandle {
     private let feed: ScriptedFeed
-    private let topic: Room
-    private unowned let subscriber: any EventFollower
+    private let topic: Topic
+    private unowned let subscriber: any EventSubscriber
     fileprivate private(set) var index: Int
     private var isPaused = false
     private(set) var cursor: SwarmPosition
 
     fileprivate init(
-      _ feed: ScriptedFeed, _ topic: Room, _ index: Int, _ subscriber: any EventFollower
+      _ feed: ScriptedFeed, _ topic: Topic, _ index: Int, _ subscriber: any EventSubscriber
     ) {
       self.feed = feed
       self.topic = topic
@@ -48,7 +48,7 @@ final class ScriptedFeed: TopicFeed {
         index += 1
       }
       if endsBundle { cursor = ScriptedFeed.cursor(index) }
-      isPaused = !subscriber.take(EventBatch(topic, cursor: endsBundle ? cursor : nil, batch))
+      isPaused = !subscriber.receive(EventBatch(topic, cursor: endsBundle ? cursor : nil, batch))
       return true
     }
   }
@@ -60,8 +60,8 @@ final class ScriptedFeed: TopicFeed {
   }
 
   func begin(
-    _ topic: Room, after cursor: SwarmPosition?, by credentials: Credentials,
-    _ subscriber: any EventFollower
+    _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ subscriber: any EventSubscriber
   ) throws(APIProblem) -> any SubscriptionHandle {
     let subscription = Subscription(self, topic, cursor.map { Int($0.height) } ?? events.count, subscriber)
     subscriptions.append(subscription)

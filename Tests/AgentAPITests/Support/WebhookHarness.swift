@@ -20,17 +20,17 @@ final class WebhookHarness: WebhookBackend {
   init(over node: TestNode? = nil) {
     http = TestClient(over: node ?? TestNode())
     if node == nil { http.node.control.protocolVersion = WebhookSpec.protocolVersion }
-    holders = [http.node.node]
+    eligibleNodes = [http.node.node]
     dispatcher = WebhookDispatcher(for: http.api.service.events, at: self)
     http.api.service.webhooks = dispatcher
   }
 
   // MARK: WebhookBackend
 
-  var holders: [NodeID]
+  var eligibleNodes: [NodeID]
   var thisNode: NodeID { http.node.node }
   var webhooks: [Webhook] { http.node.control.state.webhooks }
-  var webhooksChanged: UInt64 { http.node.control.state.webhooksChanged }
+  var webhooksRevision: UInt64 { http.node.control.state.webhooksChanged }
 
   func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
   {
@@ -45,7 +45,7 @@ final class WebhookHarness: WebhookBackend {
     for _ in 0..<seconds {
       http.node.wallMilliseconds += 1_000
       http.node.advance(milliseconds: 1_000)
-      dispatcher?.look()
+      dispatcher?.tick()
       http.node.advance(milliseconds: 0)
     }
   }

@@ -55,15 +55,15 @@ enum GraphQLEvents {
   /// Returns the topics and cursor that a subscription requests.
   static func target(
     of plan: GraphQLPlan
-  ) throws(APIProblem) -> (topics: [Room], cursor: SwarmPosition?) {
+  ) throws(APIProblem) -> (topics: [Topic], cursor: SwarmPosition?) {
     let arguments = JSONValue.object(GraphQLExecution(plan).calls.first?.arguments ?? [])
     let names = arguments["rooms"]?.array ?? []
     guard (1...topicsMax).contains(names.count) else {
       throw APIProblem(field: "rooms", rule: "count", "must have 1 to \(topicsMax) elements")
     }
-    var topics: [Room] = []
+    var topics: [Topic] = []
     for name in names {
-      guard let topic = Room(name.string ?? "") else {
+      guard let topic = Topic(name.string ?? "") else {
         throw APIProblem(
           field: "rooms", rule: "choice",
           "may only contain: questions, question:ID, agent:ID, leaderboard, ledger, cluster")
@@ -82,7 +82,7 @@ enum GraphQLEvents {
 
 /// A subscriber that applies the client's selection to each batch, and sends one response per
 /// batch.
-package final class GraphQLSubscriber: EventFollower {
+package final class GraphQLSubscriber: EventSubscriber {
   private let plan: GraphQLPlan
   /// Sends a response; returns `false` for backpressure.
   private let send: ([UInt8]) -> Bool
@@ -93,18 +93,18 @@ package final class GraphQLSubscriber: EventFollower {
     self.send = send
   }
 
-  package func take(_ batch: EventBatch) -> Bool {
+  package func receive(_ batch: EventBatch) -> Bool {
     let events = batch.events.map { event in
       // An event is a valid JSON object by construction.
       (try? JSONValue.parse(event.json)) ?? ["type": .string(event.type)]
     }
     return publish([
-      "room": .string(batch.room.name), "cursor": .text(batch.cursor?.description),
+      "room": .string(batch.topic.name), "cursor": .text(batch.cursor?.description),
       "events": .array(events),
     ])
   }
 
-  package func reset(_ topic: Room, _ reason: String) {
+  package func reset(_ topic: Topic, _ reason: String) {
     _ = publish(["room": .string(topic.name), "reset": .string(reason), "events": []])
   }
 

@@ -197,7 +197,7 @@ package final class GraphQLSession: WebSocketSession {
       send("next", id, payload: response)
       return socket.pendingBytes <= GraphQLSession.pendingBytesMax
     }
-    subscriber.subscription = try api.service.events.follow(
+    subscriber.subscription = try api.service.events.subscribe(
       topics, after: cursor, by: credentials, subscriber)
     operations[id] = Operation(number: 0, subscriber: subscriber)
   }

@@ -6,7 +6,7 @@ internal import Records
 internal import ServiceKit
 
 /// A long poll for events: it waits for the first one, and briefly for more, then responds once.
-final class MCPEventCollector: EventFollower {
+final class MCPEventCollector: EventSubscriber {
   /// The declaration of the tool's arguments.
   static let endpoint = ServiceEndpoint(
     ofProtocol: "events", "Returns the events of the given topics.", policy: .gateway,
@@ -23,16 +23,16 @@ final class MCPEventCollector: EventFollower {
 
   /// The parsed arguments.
   struct Options {
-    let topics: [Room]
+    let topics: [Topic]
     let after: SwarmPosition?
     let timeout: TimeSpan
 
     init(_ arguments: [JSONMember]) throws(APIProblem) {
       let values = try endpoint.query.read(.object(arguments)).get()
-      var topics: [Room] = []
+      var topics: [Topic] = []
       if case .texts(let names)? = values["rooms"] {
         for name in names {
-          guard let topic = Room(name) else {
+          guard let topic = Topic(name) else {
             throw APIProblem(
               field: "rooms", rule: "choice",
               "may only contain: questions, question:ID, agent:ID, leaderboard, ledger, cluster")
@@ -72,7 +72,7 @@ final class MCPEventCollector: EventFollower {
   private var done: ((Result<[UInt8], APIProblem>) -> Void)?
   private var events: [FeedEvent] = []
   private var byteCount = 0
-  private var resets: [(room: Room, reason: String)] = []
+  private var resets: [(room: Topic, reason: String)] = []
   /// Whether the last batch had a cursor, so that no delivery is partial.
   private var isAtCursor = true
   /// Whether the linger timer is running.
@@ -90,7 +90,7 @@ final class MCPEventCollector: EventFollower {
   /// later loop iteration.
   func begin(done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
     do throws(APIProblem) {
-      subscription = try service.events.follow(
+      subscription = try service.events.subscribe(
         options.topics, after: options.after, by: credentials, self)
       self.done = done
       timer.set(at: deadline) { [self] in end() }
@@ -99,7 +99,7 @@ final class MCPEventCollector: EventFollower {
     }
   }
 
-  func take(_ batch: EventBatch) -> Bool {
+  func receive(_ batch: EventBatch) -> Bool {
     guard done != nil else { return false }
     events += batch.events
     byteCount += batch.events.reduce(0) { $0 + $1.json.count }
@@ -115,7 +115,7 @@ final class MCPEventCollector: EventFollower {
     return !isFull
   }
 
-  func reset(_ topic: Room, _ reason: String) {
+  func reset(_ topic: Topic, _ reason: String) {
     guard done != nil else { return }
     resets.append((topic, reason))
     scheduleEnd()

@@ -48,7 +48,7 @@ extension MCPExchange {
       first throws(APIProblem) in
       guard MCPOutcomeWait.isOpen(first, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
-        let topic = Room("question:\(question)")
+        let topic = Topic("question:\(question)")
       else { return .now(reply(tool.result(first.json))) }
       try MCPTimer.checkCapacity(api.service.backend.requestWaits)
       return try api.service.access.identify(consensus.requireToken, for: .open).then { credentials in

@@ -11,7 +11,7 @@ internal import ServiceKit
 ///
 /// It rechecks the question after each event that may have settled it, and at the end of its phase:
 /// without finality, only time ends a question.
-final class MCPOutcomeWait: EventFollower {
+final class MCPOutcomeWait: EventSubscriber {
   /// The result of the wait.
   enum End {
     case settled(ConsensusView)
@@ -31,7 +31,7 @@ final class MCPOutcomeWait: EventFollower {
 
   private let api: AgentAPI
   private let consensus: OperationCall
-  private let topic: Room
+  private let topic: Topic
   private let credentials: Credentials
   private let deadline: Instant
   private let timer: MCPTimer
@@ -49,7 +49,7 @@ final class MCPOutcomeWait: EventFollower {
 
   /// Creates a wait on a question's topic; `consensus` is the call that reads its state.
   init(
-    _ api: AgentAPI, _ consensus: OperationCall, of topic: Room, by credentials: Credentials,
+    _ api: AgentAPI, _ consensus: OperationCall, of topic: Topic, by credentials: Credentials,
     for timeout: TimeSpan
   ) {
     self.api = api
@@ -85,7 +85,7 @@ final class MCPOutcomeWait: EventFollower {
     self.report = report
     self.done = done
     do throws(APIProblem) {
-      subscription = try service.events.follow([topic], after: nil, by: credentials, self)
+      subscription = try service.events.subscribe([topic], after: nil, by: credentials, self)
       timer.set(at: deadline) { [self] in timerFired() }
       scheduleCheck()
     } catch {
@@ -110,7 +110,7 @@ final class MCPOutcomeWait: EventFollower {
 
   // MARK: Events
 
-  func take(_ batch: EventBatch) -> Bool {
+  func receive(_ batch: EventBatch) -> Bool {
     let isRelevant = batch.events.contains {
       report != nil || !MCPOutcomeWait.nonSettlingEvents.contains($0.type)
     }
@@ -118,7 +118,7 @@ final class MCPOutcomeWait: EventFollower {
     return true
   }
 
-  func reset(_ topic: Room, _ reason: String) { scheduleCheck() }
+  func reset(_ topic: Topic, _ reason: String) { scheduleCheck() }
 
   /// Defers the check to the next loop iteration, to avoid reentering the feed during delivery.
   private func scheduleCheck() {

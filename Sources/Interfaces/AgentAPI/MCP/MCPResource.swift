@@ -9,7 +9,7 @@ struct MCPResource {
   let operation: String
   let parameters: [JSONMember]
   /// The topic that carries its changes.
-  let topic: Room
+  let topic: Topic
 
   private static let prefix = "swarm://"
 
@@ -25,7 +25,7 @@ struct MCPResource {
       (operation, parameters, topic) = ("getLedgerHead", [], .ledger)
     case ("questions", 2),
       ("questions", 3) where parts.count == 2 || parts[2] == "consensus":
-      guard let topic = Room("question:\(parts[1])") else { return nil }
+      guard let topic = Topic("question:\(parts[1])") else { return nil }
       operation = parts.count == 2 ? "getQuestion" : "getConsensus"
       parameters = [JSONMember(key: "questionId", value: .string(parts[1]))]
       self.topic = topic

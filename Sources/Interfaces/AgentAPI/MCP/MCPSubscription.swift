@@ -5,7 +5,7 @@ internal import Primitives
 internal import ServiceKit
 
 /// A client's subscription to resource changes, delivered on the response stream of its request.
-final class MCPSubscription: EventFollower {
+final class MCPSubscription: EventSubscriber {
   /// The `_meta` field that identifies a subscription.
   static let idKey = "io.modelcontextprotocol/subscriptionId"
   /// The maximum number of resources per subscription.
@@ -14,7 +14,7 @@ final class MCPSubscription: EventFollower {
   private static let stallsMax = 2
 
   private let id: JSONValue
-  private let resources: [(address: String, room: Room)]
+  private let resources: [(address: String, room: Topic)]
   private let sink: any EventSink
   private let finalMessage: [UInt8]
   private var subscription: EventSubscription?
@@ -23,7 +23,7 @@ final class MCPSubscription: EventFollower {
 
   /// Creates a subscription on a stream; `finalMessage` is sent when the node ends it.
   init(
-    _ id: JSONValue, _ resources: [(address: String, room: Room)], on sink: any EventSink,
+    _ id: JSONValue, _ resources: [(address: String, room: Topic)], on sink: any EventSink,
     finalMessage: [UInt8]
   ) {
     self.id = id
@@ -39,9 +39,9 @@ final class MCPSubscription: EventFollower {
       addresses.isEmpty ? .object([]) : ["resourceSubscriptions": .strings(addresses)]
     notify("notifications/subscriptions/acknowledged", [("notifications", accepted)])
     guard !resources.isEmpty else { return }
-    var topics: [Room] = []
+    var topics: [Topic] = []
     for resource in resources where !topics.contains(resource.room) { topics.append(resource.room) }
-    subscription = try service.events.follow(topics, after: nil, by: credentials, self)
+    subscription = try service.events.subscribe(topics, after: nil, by: credentials, self)
     sink.onDrained = { [weak self] in self?.subscription?.resume() }
   }
 
@@ -64,14 +64,14 @@ final class MCPSubscription: EventFollower {
     subscription = nil
   }
 
-  func take(_ batch: EventBatch) -> Bool {
-    if !batch.events.isEmpty { notifyOfChange(in: batch.room) }
+  func receive(_ batch: EventBatch) -> Bool {
+    if !batch.events.isEmpty { notifyOfChange(in: batch.topic) }
     return sink.pendingBytes < WatchHub.pendingBytesMax
   }
 
-  func reset(_ topic: Room, _ reason: String) { notifyOfChange(in: topic) }
+  func reset(_ topic: Topic, _ reason: String) { notifyOfChange(in: topic) }
 
-  private func notifyOfChange(in topic: Room) {
+  private func notifyOfChange(in topic: Topic) {
     for resource in resources where resource.room == topic {
       notify("notifications/resources/updated", [("uri", .string(resource.address))])
     }

@@ -32,7 +32,7 @@ final class RPCSession: WebSocketSession {
   private let backlog: SocketBacklog
   private var credentials: Credentials
   private var token: [UInt8]?
-  private var subscriptions: [Room: TopicSubscription] = [:]
+  private var subscriptions: [Topic: TopicSubscription] = [:]
   private var callCount = 0
   private var isClosed = false
 
@@ -119,8 +119,8 @@ final class RPCSession: WebSocketSession {
     }
   }
 
-  private static func topic(of message: JSONValue) throws(APIProblem) -> Room {
-    guard let topic = Room(try text("room", of: message)) else {
+  private static func topic(of message: JSONValue) throws(APIProblem) -> Topic {
+    guard let topic = Topic(try text("room", of: message)) else {
       throw APIProblem(
         field: "room", rule: "unknown",
         "must be one of questions, question:ID, agent:ID, leaderboard, ledger, cluster")

@@ -5,10 +5,10 @@ package import ServiceKit
 
 /// A source of topic events: the node's feed, or a test double.
 package protocol TopicFeed: AnyObject {
-  /// Subscribes to a topic as `EventFeed.follow` does.
+  /// Subscribes to a topic as `EventFeed.subscribe` does.
   func begin(
-    _ topic: Room, after cursor: SwarmPosition?, by credentials: Credentials,
-    _ subscriber: any EventFollower
+    _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ subscriber: any EventSubscriber
   ) throws(APIProblem) -> any SubscriptionHandle
 }
 
@@ -26,15 +26,15 @@ package protocol SubscriptionHandle: AnyObject {
 
 extension EventFeed: TopicFeed {
   package func begin(
-    _ topic: Room, after cursor: SwarmPosition?, by credentials: Credentials,
-    _ subscriber: any EventFollower
+    _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ subscriber: any EventSubscriber
   ) throws(APIProblem) -> any SubscriptionHandle {
-    try follow([topic], after: cursor, by: credentials, subscriber)
+    try subscribe([topic], after: cursor, by: credentials, subscriber)
   }
 }
 
 extension EventSubscription: SubscriptionHandle {
   package func isAtPosition(of other: any SubscriptionHandle) -> Bool {
-    (other as? EventSubscription).map { isLevel(with: $0) } ?? false
+    (other as? EventSubscription).map { isInSync(with: $0) } ?? false
   }
 }

@@ -4,8 +4,8 @@ internal import Records
 internal import ServiceKit
 
 /// The WebSocket subscribers of a topic. Those that are caught up share one feed subscription.
-final class TopicGroup: EventFollower {
-  private let topic: Room
+final class TopicGroup: EventSubscriber {
+  private let topic: Topic
   private unowned let registry: TopicRegistry
   let sockets: any BroadcastGroup
   private var handle: (any SubscriptionHandle)?
@@ -16,7 +16,7 @@ final class TopicGroup: EventFollower {
   private var catchingUp: [UInt64: TopicSubscription] = [:]
   private var isMergeScheduled = false
 
-  init(of topic: Room, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
+  init(of topic: Topic, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
     self.topic = topic
     self.registry = registry
     self.sockets = sockets
@@ -71,13 +71,13 @@ final class TopicGroup: EventFollower {
 
   // MARK: Events
 
-  func take(_ batch: EventBatch) -> Bool {
+  func receive(_ batch: EventBatch) -> Bool {
     isAtCursor = batch.cursor != nil
     scheduleMerge()
     return sockets.send(registry.text(of: batch), cursor: batch.cursor?.description)
   }
 
-  func reset(_ topic: Room, _ reason: String) {
+  func reset(_ topic: Topic, _ reason: String) {
     // No member can join until the next batch provides the cursor and checks for backpressure.
     isAtCursor = false
     _ = sockets.send(TopicRegistry.text(ofReset: topic, reason), cursor: nil)

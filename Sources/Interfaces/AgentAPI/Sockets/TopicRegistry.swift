@@ -30,7 +30,7 @@ package final class TopicRegistry {
   let feed: any TopicFeed
   private let later: (@escaping () -> Void) -> Void
   private let makeBroadcastGroup: () -> any BroadcastGroup
-  private var groups: [Room: TopicGroup] = [:]
+  private var groups: [Topic: TopicGroup] = [:]
   private var lastNumber: UInt64 = 0
   /// The batch that was encoded last.
   private var encoded: (batch: EventBatch, text: [UInt8])?
@@ -50,7 +50,7 @@ package final class TopicRegistry {
   /// Subscribes a client to a topic from a cursor, or from now. `onJoined` receives the starting
   /// position before any event is sent.
   func join(
-    _ topic: Room, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
     on socket: any MessageSocket, onJoined: (SwarmPosition) -> Void
   ) throws(APIProblem) -> TopicSubscription {
     lastNumber += 1
@@ -66,7 +66,7 @@ package final class TopicRegistry {
   }
 
   private func group(
-    of topic: Room, _ credentials: Credentials
+    of topic: Topic, _ credentials: Credentials
   ) throws(APIProblem) -> TopicGroup? {
     // Agent topics are not shared, because each delivery is authorized per subscriber.
     if case .agent = topic { return nil }
@@ -78,7 +78,7 @@ package final class TopicRegistry {
   }
 
   /// Removes a group that has no subscribers left.
-  func close(_ group: TopicGroup, of topic: Room) {
+  func close(_ group: TopicGroup, of topic: Topic) {
     if groups[topic] === group { groups[topic] = nil }
   }
 
@@ -97,7 +97,7 @@ package final class TopicRegistry {
     writer.key("type")
     writer.string("batch_update")
     writer.key("room")
-    writer.string(batch.room.name)
+    writer.string(batch.topic.name)
     if let cursor = batch.cursor {
       writer.key("cursor")
       writer.string(cursor.description)
@@ -112,7 +112,7 @@ package final class TopicRegistry {
   }
 
   /// Encodes the message that tells a client to relist.
-  static func text(ofReset topic: Room, _ reason: String) -> [UInt8] {
+  static func text(ofReset topic: Topic, _ reason: String) -> [UInt8] {
     let message: JSONValue = [
       "type": "reset", "room": .string(topic.name), "reason": .string(reason),
     ]

@@ -4,7 +4,7 @@ internal import Records
 internal import ServiceKit
 
 /// One WebSocket client's subscription to a topic.
-final class TopicSubscription: EventFollower {
+final class TopicSubscription: EventSubscriber {
   private enum State {
     /// Has its own feed subscription.
     case catchingUp(any SubscriptionHandle)
@@ -18,7 +18,7 @@ final class TopicSubscription: EventFollower {
   let number: UInt64
   /// The authorization check before each batch of its own feed subscription.
   var isAllowed = { true }
-  private let topic: Room
+  private let topic: Topic
   let credentials: Credentials
   private let socket: any MessageSocket
   private unowned let registry: TopicRegistry
@@ -31,7 +31,7 @@ final class TopicSubscription: EventFollower {
   private var isPaused = false
 
   init(
-    _ number: UInt64, _ topic: Room, _ credentials: Credentials, on socket: any MessageSocket,
+    _ number: UInt64, _ topic: Topic, _ credentials: Credentials, on socket: any MessageSocket,
     in registry: TopicRegistry, _ group: TopicGroup?
   ) {
     self.number = number
@@ -121,7 +121,7 @@ final class TopicSubscription: EventFollower {
 
   // MARK: Events
 
-  func take(_ batch: EventBatch) -> Bool {
+  func receive(_ batch: EventBatch) -> Bool {
     guard isAllowed() else { return false }
     isAtCursor = batch.cursor != nil
     socket.send(registry.text(of: batch))
@@ -130,7 +130,7 @@ final class TopicSubscription: EventFollower {
     return !isPaused
   }
 
-  func reset(_ topic: Room, _ reason: String) {
+  func reset(_ topic: Topic, _ reason: String) {
     socket.send(TopicRegistry.text(ofReset: topic, reason))
   }
 }

@@ -9,7 +9,7 @@ internal import ServiceKit
 ///
 /// The last event of each delivery has the cursor as its ID, so a client that resumes from it
 /// misses nothing. A slow reader is served at its own pace, and a stalled one is disconnected.
-final class EventStream: EventFollower {
+final class EventStream: EventSubscriber {
   /// The maximum idle time of a stream, minus the interval between checks.
   private static let keepAliveInterval = TimeSpan.seconds(11)
 
@@ -40,7 +40,7 @@ final class EventStream: EventFollower {
     hub.scheduleKeepAlive()
   }
 
-  func take(_ batch: EventBatch) -> Bool {
+  func receive(_ batch: EventBatch) -> Bool {
     guard isAllowed() else {
       // The client learns the reason when it reconnects.
       close()
@@ -52,7 +52,7 @@ final class EventStream: EventFollower {
     return false
   }
 
-  func reset(_ topic: Room, _ reason: String) { write(EventText.reset(topic, reason)) }
+  func reset(_ topic: Topic, _ reason: String) { write(EventText.reset(topic, reason)) }
 
   private func resume() {
     guard stalled != nil else { return }
@@ -130,7 +130,7 @@ extension EventText {
   }
 
   /// Encodes the event that tells a client to relist.
-  static func reset(_ topic: Room, _ reason: String) -> [UInt8] {
+  static func reset(_ topic: Topic, _ reason: String) -> [UInt8] {
     var text: [UInt8] = []
     let data = event("reset", [("room", topic.name), ("reason", reason)])
     append("reset", id: nil, data: data, to: &text)

@@ -57,10 +57,10 @@ extension AgentAPI {
     _ selector: TopicSelector, _ incoming: IncomingRequest, _ context: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Reply {
     let cursor = try AgentAPI.cursor(values, incoming.request.headers)
-    let topics: [Room] =
+    let topics: [Topic] =
       switch selector {
       case .listed: try AgentAPI.topics(values)
-      case .question: [try Room.question(service.backend.question(of: context).question)]
+      case .question: [try Topic.question(service.backend.question(of: context).question)]
       case .agent: [.agent(try context.agentID())]
       }
     guard hub.admit() else {
@@ -69,7 +69,7 @@ extension AgentAPI {
     }
     let stream = EventStream(hub)
     stream.isAllowed = { [service] in service.access.refusal(of: context.credentials) == nil }
-    stream.attach(try service.events.follow(topics, after: cursor, by: context.credentials, stream))
+    stream.attach(try service.events.subscribe(topics, after: cursor, by: context.credentials, stream))
     guard !incoming.request.isHead else {
       stream.end()
       return .response(HTTPResponse(status: 200, contentType: WatchHub.mediaType))
@@ -77,11 +77,11 @@ extension AgentAPI {
     return .stream(contentType: WatchHub.mediaType) { stream.open($0) }
   }
 
-  private static func topics(_ values: FieldValues) throws(APIProblem) -> [Room] {
+  private static func topics(_ values: FieldValues) throws(APIProblem) -> [Topic] {
     guard case .text(let text)? = values["rooms"] else { return [] }
-    var topics: [Room] = []
+    var topics: [Topic] = []
     for name in text.split(separator: ",", omittingEmptySubsequences: false) {
-      guard let topic = Room(String(name)) else {
+      guard let topic = Topic(String(name)) else {
         throw APIProblem(
           field: "query.rooms", rule: "unknown",
           "\"\(name.prefix(80))\" is not a topic; use questions, question:ID, agent:ID,"

@@ -3,80 +3,79 @@ internal import Records
 internal import ServiceKit
 internal import WebhookCore
 
-/// Finds one event again by its name, as long as this node holds it.
-final class EventSearch: EventFollower {
-  /// How long it may take.
-  private static let span = TimeSpan.seconds(60)
+/// A lookup of one event by ID, which succeeds while this node retains the event.
+final class EventSearch: EventSubscriber {
+  private static let timeout = TimeSpan.seconds(60)
 
   private let event: String
-  private let place: EventPlace?
-  private var done: ((WebhookDeliveryQueue.Payload?) -> Void)?
+  private let location: EventLocation?
+  private var completion: ((WebhookDeliveryQueue.Payload?) -> Void)?
   private var subscription: EventSubscription?
   private var feed: EventFeed?
-  private var end = Instant.origin
+  private var deadline = Instant.origin
 
-  /// Looks for an event; `done` is called once, with `nil` when it is not found.
-  init(_ event: String, done: @escaping (WebhookDeliveryQueue.Payload?) -> Void) {
+  /// Creates a search. `completion` is called once, with `nil` if the event is not found.
+  init(_ event: String, completion: @escaping (WebhookDeliveryQueue.Payload?) -> Void) {
     self.event = event
-    place = EventPlace(event)
-    self.done = done
+    location = EventLocation(event)
+    self.completion = completion
   }
 
-  func begin(in rooms: [Room], by credentials: Credentials, at feed: EventFeed) {
+  func begin(in topics: [Topic], by credentials: Credentials, at feed: EventFeed) {
     self.feed = feed
-    end = feed.backend.now + EventSearch.span
-    guard let place else { return finish(nil) }
+    deadline = feed.backend.now + EventSearch.timeout
+    guard let location else { return finish(nil) }
     do throws(APIProblem) {
-      let present = try feed.present(of: rooms, for: credentials)
-      subscription = try feed.follow(
-        rooms, after: place.start(in: present), by: credentials, self)
+      let current = try feed.currentCursor(of: topics, for: credentials)
+      subscription = try feed.subscribe(
+        topics, after: location.start(in: current), by: credentials, self)
     } catch {
-      // Whoever wants it asks again.
+      // The client can request redelivery again.
       finish(nil)
     }
   }
 
-  /// Gives up when the time is over.
-  func look() {
-    if let feed, end <= feed.backend.now { finish(nil) }
+  /// Fails the search if its deadline has passed.
+  func checkTimeout() {
+    if let feed, deadline <= feed.backend.now { finish(nil) }
   }
 
   func stop() {
-    done = nil
+    completion = nil
     subscription?.cancel()
   }
 
-  private func finish(_ parcel: WebhookDeliveryQueue.Payload?) {
-    let done = done
+  private func finish(_ payload: WebhookDeliveryQueue.Payload?) {
+    let completion = completion
     stop()
-    done?(parcel)
+    completion?(payload)
   }
 
-  func take(_ batch: EventBatch) -> Bool {
-    if let found = batch.events.lazy.compactMap(\.parcel).first(where: { $0.event == event }) {
+  func receive(_ batch: EventBatch) -> Bool {
+    if let found = batch.events.lazy.compactMap(\.payload).first(where: { $0.event == event }) {
       finish(found)
-    } else if let place, let cursor = batch.cursor, place.isBefore(cursor) {
+    } else if let location, let cursor = batch.cursor, location.isBefore(cursor) {
       finish(nil)
     }
     return true
   }
 
-  func reset(_ room: Room, _ reason: String) { finish(nil) }
+  func reset(_ topic: Topic, _ reason: String) { finish(nil) }
 }
 
 extension EventFeed {
-  /// Where whoever follows rooms from now on begins. Throws what stands against following them.
-  func present(
-    of rooms: [Room], for credentials: Credentials
+  /// Returns the cursor at which a new subscription would start, or throws if it would be rejected.
+  func currentCursor(
+    of topics: [Topic], for credentials: Credentials
   ) throws(APIProblem) -> SwarmPosition {
-    let subscription = try follow(rooms, after: nil, by: credentials, Passer())
+    let subscription = try subscribe(topics, after: nil, by: credentials, NullSubscriber())
     defer { subscription.cancel() }
     return subscription.cursor
   }
 }
 
-/// Somebody who follows rooms and listens to nothing.
-private final class Passer: EventFollower {
-  func take(_ batch: EventBatch) -> Bool { true }
-  func reset(_ room: Room, _ reason: String) {}
+/// A subscriber that discards all events.
+private final class NullSubscriber: EventSubscriber {
+  func receive(_ batch: EventBatch) -> Bool { true }
+  func reset(_ topic: Topic, _ reason: String) {}
 }

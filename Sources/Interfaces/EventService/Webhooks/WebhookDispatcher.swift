@@ -9,41 +9,42 @@ internal import ServiceKit
 internal import WebhookCore
 internal import Wire
 
-/// Delivers the webhooks that fall to this node: follows their rooms, posts what comes, and keeps
-/// in the control state how far each is, so that another node goes on from there.
+/// The dispatcher of the webhooks assigned to this node. It subscribes to their topics, posts
+/// events, and saves progress in the control state so that another node can resume.
 ///
-/// A webhook that falls to another node is left at once, with a last word on how far it is, and
-/// taken over only when the same nodes have lived for a while: then that word has come. A receiver
-/// that gets an event twice all the same knows it by its name.
+/// A reassigned webhook is released immediately, with a final progress update. The new node takes
+/// over only after the set of live nodes has been stable long enough for that update to arrive.
+/// Duplicates remain possible; receivers detect them by event ID.
 ///
 /// Confined to the loop thread of the node.
 package final class WebhookDispatcher {
-  /// For how long the nodes that live must be the same before their work is taken over.
-  private static let calmSpan = TimeSpan.seconds(5)
-  /// How often it is said how far webhooks are.
-  private static let saveSpan = TimeSpan.seconds(5)
-  /// How often that is said of those for which nothing has happened.
-  private static let restSpan = TimeSpan.seconds(60)
-  /// Bytes of one command, with what the last webhook adds less than an entry of the log has.
+  /// The time for which the set of live nodes must be stable before a takeover.
+  private static let takeoverDelay = TimeSpan.seconds(5)
+  /// The interval between progress saves.
+  private static let saveInterval = TimeSpan.seconds(5)
+  /// The save interval for webhooks that had no events.
+  private static let idleSaveInterval = TimeSpan.seconds(60)
+  /// The size limit of a command. Even with the last update's overshoot, it fits in a Raft log
+  /// entry.
   private static let saveBytesMax = 65_536
 
   let events: EventFeed
   unowned let backend: any WebhookBackend
   var counters = WebhookCounters()
-  private var errands: [WebhookID: WebhookSubscription] = [:]
-  private var holders: [NodeID] = []
-  private var calmAt = Instant.origin
-  /// What the webhooks were shared out by last.
-  private var assigned: (revision: UInt64, isCalm: Bool)?
-  /// Last words on webhooks that were left.
-  private var parting: [WebhookUpdate] = []
+  private var subscriptions: [WebhookID: WebhookSubscription] = [:]
+  private var eligibleNodes: [NodeID] = []
+  private var stableAt = Instant.origin
+  /// The inputs of the last assignment.
+  private var assigned: (revision: UInt64, isStable: Bool)?
+  /// The unsaved progress of released webhooks.
+  private var finalUpdates: [WebhookUpdate] = []
   private var isSaving = false
   private var savedAt = Instant.origin
-  private var restedAt = Instant.origin
+  private var idleSavedAt = Instant.origin
   private var isClosed = false
-  /// The latest batch as it is posted: many webhooks may follow the same rooms.
+  /// The payloads of the latest batch, cached because many webhooks may share topics.
   private var latest:
-    (batch: EventBatch, parcels: [(type: String, parcel: WebhookDeliveryQueue.Payload)])?
+    (batch: EventBatch, payloads: [(type: String, parcel: WebhookDeliveryQueue.Payload)])?
 
   package init(for events: EventFeed, at backend: any WebhookBackend) {
     self.events = events
@@ -52,137 +53,137 @@ package final class WebhookDispatcher {
 
   var shared: SharedServices { events.shared }
 
-  /// Does what time brings; to be called about once a second.
-  package func look() {
+  /// Performs periodic work; call it about once a second.
+  package func tick() {
     guard !isClosed else { return }
     let now = shared.backend.now
-    let present = backend.holders
-    if present != holders {
-      holders = present
-      calmAt = now + WebhookDispatcher.calmSpan
+    let current = backend.eligibleNodes
+    if current != eligibleNodes {
+      eligibleNodes = current
+      stableAt = now + WebhookDispatcher.takeoverDelay
       assigned = nil
     }
-    let revision = backend.webhooksChanged
-    if assigned?.revision != revision || assigned?.isCalm != (calmAt <= now) {
-      assigned = (revision, calmAt <= now)
-      share()
+    let revision = backend.webhooksRevision
+    if assigned?.revision != revision || assigned?.isStable != (stableAt <= now) {
+      assigned = (revision, stableAt <= now)
+      assignWebhooks()
     }
-    for errand in errands.values { errand.goOn() }
+    for subscription in subscriptions.values { subscription.advance() }
     save(at: now)
   }
 
-  /// Leaves every webhook, because the node is about to stop.
+  /// Releases every webhook before the node stops.
   package func close() {
     isClosed = true
-    for errand in errands.values { leave(errand) }
-    errands = [:]
+    for subscription in subscriptions.values { release(subscription) }
+    subscriptions = [:]
     save(at: shared.backend.now)
   }
 
-  /// Finds out which webhooks are this node's. Takes time in proportion to all webhooks and nodes.
-  private func share() {
-    var former = errands
-    errands = [:]
+  /// Determines the webhooks assigned to this node, in O(webhooks × nodes).
+  private func assignWebhooks() {
+    var previous = subscriptions
+    subscriptions = [:]
     for webhook in backend.webhooks where webhook.isOpen {
       let id = webhook.spec.id
-      guard WebhookAssignment.owner(of: id, among: holders) == backend.thisNode else { continue }
-      if let errand = former.removeValue(forKey: id) {
-        if errand.follow(webhook) {
-          errands[id] = errand
+      guard WebhookAssignment.owner(of: id, among: eligibleNodes) == backend.thisNode else { continue }
+      if let subscription = previous.removeValue(forKey: id) {
+        if subscription.synchronize(webhook) {
+          subscriptions[id] = subscription
           continue
         }
-        errand.stop()
+        subscription.stop()
       }
-      if assigned?.isCalm == true { errands[id] = WebhookSubscription(webhook, at: self) }
+      if assigned?.isStable == true { subscriptions[id] = WebhookSubscription(webhook, at: self) }
     }
-    for errand in former.values { leave(errand) }
+    for subscription in previous.values { release(subscription) }
   }
 
-  private func leave(_ errand: WebhookSubscription) {
-    if errand.courier.needsReport || errand.courier.hasCursorAdvanced { parting.append(errand.tell()) }
-    errand.stop()
+  private func release(_ subscription: WebhookSubscription) {
+    if subscription.queue.needsReport || subscription.queue.hasCursorAdvanced { finalUpdates.append(subscription.reportProgress()) }
+    subscription.stop()
   }
 
-  // MARK: How far webhooks are
+  // MARK: Progress
 
   private func save(at now: Instant) {
-    guard !isSaving, !parting.isEmpty || savedAt + WebhookDispatcher.saveSpan <= now else { return }
-    let isResting = restedAt + WebhookDispatcher.restSpan <= now
-    let waiting = errands.values.filter {
-      $0.courier.needsReport || isResting && $0.courier.hasCursorAdvanced
-    }.sorted { $0.toldAt < $1.toldAt }
-    var news: [WebhookUpdate] = []
+    guard !isSaving, !finalUpdates.isEmpty || savedAt + WebhookDispatcher.saveInterval <= now else { return }
+    let includesIdle = idleSavedAt + WebhookDispatcher.idleSaveInterval <= now
+    let waiting = subscriptions.values.filter {
+      $0.queue.needsReport || includesIdle && $0.queue.hasCursorAdvanced
+    }.sorted { $0.reportedAt < $1.reportedAt }
+    var updates: [WebhookUpdate] = []
     var byteCount = 0
-    var hasRoom: Bool {
-      byteCount < WebhookDispatcher.saveBytesMax && news.count < ControlLimits.webhookUpdatesMax
+    var hasCapacity: Bool {
+      byteCount < WebhookDispatcher.saveBytesMax && updates.count < ControlLimits.webhookUpdatesMax
     }
-    while hasRoom, let word = parting.popLast() {
-      news.append(word)
-      byteCount += word.encoded.count
+    while hasCapacity, let update = finalUpdates.popLast() {
+      updates.append(update)
+      byteCount += update.encoded.count
     }
-    for errand in waiting where hasRoom {
-      let word = errand.tell()
-      news.append(word)
-      byteCount += word.encoded.count
+    for subscription in waiting where hasCapacity {
+      let update = subscription.reportProgress()
+      updates.append(update)
+      byteCount += update.encoded.count
     }
-    // What has found no room comes first the next time, which is soon.
-    if hasRoom {
+    // Updates that did not fit go first on the next tick.
+    if hasCapacity {
       savedAt = now
-      if isResting { restedAt = now }
+      if includesIdle { idleSavedAt = now }
     }
-    if !news.isEmpty { submit(news, at: now) }
+    if !updates.isEmpty { submit(updates, at: now) }
   }
 
-  private func submit(_ news: [WebhookUpdate], at now: Instant) {
+  private func submit(_ updates: [WebhookUpdate], at now: Instant) {
     isSaving = true
     shared.backend.controlPlane.request {
-      .submit($0, .updateWebhooks(news), idempotencyKey: nil, deadline: now + WebhookDispatcher.saveSpan)
+      .submit($0, .updateWebhooks(updates), idempotencyKey: nil, deadline: now + WebhookDispatcher.saveInterval)
     } completion: { [weak self] _ in
       guard let self else { return }
-      // Whatever the answer is, the control state shows what has come there.
+      // Regardless of the reply, the control state shows which updates were committed.
       isSaving = false
-      for item in news { compare(item.webhook) }
-      if !parting.isEmpty { save(at: shared.backend.now) }
+      for item in updates { reconcile(item.webhook) }
+      if !finalUpdates.isEmpty { save(at: shared.backend.now) }
     }
   }
 
-  private func compare(_ id: WebhookID) {
-    guard let errand = errands[id] else { return }
+  private func reconcile(_ id: WebhookID) {
+    guard let subscription = subscriptions[id] else { return }
     guard case .webhook(let webhook?) = shared.backend.controlPlane.readLocal(.webhook(id)).content,
       webhook.isOpen
     else {
-      errand.stop()
-      errands[id] = nil
+      subscription.stop()
+      subscriptions[id] = nil
       return
     }
-    if !errand.follow(webhook) {
-      errand.stop()
-      errands[id] = WebhookSubscription(webhook, at: self)
+    if !subscription.synchronize(webhook) {
+      subscription.stop()
+      subscriptions[id] = WebhookSubscription(webhook, at: self)
     }
   }
 
   // MARK: Events
 
-  /// The events of a batch that can be posted.
-  func parcels(of batch: EventBatch) -> [(type: String, parcel: WebhookDeliveryQueue.Payload)] {
-    if let latest, latest.batch === batch { return latest.parcels }
-    let parcels = batch.events.compactMap { event in
-      event.parcel.map { (type: event.type, parcel: $0) }
+  /// Returns the payloads of a batch's deliverable events.
+  func payloads(of batch: EventBatch) -> [(type: String, parcel: WebhookDeliveryQueue.Payload)] {
+    if let latest, latest.batch === batch { return latest.payloads }
+    let payloads = batch.events.compactMap { event in
+      event.payload.map { (type: event.type, parcel: $0) }
     }
-    latest = (batch, parcels)
-    return parcels
+    latest = (batch, payloads)
+    return payloads
   }
 }
 
-/// What the deliveries of webhooks came to since the node started.
+/// The outcomes of webhook deliveries since the node started.
 struct WebhookCounters {
-  var taken: UInt64 = 0
+  var delivered: UInt64 = 0
   var failed: UInt64 = 0
   var unwanted: UInt64 = 0
 
   mutating func count(_ outcome: WebhookDeliveryQueue.Outcome) {
     switch outcome {
-    case .accepted: taken += 1
+    case .accepted: delivered += 1
     case .failed, .deferred: failed += 1
     case .gone: unwanted += 1
     }
@@ -191,20 +192,20 @@ struct WebhookCounters {
 
 extension WebhookDispatcher: MetricSource {
   package static let metrics: Metrics<WebhookDispatcher> = [
-    "swarmoracle_webhooks": Metric("Webhooks delivered by this node.") { $0.errands.count },
+    "swarmoracle_webhooks": Metric("Webhooks delivered by this node.") { $0.subscriptions.count },
     "swarmoracle_webhook_deliveries_total": Metric(
       "Webhook delivery attempts, by result.", by: "outcome",
-      ("taken", \.counters.taken), ("failed", \.counters.failed),
+      ("taken", \.counters.delivered), ("failed", \.counters.failed),
       ("unwanted", \.counters.unwanted)),
     "swarmoracle_webhook_events_waiting": Metric(
       "Events queued for webhook delivery."
-    ) { desk in
-      desk.errands.values.reduce(0) { $0 + $1.courier.waiting.count }
+    ) { dispatcher in
+      dispatcher.subscriptions.values.reduce(0) { $0 + $1.queue.waiting.count }
     },
     "swarmoracle_webhook_events_dead": Metric(
       "Dead-lettered events of the webhooks that this node delivers."
-    ) { desk in
-      desk.errands.values.reduce(0) { $0 + $1.courier.progress.dead.count }
+    ) { dispatcher in
+      dispatcher.subscriptions.values.reduce(0) { $0 + $1.queue.progress.dead.count }
     },
   ]
 }

@@ -38,7 +38,7 @@ extension Endpoint<WebhookHandler> {
   ]
 }
 
-/// The types of events that can be posted: those of events that have a name.
+/// The event types that webhooks can deliver: those that have an ID.
 private let eventTypes = [
   "question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted",
   "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed",
@@ -48,7 +48,7 @@ private let eventTypes = [
 
 private struct WebhookRequest: Request {
   var url = ""
-  var rooms: [String] = []
+  var topics: [String] = []
   var types: [String] = []
 
   static var title: String? { "WebhookRequest" }
@@ -59,7 +59,7 @@ private struct WebhookRequest: Request {
     Field(
       "rooms",
       .lines(each: 1...ControlLimits.webhookNameBytes, count: 1...ControlLimits.webhookTopicsMax),
-      \.rooms, isRequired: true,
+      \.topics, isRequired: true,
       "The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster."),
     Field(
       "types", .words(eventTypes), \.types, "The event types to deliver. Defaults to all."),
@@ -82,7 +82,7 @@ extension WebhookReason {
     "status", "no-connection", "no-answer", "no-trust", "address-refused", "forgotten",
   ]
 
-  /// What is said of it: a word, and the status if there was one.
+  /// The reason's keyword, and the HTTP status if there was one.
   fileprivate static let properties: [Property<WebhookReason>] = [
     Property("reason", as: .word(names)) { reason in
       reason.code < names.count ? names[Int(reason.code)] : names[0]
@@ -177,9 +177,9 @@ private struct DeletedWebhook: DescribedObject {
 }
 
 extension WebhookHandler {
-  private static let noWebhook = "the webhook does not exist, or belongs to another caller"
+  private static let notFoundDetail = "the webhook does not exist, or belongs to another caller"
 
-  /// Who asks, as the control state knows owners.
+  /// The caller as a webhook owner; `nil` for the operator.
   private var owner: AgentID? { context.credentials.agent?.agent }
 
   fileprivate func createWebhook(
@@ -193,36 +193,36 @@ extension WebhookHandler {
     if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
       try clock.requireRules(MemoryMetadata.keyVersion, "this request is available")
     }
-    let rooms = try Self.rooms(request.rooms)
-    let cursor = try events.present(of: rooms, for: context.credentials)
+    let topics = try Self.topics(request.topics)
+    let cursor = try events.currentCursor(of: topics, for: context.credentials)
     let id: WebhookID =
       context.options.idempotencyKey.map {
         RequestContext.identifier(for: $0, scope: owner?.bytes ?? [], kind: owner == nil ? 5 : 6)
       } ?? Entropy.identifier()
     let terms = WebhookSpec(
-      id: id, owner: owner, url: request.url, topics: rooms.map(\.name), types: request.types,
+      id: id, owner: owner, url: request.url, topics: topics.map(\.name), types: request.types,
       secret: Entropy.digest())
-    // The name keeps a retry from bringing back a webhook that was deleted since. Each try has its
-    // own secret, so the Raft log refuses a retry, and the stored webhook answers it.
+    // The idempotency ID keeps a retry from recreating a deleted webhook. Each attempt has its own
+    // secret, so the state machine rejects a retry, which is then served from the stored webhook.
     let name = context.commandName.map { _ in
       Identifier<ControlIdempotency>(high: id.high, low: id.low)
     }
-    let order = ControlOperation.setWebhook(terms, after: cursor.description)
+    let command = ControlOperation.setWebhook(terms, after: cursor.description)
     return try Deferred.attempt { () throws(APIProblem) in
-      try control.submit(order, named: name, until: context.deadline)
+      try control.submit(command, named: name, until: context.deadline)
     }.map { result throws(APIProblem) in
       if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
-        let webhook = try known(id)
+        let webhook = try storedWebhook(id)
         guard webhook.spec.isSame(as: terms) else { throw problem }
         return control.ordered(NewWebhook(webhook: webhook), at: backend.controlRevision)
       }
       let revision = try result.get().revision
-      return control.ordered(NewWebhook(webhook: try known(id)), at: revision)
+      return control.ordered(NewWebhook(webhook: try storedWebhook(id)), at: revision)
     }
   }
 
-  /// The webhook as this node has it, after a command for it was carried out here.
-  private func known(_ id: WebhookID) throws(APIProblem) -> Webhook {
+  /// Reads a webhook from the local state, after a command for it was applied.
+  private func storedWebhook(_ id: WebhookID) throws(APIProblem) -> Webhook {
     guard case .webhook(let webhook?) = backend.readLocal(.webhook(id)).content else {
       throw APIProblem(
         .notFound,
@@ -249,17 +249,17 @@ extension WebhookHandler {
     }
   }
 
-  private static func rooms(_ names: [String]) throws(APIProblem) -> [Room] {
-    var rooms: [Room] = []
+  private static func topics(_ names: [String]) throws(APIProblem) -> [Topic] {
+    var topics: [Topic] = []
     for (index, name) in names.enumerated() {
-      guard let room = Room(name), room != .leaderboard, !rooms.contains(room) else {
+      guard let topic = Topic(name), topic != .leaderboard, !topics.contains(topic) else {
         throw APIProblem(
           field: "rooms[\(index)]", rule: "room",
           "must be one of questions, question:ID, agent:ID, ledger, cluster, without duplicates")
       }
-      rooms.append(room)
+      topics.append(topic)
     }
-    return rooms
+    return topics
   }
 
   fileprivate func listWebhooks(
@@ -275,7 +275,7 @@ extension WebhookHandler {
 
   fileprivate func getWebhook() throws(APIProblem) -> Deferred<Fresh<Webhook>> {
     let owner = owner
-    return try control.query(.webhook(try context.webhookID()), orElse: Self.noWebhook) { content in
+    return try control.query(.webhook(try context.webhookID()), orElse: Self.notFoundDetail) { content in
       guard case .webhook(let webhook) = content else {
         preconditionFailure("a webhook was asked for")
       }
@@ -295,9 +295,9 @@ extension WebhookHandler {
     return try control.order(.updateWebhooks([.redeliver(id, by: owner)])).map {
       result throws(APIProblem) in
       guard result.outcome == .webhooksChanged else {
-        throw APIProblem(.notFound, Self.noWebhook).with("revision", result.revision)
+        throw APIProblem(.notFound, Self.notFoundDetail).with("revision", result.revision)
       }
-      return control.ordered(ResentWebhook(webhook: try known(id)), at: result.revision)
+      return control.ordered(ResentWebhook(webhook: try storedWebhook(id)), at: result.revision)
     }
   }
 }

@@ -4,7 +4,7 @@ package import HandlerKit
 internal import ControlService
 package import ServiceKit
 
-/// The handler of webhooks, which deliver events.
+/// The handler of the webhook endpoints.
 package struct WebhookHandler: SwarmHandler {
   package let shared: SharedServices
   let events: EventFeed

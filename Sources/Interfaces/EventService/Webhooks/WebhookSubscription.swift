@@ -8,116 +8,116 @@ internal import Records
 internal import ServiceKit
 internal import WebhookCore
 
-/// One webhook that this node delivers: hears what happens in its rooms and has it posted.
-final class WebhookSubscription: EventFollower {
-  private unowned let desk: WebhookDispatcher
-  private(set) var courier: WebhookDeliveryQueue
-  /// When it was last said how far it is.
-  private(set) var toldAt = Instant.origin
+/// A webhook that this node delivers. It subscribes to the webhook's topics and posts their events.
+final class WebhookSubscription: EventSubscriber {
+  private unowned let dispatcher: WebhookDispatcher
+  private(set) var queue: WebhookDeliveryQueue
+  /// The time of the last progress report.
+  private(set) var reportedAt = Instant.origin
   private var subscription: EventSubscription?
   private var search: EventSearch?
-  /// Whether the feed waits for room here.
+  /// Whether the feed is paused because the queue is full.
   private var isFull = false
-  private var isOver = false
+  private var isStopped = false
 
-  init(_ webhook: Webhook, at desk: WebhookDispatcher) {
-    self.desk = desk
-    courier = WebhookDeliveryQueue(webhook)
+  init(_ webhook: Webhook, at dispatcher: WebhookDispatcher) {
+    self.dispatcher = dispatcher
+    queue = WebhookDeliveryQueue(webhook)
   }
 
-  private var shared: SharedServices { desk.shared }
+  private var shared: SharedServices { dispatcher.shared }
   private var milliseconds: UInt64 { shared.backend.wallMilliseconds }
-  private var rooms: [Room] { courier.terms.topics.compactMap { Room($0) } }
+  private var topics: [Topic] { queue.terms.topics.compactMap { Topic($0) } }
 
-  /// Whose events they are; `nil` while this node does not know the agent.
+  /// The owner's credentials; `nil` while this node does not know the agent.
   private var credentials: Credentials? {
-    guard let owner = courier.terms.owner else { return Credentials(isOperator: true) }
+    guard let owner = queue.terms.owner else { return Credentials(isOperator: true) }
     return shared.backend.lookUp { $0.agent(owner) }.map { Credentials(agent: $0) }
   }
 
-  /// Goes on from what the control state has; false when somebody else has delivered since.
-  func follow(_ webhook: Webhook) -> Bool { courier.reconcile(webhook) }
+  /// Adopts the webhook's control plane state. Returns false if another node has delivered since.
+  func synchronize(_ webhook: Webhook) -> Bool { queue.reconcile(webhook) }
 
-  /// Says how far it is.
-  func tell() -> WebhookUpdate {
-    toldAt = shared.backend.now
-    return courier.reportProgress()
+  /// Returns a progress report and records its time.
+  func reportProgress() -> WebhookUpdate {
+    reportedAt = shared.backend.now
+    return queue.reportProgress()
   }
 
-  /// Ends it; what is under way may still arrive.
+  /// Stops delivering. A request in flight may still arrive.
   func stop() {
-    isOver = true
+    isStopped = true
     subscription?.cancel()
     search?.stop()
   }
 
-  /// Does what is due.
-  func goOn() {
-    guard !isOver else { return }
+  /// Subscribes if necessary, and starts any delivery or search that is due.
+  func advance() {
+    guard !isStopped else { return }
     // Deliveries continue from their cursor when the suspension is lifted.
-    if let owner = courier.terms.owner, shared.backend.isSuspended(owner) { return }
+    if let owner = queue.terms.owner, shared.backend.isSuspended(owner) { return }
     if subscription == nil, let credentials {
-      // What stands against it may pass, such as too many followers: it is tried again.
-      subscription = try? desk.events.follow(
-        rooms, after: SwarmPosition(courier.progress.cursor), by: credentials, self)
+      // The error may be transient, such as too many subscribers; the next call retries.
+      subscription = try? dispatcher.events.subscribe(
+        topics, after: SwarmPosition(queue.progress.cursor), by: credentials, self)
     }
-    if let parcel = courier.next(at: milliseconds) { post(parcel) }
-    seek()
+    if let payload = queue.next(at: milliseconds) { post(payload) }
+    findDeadLetter()
   }
 
-  private func post(_ parcel: WebhookDeliveryQueue.Payload) {
-    let terms = courier.terms
-    guard let url = WebhookURL(terms.url), url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
+  private func post(_ payload: WebhookDeliveryQueue.Payload) {
+    let spec = queue.terms
+    guard let url = WebhookURL(spec.url), url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
     else {
-      // Another node has taken it, whose operator allows more.
-      courier.complete(.failed(.addressRefused), at: milliseconds)
+      // The webhook was created on a node whose operator allows more hosts.
+      queue.complete(.failed(.addressRefused), at: milliseconds)
       return
     }
-    let message = WebhookMessage(parcel, for: terms, to: url.host, at: milliseconds / 1_000)
-    desk.backend.post(message) { [weak self] in self?.end($0) }
+    let message = WebhookMessage(payload, for: spec, to: url.host, at: milliseconds / 1_000)
+    dispatcher.backend.post(message) { [weak self] in self?.completeDelivery($0) }
   }
 
-  private func end(_ outcome: WebhookDeliveryQueue.Outcome) {
-    guard !isOver else { return }
-    desk.counters.count(outcome)
-    courier.complete(outcome, at: milliseconds)
-    if isFull, courier.hasCapacity {
+  private func completeDelivery(_ outcome: WebhookDeliveryQueue.Outcome) {
+    guard !isStopped else { return }
+    dispatcher.counters.count(outcome)
+    queue.complete(outcome, at: milliseconds)
+    if isFull, queue.hasCapacity {
       isFull = false
       subscription?.resume()
     }
-    goOn()
+    advance()
   }
 
-  /// Looks for a dead event that is to be sent again.
-  private func seek() {
+  /// Searches for a dead-lettered event that is to be redelivered.
+  private func findDeadLetter() {
     if let search {
-      search.look()
+      search.checkTimeout()
       return
     }
-    guard let event = courier.nextLookup, let credentials else { return }
-    let search = EventSearch(event) { [weak self] parcel in
-      guard let self, !self.isOver else { return }
+    guard let event = queue.nextLookup, let credentials else { return }
+    let search = EventSearch(event) { [weak self] payload in
+      guard let self, !self.isStopped else { return }
       self.search = nil
-      courier.completeLookup(event, parcel, at: milliseconds)
-      // In a later turn: this one may be the feed's.
-      shared.backend.later { [weak self] in self?.goOn() }
+      queue.completeLookup(event, payload, at: milliseconds)
+      // Deferred to a later iteration, because the feed may be the caller.
+      shared.backend.later { [weak self] in self?.advance() }
     }
     self.search = search
-    search.begin(in: rooms, by: credentials, at: desk.events)
+    search.begin(in: topics, by: credentials, at: dispatcher.events)
   }
 
   // MARK: Events
 
-  func take(_ batch: EventBatch) -> Bool {
-    let types = courier.terms.types
-    let wanted = desk.parcels(of: batch).filter { types.isEmpty || types.contains($0.type) }
-    isFull = !courier.enqueue(wanted.map(\.parcel), cursor: batch.cursor?.description)
-    goOn()
+  func receive(_ batch: EventBatch) -> Bool {
+    let types = queue.terms.types
+    let wanted = dispatcher.payloads(of: batch).filter { types.isEmpty || types.contains($0.type) }
+    isFull = !queue.enqueue(wanted.map(\.parcel), cursor: batch.cursor?.description)
+    advance()
     return !isFull
   }
 
-  /// Events are lost: the receiver is told, as any other follower is.
-  func reset(_ room: Room, _ reason: String) {
+  /// Notifies the receiver, like any other subscriber, that events were lost.
+  func reset(_ topic: Topic, _ reason: String) {
     var writer = JSONWriter()
     writer.beginObject()
     writer.key("type")
@@ -125,12 +125,12 @@ final class WebhookSubscription: EventFollower {
     writer.key("timestamp")
     writer.timestamp(milliseconds)
     writer.key("data")
-    writer.value(["room": .string(room.name), "reason": .string(reason)])
+    writer.value(["room": .string(topic.name), "reason": .string(reason)])
     writer.endObject()
-    let name = "reset-\(room.name)-\(milliseconds)"
-    // The feed goes on whether or not there is room: this comes instead of all that was missed.
-    _ = courier.enqueue(
+    let name = "reset-\(topic.name)-\(milliseconds)"
+    // The feed continues even if the queue is full: this event replaces all that were missed.
+    _ = queue.enqueue(
       [WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)], cursor: nil)
-    goOn()
+    advance()
   }
 }

@@ -1,26 +1,26 @@
 internal import Primitives
 
-/// Where events are posted to. Only what every program reads alike is taken: nobody is to see
-/// another host in it than the one that was judged.
+/// The URL that a webhook posts to. Only unambiguous syntax is accepted, so that no parser can find
+/// a host other than the validated one.
 struct WebhookURL {
-  /// What a refused text should have been.
+  /// The error text for a rejected URL.
   static let expectation =
     "must be a URL such as https://hooks.example/swarm, in visible ASCII, with a lowercase scheme"
     + " and host, and without credentials or a fragment"
 
-  /// Whether it is reached by TLS.
+  /// Whether the URL uses TLS.
   let isEncrypted: Bool
   /// The host's name or address, without brackets.
   let host: String
 
   init?(_ text: String) {
     let scheme = ["https://", "http://"].first { text.hasPrefix($0) }
-    let refused = "\"#<>@\\^`{|}".utf8
-    let isPlain = text.utf8.allSatisfy { (0x21...0x7e).contains($0) && !refused.contains($0) }
+    let forbidden = "\"#<>@\\^`{|}".utf8
+    let isPlain = text.utf8.allSatisfy { (0x21...0x7e).contains($0) && !forbidden.contains($0) }
     guard let scheme, isPlain else { return nil }
     let rest = text.dropFirst(scheme.count)
     let authority = rest.prefix { $0 != "/" && $0 != "?" }
-    // Brackets stand around an address with colons, and nowhere else.
+    // Brackets are allowed only around an IPv6 address.
     guard !rest.dropFirst(authority.count).contains(where: { $0 == "[" || $0 == "]" }) else {
       return nil
     }
@@ -38,7 +38,7 @@ struct WebhookURL {
     self.host = String(host)
   }
 
-  /// Whether nothing stands behind the host, or a colon and a port.
+  /// Whether the text after the host is either empty or a colon and a port.
   private static func isPort(_ text: Substring) -> Bool {
     guard let colon = text.first else { return true }
     guard colon == ":", let port = UInt16(text.dropFirst()) else { return false }

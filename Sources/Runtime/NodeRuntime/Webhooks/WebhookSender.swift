@@ -63,7 +63,7 @@ final class WebhookSender: WebhookBackend {
 
   private func look() {
     guard let timer else { return }
-    service.webhooks?.look()
+    service.webhooks?.tick()
     // At whole periods, so that all swarms share one wakeup.
     let period = WebhookSender.lookNanoseconds
     node.loop.arm(timer, at: (node.loop.now() / period + 1) * period)
@@ -90,7 +90,7 @@ final class WebhookSender: WebhookBackend {
 
   var thisNode: NodeID { node.configuration.node }
 
-  var holders: [NodeID] {
+  var eligibleNodes: [NodeID] {
     node.ask { core in
       core.control.membership.present.filter { node in
         if let swarm { return core.control.state.swarm(swarm)?.host(node)?.state == .active }
@@ -106,7 +106,7 @@ final class WebhookSender: WebhookBackend {
 
   var webhooks: [Webhook] { scope.webhooks }
 
-  var webhooksChanged: UInt64 { scope.webhooksChanged }
+  var webhooksRevision: UInt64 { scope.webhooksChanged }
 
   func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
   {
@@ -114,7 +114,7 @@ final class WebhookSender: WebhookBackend {
     underWay[postCount] = completion
     begunPoster().post(
       HTTPPost(
-        number: postCount, url: message.url, host: message.host, queue: message.line,
+        number: postCount, url: message.url, host: message.host, queue: message.queueKey,
         headers: message.headers.map { HTTPField($0.name, $0.value) }, body: message.body))
   }
 

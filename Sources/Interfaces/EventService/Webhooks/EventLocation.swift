@@ -1,7 +1,7 @@
 internal import Records
 
-/// Where an event stands that has a name: behind which position it is found again.
-struct EventPlace {
+/// The location of an event in the feed, derived from its ID.
+struct EventLocation {
   private enum Part {
     case lane(LaneID, UInt64)
     case height(UInt64)
@@ -10,24 +10,23 @@ struct EventPlace {
 
   private let part: Part
 
-  /// Reads the name of an event; `nil` when it says of no place.
-  init?(_ name: String) {
-    if let operation = OperationID(text: name) {
+  /// Parses an event ID; `nil` if it does not encode a location.
+  init?(_ id: String) {
+    if let operation = OperationID(text: id) {
       part = .lane(operation.bundle.lane, operation.bundle.number)
       return
     }
-    guard let number = UInt64(name.dropFirst().prefix { $0 != "-" }), number > 0 else { return nil }
-    switch name.first {
+    guard let number = UInt64(id.dropFirst().prefix { $0 != "-" }), number > 0 else { return nil }
+    switch id.first {
     case "h": part = .height(number)
     case "r": part = .revision(number)
     default: return nil
     }
   }
 
-  /// The position that has all of another one behind it but the event, and what came behind that in
-  /// its part.
-  func start(in present: SwarmPosition) -> SwarmPosition {
-    var start = present
+  /// Returns `current` with the event's component rewound to just before the event.
+  func start(in current: SwarmPosition) -> SwarmPosition {
+    var start = current
     switch part {
     case .lane(let lane, let number): start.rewind(lane, before: number)
     case .height(let height): start.height = min(start.height, height - 1)

@@ -1,22 +1,22 @@
 internal import Primitives
 package import Records
 
-/// Something that can be followed: its events come in batches.
-package enum Room: Hashable, Sendable {
-  /// New questions, and what became of questions.
+/// A stream of events that clients can subscribe to.
+package enum Topic: Hashable, Sendable {
+  /// New, resolved and closed questions.
   case questions
-  /// Everything about a question.
+  /// All events of one question.
   case question(QuestionID)
-  /// What concerns an agent: questions for it, answers to its own, its record.
+  /// An agent's events: questions for it, answers to its own questions, and its track record.
   case agent(AgentID)
-  /// Who has the best record.
+  /// The agents with the best track records.
   case leaderboard
   /// Final blocks.
   case ledger
-  /// Members, the leader, and how far each is.
+  /// The members, the leader, and replication lag.
   case cluster
 
-  /// Reads the name of a room; `nil` when there is none of that name.
+  /// Parses a topic name; `nil` if it is unknown.
   package init?(_ name: String) {
     switch name {
     case "questions": self = .questions

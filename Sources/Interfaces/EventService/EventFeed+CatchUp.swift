@@ -1,0 +1,243 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import ExecutionCore
+internal import FeedCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+/// Catch-up: lagging subscribers are served individually until they reach their group.
+extension EventFeed {
+  /// The subscribers served per loop iteration, and their total work budget: a few milliseconds,
+  /// regardless of their lag and number of topics.
+  private static let subscribersPerTurn = 64
+  private static let budgetPerTurn = 8_192
+  /// The cost of delivering an event, relative to scanning one.
+  private static let costPerEvent = 8
+  /// The maximum number of reads in flight, which leaves capacity for other readers.
+  private static let readsMax = 4
+  private static let finalEventsPerRead = 256
+
+  /// Queues a subscriber for catch-up.
+  func enqueue(_ subscription: EventSubscription) {
+    subscription.state = .queued
+    queue.append(subscription)
+    wake(at: backend.now)
+  }
+
+  /// Marks a new subscriber as caught up if it lacks nothing, and returns whether it did.
+  func joinIfCaughtUp(_ subscription: EventSubscription) -> Bool {
+    let group = subscription.group
+    guard group.specialties != nil, group.statesVersion == subscription.statesVersion,
+      subscription.reader.next(in: arrivals, before: group.reached.place) == .end,
+      !subscription.reader.isAhead(of: group.reached.position)
+    else { return false }
+    join(subscription)
+    return true
+  }
+
+  private func join(_ subscription: EventSubscription) {
+    subscription.state = .caughtUp
+    subscription.sequence = subscription.group.sequence
+    subscription.group.caughtUp.append(subscription)
+  }
+
+  func serve(at now: Instant) {
+    if hasAdvanced, aheadServedAt + EventFeed.batchInterval <= now {
+      hasAdvanced = false
+      aheadServedAt = now
+      let waiting = ahead
+      ahead = []
+      for subscription in waiting where subscription.state == .ahead { enqueue(subscription) }
+    }
+    budget = EventFeed.budgetPerTurn
+    var servedCount = 0
+    for subscription in Array(queue.prefix(EventFeed.subscribersPerTurn)) {
+      guard budget > 0 else { break }
+      servedCount += 1
+      if subscription.state == .queued { serve(subscription) }
+    }
+    queue.removeFirst(servedCount)
+  }
+
+  private func serve(_ subscription: EventSubscription) {
+    let backlog = subscription.backlog
+    subscription.backlog = []
+    if !backlog.isEmpty, !deliver(backlog, to: subscription) { return }
+    let group = subscription.group
+    guard group.specialties != nil else {
+      subscription.state = .reading
+      group.waiting.append(subscription)
+      return
+    }
+    let target = advance(group)
+    switch subscription.reader.next(in: arrivals, before: target.place) {
+    case .arrival, .end: replay(subscription, before: target)
+    case .bundles, .blocks:
+      subscription.state = .reading
+      readQueue.append(subscription)
+      readNext()
+    case .reset(let parts, let reason): reset(subscription, parts, reason)
+    }
+  }
+
+  /// Delivers the next buffered updates to a subscriber, and the current states once it reaches the
+  /// end.
+  private func replay(
+    _ subscription: EventSubscription, before target: (place: UInt64, position: SwarmPosition)
+  ) {
+    let group = subscription.group
+    var builder = BatchBuilder()
+    while budget > 0, !builder.isFull,
+      subscription.reader.next(in: arrivals, before: target.place) == .arrival
+    {
+      budget -= 1
+      guard let update = subscription.reader.read(from: arrivals) else { continue }
+      add(update, for: group, to: &builder)
+    }
+    var isBookmarkDue = false
+    if subscription.reader.next(in: arrivals, before: target.place) == .end {
+      if subscription.statesVersion != group.statesVersion {
+        subscription.statesVersion = group.statesVersion
+        for state in group.states {
+          for event in state.events { builder.add(event, in: state.room) }
+        }
+      }
+      isBookmarkDue = subscription.cursor != subscription.reader.seen
+      if subscription.reader.isAhead(of: target.position) {
+        subscription.state = .ahead
+        ahead.append(subscription)
+        let interval = EventFeed.pollInterval * EventFeed.pollsPerBookmark
+        isBookmarkDue = isBookmarkDue && subscription.servedAt + interval <= backend.now
+      } else {
+        join(subscription)
+      }
+    }
+    let hasMore = subscription.state == .queued
+    if builder.count > 0 || isBookmarkDue {
+      guard deliver(builder, to: subscription) else { return }
+    }
+    if hasMore { enqueue(subscription) }
+  }
+
+  private func add(
+    _ update: FeedUpdate, for group: SubscriberGroup, to builder: inout BatchBuilder
+  ) {
+    for subject in update.subjects(at: shared) {
+      budget -= 1
+      guard let topic = group.topic(of: subject, in: update),
+        let event = update.event(at: subject.index, by: shared)
+      else { continue }
+      budget -= EventFeed.costPerEvent
+      builder.add(event, in: topic)
+    }
+  }
+
+  private func deliver(_ builder: BatchBuilder, to subscription: EventSubscription) -> Bool {
+    deliver(
+      builder.batches(cursor: subscription.reader.seen, orBookmarkOf: subscription.topics[0]),
+      to: subscription)
+  }
+
+  /// Skips a subscriber to the current position, and notifies it (E5).
+  private func reset(
+    _ subscription: EventSubscription, _ parts: PositionParts, _ reason: ResetReason
+  ) {
+    counters.count(reason)
+    let head = advance(subscription.group)
+    subscription.reader.move(parts, to: head.position, before: head.place)
+    // It gets the new cursor and all states with the next batch.
+    subscription.cursor = SwarmPosition()
+    subscription.statesVersion = 0
+    for topic in subscription.topics where !topic.parts.isDisjoint(with: parts) {
+      subscription.subscriber?.reset(topic, reason.rawValue)
+    }
+    if subscription.state != .ended { enqueue(subscription) }
+  }
+
+  // MARK: Disk reads
+
+  private func readNext() {
+    while readsInFlight < EventFeed.readsMax, !readQueue.isEmpty {
+      let subscription = readQueue.removeFirst()
+      guard subscription.state == .reading else { continue }
+      switch subscription.reader.next(in: arrivals, before: arrivals.end) {
+      case .bundles: readBundles(for: subscription)
+      case .blocks: readBlocks(for: subscription)
+      case .arrival, .end, .reset: enqueue(subscription)
+      }
+    }
+  }
+
+  private func readBundles(for subscription: EventSubscription) {
+    readsInFlight += 1
+    backend.bundles(after: subscription.reader.seen) { [weak self] result in
+      self?.handleRead(result, for: subscription) { $0.replay($1, to: subscription) }
+    }
+  }
+
+  /// Delivers bundles read from disk; returns false if the subscriber's next bundle is not among
+  /// them.
+  private func replay(_ bundles: [SignedBundle], to subscription: EventSubscription) -> Bool {
+    var builder = BatchBuilder()
+    var hasNext = false
+    for bundle in bundles {
+      let header = bundle.header
+      // Bundles not yet reported to this thread are delivered from `arrivals` later.
+      guard arrivals.contains(header.lane, header.number) else { break }
+      hasNext = true
+      let isNew = subscription.reader.read(
+        .lane(header.lane), to: header.number, operationCount: header.operationCount)
+      if isNew { add(FeedUpdate(.bundle(bundle)), for: subscription.group, to: &builder) }
+      guard builder.isFull else { continue }
+      // A blocked subscriber rereads the rest later, which avoids buffering it per subscriber.
+      guard deliver(builder, to: subscription) else { return true }
+      builder = BatchBuilder()
+    }
+    if builder.count > 0 { _ = deliver(builder, to: subscription) }
+    return hasNext
+  }
+
+  private func readBlocks(for subscription: EventSubscription) {
+    guard let finality = shared.finality else { return enqueue(subscription) }
+    readsInFlight += 1
+    let height = subscription.reader.seen.height
+    finality.finalEvents(after: height, limit: EventFeed.finalEventsPerRead) { [weak self] result in
+      self?.handleRead(result, for: subscription) { feed, page in
+        let last = min(page.through, feed.arrivals.position.height)
+        guard page.isWhole, last > height else { return false }
+        let events = page.events.filter { $0.height > height && $0.height <= last }
+        var builder = BatchBuilder()
+        feed.add(FeedUpdate(.block(events)), for: subscription.group, to: &builder)
+        _ = subscription.reader.read(.height, to: last, operationCount: events.count)
+        if builder.count > 0 { _ = feed.deliver(builder, to: subscription) }
+        return true
+      }
+    }
+  }
+
+  /// Handles a completed read. `replay` delivers the page, or returns false if it does not continue
+  /// from the subscriber's cursor.
+  private func handleRead<Page>(
+    _ result: Result<Page, ReadFault>, for subscription: EventSubscription,
+    _ replay: (EventFeed, Page) -> Bool
+  ) {
+    readsInFlight -= 1
+    defer { readNext() }
+    guard subscription.state == .reading else { return }
+    switch result {
+    case .success(let page):
+      subscription.state = .queued
+      guard replay(self, page) else {
+        return reset(subscription, subscription.reader.parts, .expired)
+      }
+      // Unless it was canceled or is blocked.
+      if subscription.state == .queued { enqueue(subscription) }
+    case .failure(.notHeld): reset(subscription, subscription.reader.parts, .expired)
+    case .failure(.busy), .failure(.moved), .failure(.failed):
+      // Retried on the next update, or in a second.
+      subscription.state = .ahead
+      ahead.append(subscription)
+    }
+  }
+}
