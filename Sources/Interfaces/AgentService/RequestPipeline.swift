@@ -64,7 +64,7 @@ package struct RequestPipeline: EndpointCaller {
         })
     }
     guard let agent = context.credentials.agent else { return }
-    service.shared.metrics.agents.note(agent.agent, at: backend.now)
+    service.shared.metrics.agents.record(agent.agent, at: backend.now)
     // For compatibility with earlier releases, agents without capabilities may write in `main`.
     if policy.right == .write,
       agent.capabilities == .readOnly || agent.capabilities.isEmpty && backend.swarmID != nil

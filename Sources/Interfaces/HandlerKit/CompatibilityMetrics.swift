@@ -8,25 +8,25 @@ package import ServiceKit
 internal import SwarmQueries
 package import SwarmState
 
-/// What a node counts under names that others have chosen: dashboards and alarms that were made for
-/// those show this node, too.
+/// Metrics under externally defined names, so that existing dashboards and alerts work with this
+/// node.
 package final class CompatibilityMetrics {
-  /// Whose answers to which type of question.
+  /// The labels of a response time histogram: agent and question type.
   struct Response: Hashable {
     /// `nil` stands for all agents without a histogram of their own.
     var agent: AgentID?
     let type: String
   }
 
-  /// Which type of question with about how many answers.
+  /// The labels of a decision time histogram: question type and range of the answer count.
   struct Decision: Hashable {
     let type: String
     let agents: String
   }
 
-  /// Pairs of an agent and a type of question that have a histogram of their own.
+  /// The limit on pairs of agent and question type that have their own histogram.
   private static let pairsMax = 16
-  /// With more tables than there are, one is not told apart.
+  /// The limit on tables that have their own histogram; greater than the number of tables.
   private static let tablesMax = 32
   private static let othersName = "other"
 
@@ -43,20 +43,20 @@ package final class CompatibilityMetrics {
     keysMax: tablesMax)
   package var agents = ActiveAgents()
 
-  /// Counts how long an agent took to answer a question.
+  /// Records how long an agent took to answer a question.
   package func countAnswer(
     by agent: AgentID, to question: QuestionSummary, at milliseconds: UInt64
   ) {
-    let asked = min(question.stamp.time.milliseconds, milliseconds)
+    let postedAt = min(question.stamp.time.milliseconds, milliseconds)
     let type = CompatibilityMetrics.type(of: question)
     responses.count(
-      microseconds: (milliseconds - asked) * 1_000, for: Response(agent: agent, type: type),
+      microseconds: (milliseconds - postedAt) * 1_000, for: Response(agent: agent, type: type),
       or: Response(agent: nil, type: type))
   }
 
-  /// Counts how long it took to decide on a question.
+  /// Records how long it took to compute a question's outcome.
   package func countDecision(on question: QuestionSummary, microseconds: UInt64) {
-    // One histogram for each number would be too many.
+    // Ranges bound the label's cardinality.
     let agents =
       switch question.answers {
       case 0..<10: "0-9"
@@ -68,7 +68,7 @@ package final class CompatibilityMetrics {
     decisions.count(microseconds: microseconds, for: decision, or: decision)
   }
 
-  /// Counts how long a read of stored rows took, the wait for a reader included.
+  /// Records the duration of a database read, including the wait for a reader.
   func countRead(_ queries: [RowQuery], microseconds: UInt64) {
     self.queries.count(
       microseconds: microseconds, for: queries.first?.table ?? CompatibilityMetrics.othersName,
@@ -112,15 +112,15 @@ extension SharedServices {
     text.family(
       "consensus_accuracy_rate", .gauge,
       "Fraction of questions with ground truth whose outcome was correct.")
-    // Without any, no number would be true.
-    if let share = backend.finalSummary.accuracyMillionths {
-      text.sample(millionths: share)
+    // Accuracy is undefined until a question has ground truth.
+    if let accuracy = backend.finalSummary.accuracyMillionths {
+      text.sample(millionths: accuracy)
     }
   }
 }
 
 extension FinalSummary {
-  /// How many of a million outcomes were right; `nil` while none was judged.
+  /// The fraction of correct outcomes, in millionths; `nil` until one has been scored.
   fileprivate var accuracyMillionths: UInt64? {
     let tallies = QuestionCategory.allCases.map { calibration.tally(from: 0, in: $0) }
     let questions = tallies.reduce(0) { $0 + UInt64($1.questions) }

@@ -1,30 +1,28 @@
 internal import ServiceKit
 
-/// Durations by what tells them apart, which comes with requests: there is a limit to how many
-/// histograms that makes.
+/// Duration histograms by key. Keys come from requests, so their number is bounded.
 struct DurationTable<Key: Hashable> {
-  /// A histogram for each key, in the order in which they came.
+  /// One histogram per key, in insertion order.
   private(set) var entries: [(key: Key, durations: DurationBuckets)] = []
   private let boundsMicroseconds: [UInt64]
   private let keysMax: Int
-  // For lookup alone.
-  private var places: [Key: Int] = [:]
+  // Used only for lookup.
+  private var indexByKey: [Key: Int] = [:]
 
-  /// Makes a table for `keysMax` keys.
   init(boundsMicroseconds: [UInt64], keysMax: Int) {
     self.boundsMicroseconds = boundsMicroseconds
     self.keysMax = keysMax
   }
 
-  /// Counts a duration. When there is no room for another key it counts for `others`, of which
-  /// there may be few.
-  mutating func count(microseconds: UInt64, for key: Key, or others: Key) {
-    let key = places[key] != nil || places.count < keysMax ? key : others
-    let place = places[key] ?? entries.count
-    if place == entries.count {
-      places[key] = place
+  /// Records a duration. If the table is full, a new key counts under `fallback`, which must have
+  /// few distinct values.
+  mutating func count(microseconds: UInt64, for key: Key, or fallback: Key) {
+    let key = indexByKey[key] != nil || indexByKey.count < keysMax ? key : fallback
+    let index = indexByKey[key] ?? entries.count
+    if index == entries.count {
+      indexByKey[key] = index
       entries.append((key, DurationBuckets(boundsMicroseconds: boundsMicroseconds)))
     }
-    entries[place].durations.count(microseconds: microseconds)
+    entries[index].durations.count(microseconds: microseconds)
   }
 }

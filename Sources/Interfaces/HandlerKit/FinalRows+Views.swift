@@ -2,16 +2,16 @@ package import SwarmQueries
 package import ServiceKit
 
 extension FinalRows {
-  /// From where rows were read.
+  /// The height and root at which the rows were read.
   package static let asOf = Property<FinalRows>(
     "asOf",
     of: [Property("height") { $0.height }, Property("executedRoot") { $0.executedRoot }])
 
-  /// The refusal for something that is not final.
-  package func notFound(_ what: String) -> APIProblem {
+  /// Returns the error for an item that is not in the finalized state.
+  package func notFound(_ subject: String) -> APIProblem {
     APIProblem(
       .notFound,
-      "\(what) not found in the finalized state at height \(height); it may be visible"
+      "\(subject) not found in the finalized state at height \(height); it may be visible"
         + " without consistency=final")
   }
 

@@ -6,16 +6,16 @@ package import ServiceKit
 package import SwarmQueries
 package import SwarmState
 
-/// Requests that are answered in one turn of the loop, of those that waited for the same result.
-private let answeredAtOnceMax = 128
+/// The limit on responses per event loop iteration to requests that waited for the same result.
+private let responsesPerTurnMax = 128
 
 /// The reader of stored rows, which coalesces equal queries.
 package final class RowReader {
-  /// The long polls of the change feed that are waiting.
+  /// The number of waiting long polls of the change feed.
   package var feedPolls = 0
   unowned let backend: any ReadBackend & WriteBackend
   private let metrics: CompatibilityMetrics
-  /// The reads in flight, each with the equal requests that came meanwhile.
+  /// The reads in flight, each with the identical requests that arrived since it began.
   private var reads: [[RowQuery]: [(Result<[RowSet], ReadFault>) -> Void]] = [:]
 
   init(_ backend: any ReadBackend & WriteBackend, _ metrics: CompatibilityMetrics) {
@@ -29,8 +29,8 @@ package final class RowReader {
     return .later { [self] done in read(queries, for: { done($0.mapError(APIProblem.init)) }) }
   }
 
-  /// Reads rows. Of reads of the same one is under way: who comes meanwhile shares the next one,
-  /// and so sees whatever was written by then.
+  /// Reads rows, with at most one identical read in flight. Requests that arrive meanwhile share
+  /// the next read, so they see every write that preceded them.
   package func read(
     _ queries: [RowQuery], for request: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
@@ -49,19 +49,19 @@ package final class RowReader {
     backend.read(queries) { [self] result in
       metrics.countRead(
         queries, microseconds: backend.now.since(start).nanoseconds / 1_000)
-      let others = reads.removeValue(forKey: queries) ?? []
-      if !others.isEmpty { read(queries, for: others) }
+      let queued = reads.removeValue(forKey: queries) ?? []
+      if !queued.isEmpty { read(queries, for: queued) }
       // A failed read has no bytes.
       let bytes = (try? result.get())?.joined().reduce(0) { $0 + $1.storedBytes } ?? 0
-      let atOnce = min(PageLimits.bytesMax / 2 / (bytes + 1) + 1, answeredAtOnceMax)
-      backend.inTurns(requests[...], atOnce: atOnce) { $0(result) }
+      let batchSize = min(PageLimits.bytesMax / 2 / (bytes + 1) + 1, responsesPerTurnMax)
+      backend.forEachInBatches(requests[...], batchSize: batchSize) { $0(result) }
     }
   }
 
 }
 
 extension [ColumnValue] {
-  /// The bytes of a row's texts and blobs.
+  /// The size of a row's strings and blobs.
   fileprivate var storedBytes: Int {
     reduce(0) { sum, value in
       switch value {
@@ -88,15 +88,15 @@ extension RowReader: RequestHistory {
 }
 
 extension ClockBackend {
-  /// Does the same for each of many requests, for some in each turn of the loop: an answer takes
-  /// time to be written.
-  package func inTurns<Request>(
-    _ requests: ArraySlice<Request>, atOnce: Int = answeredAtOnceMax,
+  /// Calls `body` for each request, one batch per event loop iteration, because writing a response
+  /// takes time.
+  package func forEachInBatches<Request>(
+    _ requests: ArraySlice<Request>, batchSize: Int = responsesPerTurnMax,
     _ body: @escaping (Request) -> Void
   ) {
-    requests.prefix(atOnce).forEach(body)
-    let others = requests.dropFirst(atOnce)
-    if others.isEmpty { return }
-    later { [self] in inTurns(others, atOnce: atOnce, body) }
+    requests.prefix(batchSize).forEach(body)
+    let remaining = requests.dropFirst(batchSize)
+    if remaining.isEmpty { return }
+    later { [self] in forEachInBatches(remaining, batchSize: batchSize, body) }
   }
 }

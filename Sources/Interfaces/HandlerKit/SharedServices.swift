@@ -49,7 +49,7 @@ package final class SharedServices {
   /// Whether this node takes part in a ledger that settles questions.
   package var isFinalizing: Bool { finality.map { $0.finalityStopReason == nil } ?? false }
 
-  /// The final ledger, or the refusal that says that there is none.
+  /// Returns the final ledger, or throws if this node has none.
   func finalLedger() throws(APIProblem) -> any LedgerBackend {
     guard let finality else {
       throw APIProblem(
@@ -59,7 +59,7 @@ package final class SharedServices {
     return finality
   }
 
-  /// The final ledger, when new blocks become final at present.
+  /// Returns the final ledger, or throws unless it is finalizing new blocks.
   package func runningFinality() throws(APIProblem) -> any LedgerBackend {
     let ledger = try finalLedger()
     if let reason = ledger.finalityStopReason {
@@ -71,14 +71,14 @@ package final class SharedServices {
     return ledger
   }
 
-  /// Refuses a request for the swarm's data while the swarm is closed.
+  /// Rejects a request for the swarm's data while the swarm is closed.
   package func requireSwarm() throws(APIProblem) {
     guard isSuspended else { return }
     throw APIProblem(
       .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
   }
 
-  /// Refuses a position or cursor that comes from another swarm.
+  /// Rejects a position or cursor from another swarm.
   package func checkSwarm(of position: SwarmPosition, field: String) throws(APIProblem) {
     guard position.swarm != positionTag, !position.isOrigin else { return }
     throw APIProblem(
@@ -86,12 +86,13 @@ package final class SharedServices {
       "belongs to another swarm, or to an earlier one with this name; keep one per swarm")
   }
 
-  /// Returns the path by which clients reach something of this swarm.
+  /// Returns the client-facing path of a resource of this swarm.
   package func path(_ local: String) -> String {
     backend.swarmID == nil ? local : "/v1/swarms/\(swarm)\(local.trimmingPrefix("/v1"))"
   }
 
-  /// Returns a swarm to which this one may send something. Whether others exist is not disclosed.
+  /// Returns a swarm to which this one may send `kind`. Does not disclose whether other swarms
+  /// exist.
   package func peer(named name: String, for kind: PeeringKind) throws(APIProblem) -> SwarmRecord {
     guard let state = directory?.controlState, let own = budget.flatMap({ state.swarm($0.number) }),
       let target = state.swarm(named: name), own.maySend(kind, to: target)

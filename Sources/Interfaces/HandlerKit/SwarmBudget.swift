@@ -15,21 +15,20 @@ package import ServiceKit
 ///
 /// Limits never apply to replication, so hosts that admit at the same time can overshoot them.
 package final class SwarmBudget {
-  /// The newest questions among which open ones are counted, which bounds a measurement.
+  /// The number of newest questions scanned for open ones, which bounds the cost of a count.
   private static let questionsMax = 2_000
   private static let poolsMax = 256
   private static let poolLifetime = TimeSpan.seconds(15)
 
-  /// The swarm.
   package let number: SwarmNumber
-  /// The size of the swarm's files and of its memory stores among them, as its host has measured.
+  /// The total size of the swarm's files, and of its memory stores, as measured by the host.
   package var fileBytes: (all: UInt64, memories: UInt64) = (0, 0)
   /// Holds writes back in favor of swarms with a higher priority.
   package let throttle: WriteThrottle
   private unowned let shared: SharedServices
   private var open: (questions: UInt64, answers: UInt64, unanswered: UInt64) = (0, 0, 0)
   private var pools: [String: (busy: UInt64, total: UInt64, until: Instant)] = [:]
-  /// Registrations under way.
+  /// The number of registrations in flight.
   private var registering: UInt64 = 0
 
   package init(_ number: SwarmNumber, of shared: SharedServices) {
@@ -61,7 +60,8 @@ package final class SwarmBudget {
     }
   }
 
-  /// The measured sizes of `swarmoracle size`, and an eighth of the memory stores for their index.
+  /// Estimated RAM use: the per-item sizes of `swarmoracle size`, plus an eighth of the memory
+  /// stores for their index.
   private var memoryBytes: UInt64 {
     let counts = shared.backend.lookUp { $0.counts }
     let resident =
@@ -91,7 +91,7 @@ package final class SwarmBudget {
   }
 
   /// Records a pool's report.
-  package func note(pool: String, busy: UInt64, total: UInt64) throws(APIProblem) {
+  package func record(pool: String, busy: UInt64, total: UInt64) throws(APIProblem) {
     let now = shared.backend.now
     pools = pools.filter { $0.value.until > now && $0.key != pool }
     guard pools.count < SwarmBudget.poolsMax else {
@@ -102,7 +102,8 @@ package final class SwarmBudget {
 
   // MARK: Admission
 
-  /// Runs a request in its turn, unless a limit or the swarm's termination forbids it.
+  /// Runs a request once the throttle admits it, unless a limit or the swarm's termination forbids
+  /// it.
   package func admit(
     _ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues,
     _ run: @escaping () throws(APIProblem) -> Deferred<Output>
@@ -134,7 +135,7 @@ package final class SwarmBudget {
       of: RequestContext.identifier(for: key, scope: call.agent.agent.bytes, kind: 2)) != nil
   }
 
-  /// Checks all limits but that on agents, which it returns.
+  /// Checks every limit except the agent limit, which it returns.
   private func check(_ quota: EndpointPolicy.Quota, _ call: RequestContext) throws(APIProblem)
     -> UInt64
   {
@@ -156,7 +157,7 @@ package final class SwarmBudget {
     return limits.agents
   }
 
-  /// Runs the reinstatement of a suspended agent, which takes a place as a registration does.
+  /// Reinstates a suspended agent, which counts against the limit like a registration.
   package func reinstate<Value>(
     by deadline: Instant, _ run: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
@@ -164,7 +165,7 @@ package final class SwarmBudget {
     return limit > 0 ? register(within: limit, by: deadline, run) : try run()
   }
 
-  /// Registers an agent. When those under way might take the last place, it waits for them.
+  /// Registers an agent, first waiting for registrations in flight if they might reach the limit.
   private func register<Value>(
     within limit: UInt64, by deadline: Instant,
     _ run: @escaping () throws(APIProblem) -> Deferred<Value>
@@ -174,8 +175,8 @@ package final class SwarmBudget {
         guard registering == 0 || agents + registering < limit else { return nil }
         registering += 1
         return true
-      } completion: { [self] hasTurn in
-        guard hasTurn != nil else {
+      } completion: { [self] isAdmitted in
+        guard isAdmitted != nil else {
           return done(.failure(.overloaded(1, "other registrations are pending")))
         }
         Deferred.run({ [self] in
@@ -187,7 +188,7 @@ package final class SwarmBudget {
           return try run()
         }
       }
-      // Waits are looked at when a turn ends.
+      // Wait conditions are checked at the end of an event loop iteration.
       shared.backend.later {}
     }
   }

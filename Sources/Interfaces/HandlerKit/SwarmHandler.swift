@@ -20,7 +20,7 @@ extension TableHandler {
   package var writer: LaneWriter { shared.writer }
   package var reader: RowReader { shared.reader }
   package var isServing: Bool { shared.isServing }
-  /// The refusal of a caller that was revoked while its request waited.
+  /// The error for a caller whose credentials were revoked while its request waited.
   package var revocation: APIProblem? { shared.access.refusal(of: context.credentials) }
 
   /// Returns the final ledger, or throws if there is none.

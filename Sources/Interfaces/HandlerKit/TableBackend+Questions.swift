@@ -6,9 +6,9 @@ package import SwarmBackend
 package import ServiceKit
 
 extension TableBackend {
-  /// The refusal for a question that retention has removed; `nil` for any other.
+  /// Returns the error for a question that retention has removed, or `nil` for any other.
   package func expiry(of id: QuestionID) -> APIProblem? {
-    // The live tables follow the ledger a moment later.
+    // The live tables lag slightly behind the ledger.
     let final =
       finalSummary.retention.lastExpiryHeight > 0
       ? finalSummary.questions.unloaded(id)?.tombstone : nil
@@ -26,7 +26,7 @@ extension TableBackend {
     return question
   }
 
-  /// The refusal for a question that this node lacks.
+  /// Returns the error for a question that this node does not have.
   package func unknownQuestion(_ id: QuestionID) -> APIProblem {
     expiry(of: id)
       ?? APIProblem(
@@ -34,7 +34,7 @@ extension TableBackend {
         "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
 
-  /// A question of the live tables as the final state corrects it.
+  /// Returns a question from the live tables, corrected by the finalized state.
   package func summary(of question: QuestionID) -> QuestionSummary? {
     if finalSummary.retention.lastExpiryHeight > 0, expiry(of: question) != nil { return nil }
     return lookUp { $0.question(question) }.map { live in

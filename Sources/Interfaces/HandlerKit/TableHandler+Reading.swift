@@ -4,9 +4,9 @@ internal import Records
 package import ServiceKit
 package import SwarmQueries
 
-/// Reading what is stored, on other threads.
+/// Database reads, which run on worker threads.
 extension TableHandler {
-  /// How long a read waits for a write that is known but not yet on disk.
+  /// The time that a read waits for a write that is known but not yet on disk.
   private static var commitMilliseconds: Int { 2_000 }
 
   /// Reads the rows of a query.
@@ -40,10 +40,10 @@ extension TableHandler {
   ) throws(APIProblem) -> Deferred<(value: Value, snapshot: FinalRows)> {
     let ledger = try finalLedger()
     let count = query.lookups.count
-    return try found { ledger.finalRows(query.lookups, completion: $0) }.map {
-      found throws(APIProblem) in
-      precondition(found.rows.count == count, "\(found.rows.count) answers to \(count) queries")
-      do throws(CorruptRow) { return (try query.decode(found.rows[...]), found) } catch {
+    return try deferredRead { ledger.finalRows(query.lookups, completion: $0) }.map {
+      deferredRead throws(APIProblem) in
+      precondition(deferredRead.rows.count == count, "\(deferredRead.rows.count) answers to \(count) queries")
+      do throws(CorruptRow) { return (try query.decode(deferredRead.rows[...]), deferredRead) } catch {
         throw APIProblem(error)
       }
     }
@@ -54,26 +54,25 @@ extension TableHandler {
     try readFinal(withSnapshot: query).map { $0.value }
   }
 
-  /// What `begin` completes with.
-  package func found<Value>(
+  /// Wraps a callback-based read in a `Deferred`.
+  package func deferredRead<Value>(
     _ begin: @escaping (@escaping (Result<Value, ReadFault>) -> Void) -> Void
   ) -> Deferred<Value> {
     .later { done in begin { done($0.mapError(APIProblem.init)) } }
   }
 
-  /// Reads one row that is known to exist, waiting until it is local when it is not there yet.
+  /// Reads a row that is known to exist, waiting for its local commit if necessary.
   package func readRow<Value>(
     _ query: Query<Value>, writtenBy stamp: OperationStamp
   ) throws(APIProblem) -> Deferred<Value> {
-    // The row is nearly always there, and then needs none of the lists of `readRows`.
+    // Fast path: the row is nearly always present, which avoids the arrays of `readRows`.
     try read(query).then { rows throws(APIProblem) in
       if let row = rows.first { return .now(row) }
       return try readRows([(query, stamp)]).map { $0[0] }
     }
   }
 
-  /// Reads one row per query, all known to exist, waiting until they are local when one is not
-  /// there yet.
+  /// Reads one row per query, all known to exist, waiting for their local commit if necessary.
   package func readRows<Value>(
     _ rows: [(query: Query<Value>, stamp: OperationStamp)]
   ) throws(APIProblem) -> Deferred<[Value]> {

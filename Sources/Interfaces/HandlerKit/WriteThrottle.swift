@@ -4,15 +4,16 @@ package import ServiceKit
 /// Limits a swarm's writes while a swarm with a higher priority is being written to.
 ///
 /// It acts at admission, since every host pays for a write once it is in a lane. A swarm may have
-/// four times its weight in small writes under way. Bulk writes start when the host lets them.
+/// four times its weight in small writes in flight. Bulk writes start when the host lets them.
 package final class WriteThrottle {
   /// The size above which a write counts as bulk.
   package static let bulkBytes = 4_096
-  /// The time after which a write is taken to wait for others rather than to use the machine.
-  private static let holdMax = TimeSpan.milliseconds(100)
-  private static let poll = TimeSpan.milliseconds(4)
+  /// The time after which a write is assumed to be waiting for other nodes rather than using this
+  /// machine.
+  private static let permitLifetime = TimeSpan.milliseconds(100)
+  private static let pollInterval = TimeSpan.milliseconds(4)
 
-  private final class Hold {
+  private final class Permit {
     let bytes: Int
     var until = Instant.origin
     var isAbandoned = false
@@ -22,38 +23,38 @@ package final class WriteThrottle {
 
   /// The swarm's weight, and the greatest weight among the swarms that are being written to.
   package var weights: () -> (own: Int, busy: Int) = { (1, 1) }
-  /// Accounts for a bulk write of so many bytes, if it may start now.
+  /// Accounts for a bulk write of the given size, if it may start now.
   package var startBulk: (Int) -> Bool = { _ in true }
   private unowned let clock: any ClockBackend
-  private var holds: [Hold] = []
+  private var permits: [Permit] = []
   /// Small writes, then bulk writes. Bounded by the requests that may wait at the API.
-  private var queues: [ArraySlice<(hold: Hold, wait: WaitID<Bool>)>] = [[], []]
+  private var queues: [ArraySlice<(permit: Permit, wait: WaitID<Bool>)>] = [[], []]
   private var isPolling = false
 
   package init(_ clock: any ClockBackend) { self.clock = clock }
 
-  /// Runs a write in its turn; one that has spent half of its time waiting gets 503.
+  /// Runs a write once it is admitted. A write that spends half of its timeout queued gets 503.
   package func run<Value>(
     bytes: Int, by deadline: Instant, _ write: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     let ((own, busy), kind) = (weights(), bytes > WriteThrottle.bulkBytes ? 1 : 0)
     guard busy > own || !queues[kind].isEmpty else { return try write() }
-    let hold = Hold(bytes: bytes)
+    let permit = Permit(bytes: bytes)
     let waitMax = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)
     return .later { [self] done in
       let wait = clock.requestWaits.begin(.request, until: clock.now + waitMax, late: false) {
-        hasTurn in
-        hold.isAbandoned = !hasTurn
-        guard hasTurn else {
+        isAdmitted in
+        permit.isAbandoned = !isAdmitted
+        guard isAdmitted else {
           return done(.failure(.overloaded(1, "swarms with a higher priority are using this node")))
         }
         Deferred.run(
           { result in
-            hold.until = .origin
+            permit.until = .origin
             done(result)
           }, write)
       }
-      queues[kind].append((hold, wait))
+      queues[kind].append((permit, wait))
       pump(after: .zero)
     }
   }
@@ -63,20 +64,20 @@ package final class WriteThrottle {
     isPolling = true
     _ = clock.requestWaits.begin(.request, until: clock.now + delay, late: ()) { [self] in
       let (own, busy) = weights()
-      holds.removeAll { $0.until <= clock.now }
-      release(0) { _ in busy <= own || holds.count < 4 * own }
+      permits.removeAll { $0.until <= clock.now }
+      release(0) { _ in busy <= own || permits.count < 4 * own }
       release(1) { busy <= own || startBulk($0.bytes) }
       isPolling = false
-      pump(after: WriteThrottle.poll)
+      pump(after: WriteThrottle.pollInterval)
     }
   }
 
-  private func release(_ kind: Int, while mayStart: (Hold) -> Bool) {
-    while let (hold, wait) = queues[kind].first, hold.isAbandoned || mayStart(hold) {
+  private func release(_ kind: Int, while mayStart: (Permit) -> Bool) {
+    while let (permit, wait) = queues[kind].first, permit.isAbandoned || mayStart(permit) {
       queues[kind].removeFirst()
-      if hold.isAbandoned { continue }
-      hold.until = clock.now + WriteThrottle.holdMax
-      holds.append(hold)
+      if permit.isAbandoned { continue }
+      permit.until = clock.now + WriteThrottle.permitLifetime
+      permits.append(permit)
       clock.requestWaits.end(wait, with: true)
     }
   }

@@ -172,7 +172,7 @@ extension LedgerHandler {
     ChangeList
   > {
     let ledger = try finalLedger()
-    return try found { ledger.changes(query, completion: $0) }.then { page throws(APIProblem) in
+    return try deferredRead { ledger.changes(query, completion: $0) }.then { page throws(APIProblem) in
       guard page.retentionHeight <= max(query.after.height, query.after.waived) else {
         throw APIProblem(
           .cursorExpired,
@@ -243,7 +243,7 @@ extension LedgerHandler {
     guard known[name] != nil || known.count < Retention.exportersMax else {
       throw APIProblem(.limitReached, "\(known.count) exporters are registered; unregister one")
     }
-    return try found { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }.then {
+    return try deferredRead { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }.then {
       blocks throws(APIProblem) in
       try write(
         .report(

@@ -97,7 +97,7 @@ extension LedgerHandler {
 
   fileprivate func listBlocks(_ request: ChainRequest) throws(APIProblem) -> Deferred<BlockList> {
     let ledger = try finalLedger()
-    let blocks = found {
+    let blocks = deferredRead {
       ledger.ledgerBlocks(from: max(request.first, 1), count: request.limit, completion: $0)
     }
     return try blocks.map { blocks in
@@ -110,7 +110,7 @@ extension LedgerHandler {
   fileprivate func getBlock() throws(APIProblem) -> Deferred<FinalBlock> {
     let height = try context.height()
     let ledger = try finalLedger()
-    return try found { ledger.ledgerBlocks(from: height, count: 1, completion: $0) }.map {
+    return try deferredRead { ledger.ledgerBlocks(from: height, count: 1, completion: $0) }.map {
       blocks throws(APIProblem) in
       guard let block = blocks.first, block.block.header.height == height else {
         throw APIProblem(
@@ -125,7 +125,7 @@ extension LedgerHandler {
   fileprivate func listEpochs(_ request: ChainRequest) throws(APIProblem) -> Deferred<EpochList> {
     let ledger = try finalLedger()
     let first = max(request.first, LedgerTrust.firstEpoch)
-    return try found { ledger.ledgerEpochs(from: first, count: request.limit, completion: $0) }
+    return try deferredRead { ledger.ledgerEpochs(from: first, count: request.limit, completion: $0) }
       .map { epochs in
         let last = epochs.count == request.limit ? epochs.last : nil
         return EpochList(epochs: epochs, next: last.map { $0.epoch + 1 })
@@ -136,7 +136,7 @@ extension LedgerHandler {
 
   fileprivate func getProof() throws(APIProblem) -> Deferred<ProofView> {
     let operation = try context.operationID()
-    return try found { backend.proof(of: operation, completion: $0) }.map {
+    return try deferredRead { backend.proof(of: operation, completion: $0) }.map {
       proof throws(APIProblem) in
       guard let proof else {
         throw APIProblem(
@@ -157,7 +157,7 @@ extension LedgerHandler {
     of operation: OperationID, _ request: ProofRequest
   ) throws(APIProblem) -> Deferred<LedgerProof> {
     let ledger = try finalLedger()
-    return try found {
+    return try deferredRead {
       ledger.ledgerProof(of: operation, links: request.links, completion: $0)
     }.map { answer throws(APIProblem) in
       try Self.proof(answer, of: "the operation \(operation)")
@@ -170,7 +170,7 @@ extension LedgerHandler {
     let schema = try FinalTables.schema(named: context.names[0])
     let key = try FinalTables.key(Array(context.names.dropFirst()), of: schema)
     let ledger = try finalLedger()
-    return try found {
+    return try deferredRead {
       ledger.ledgerProof(
         ofRowIn: schema.number, key: key, links: request.links, completion: $0)
     }.map { answer throws(APIProblem) in
@@ -205,7 +205,7 @@ extension LedgerHandler {
   ) throws(APIProblem) -> Deferred<ReceiptView> {
     let operation = try context.operationID()
     let ledger = try finalLedger()
-    return try found {
+    return try deferredRead {
       ledger.receipts(for: [operation], onlyOfRefused: false, completion: $0)
     }.then { receipts throws(APIProblem) in
       guard let receipt = receipts.first.flatMap(\.self) else {

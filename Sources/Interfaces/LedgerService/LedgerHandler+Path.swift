@@ -30,7 +30,7 @@ extension LedgerHandler {
   fileprivate func getPath() throws(APIProblem) -> Deferred<PropagationPath> {
     let (operation, ledger) = try (context.operationID(), finalLedger())
     try backend.requireRules(RetentionOperation.protocolVersion, "paths are available")
-    return try found { ledger.hops(of: operation.bundle, completion: $0) }.map {
+    return try deferredRead { ledger.hops(of: operation.bundle, completion: $0) }.map {
       hops throws(APIProblem) in
       guard !hops.isEmpty else {
         throw APIProblem(

@@ -63,7 +63,7 @@ extension PanelHandler {
     (LedgerProof, Consultation)
   > {
     let (ledger, table) = (try finalLedger(), PanelTables.outcome)
-    return try found {
+    return try deferredRead {
       ledger.ledgerProof(
         ofRowIn: table.number, key: [.bytes(consultation.request.id.bytes)], links: .changes,
         completion: $0)

@@ -164,7 +164,7 @@ package final class OutcomeService {
 
   /// Ends the waits of requests.
   private func end(_ requests: [OutcomeRequest]) {
-    backend.inTurns(requests[...]) { [self] request in
+    backend.forEachInBatches(requests[...]) { [self] request in
       if let wait = request.wait { backend.requestWaits.end(wait, with: ()) }
     }
   }

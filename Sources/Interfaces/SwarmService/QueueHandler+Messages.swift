@@ -110,7 +110,7 @@ extension QueueHandler {
     guard let swarm = swarms.state.swarm(own) else {
       throw APIProblem(.notFound, "main has no autoscaler; use /v1/swarms/NAME/pool")
     }
-    try swarms.budget?.note(pool: request.pool, busy: request.busy, total: request.total)
+    try swarms.budget?.record(pool: request.pool, busy: request.busy, total: request.total)
     return .now(PoolTarget(agents: swarm.scale.agents))
   }
 
