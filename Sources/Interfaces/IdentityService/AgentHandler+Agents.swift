@@ -58,7 +58,7 @@ private struct RegistrationRequest: Request {
 private struct RegisteredAgent: DescribedObject {
   let agent: AgentID
   let profile: AgentProfile
-  /// The key that was made for it.
+  /// The API key, if the node generated it.
   let apiKey: String?
 
   init(_ registration: AgentRegistration, apiKey: String?) {
@@ -76,7 +76,7 @@ private struct RegisteredAgent: DescribedObject {
   ]
 }
 
-/// An agent and what its answers came to.
+/// An agent with its score.
 private struct AgentView: DescribedObject, Listed {
   let row: AgentRow
   let score: Score
@@ -191,7 +191,7 @@ extension AgentHandler {
   fileprivate func getAgent() throws(APIProblem) -> Deferred<Either<AgentView, FinalAgent>> {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try context.agentID()
-    let known = try known(id)
+    let known = try requireAgent(id)
     return try readRow(.agent(id), writtenBy: known.stamp).map { .first(AgentView($0, backend)) }
   }
 
@@ -199,21 +199,21 @@ extension AgentHandler {
     _ request: AgentsRequest
   ) throws(APIProblem) -> Deferred<Page<AgentView>> {
     let prefix = try IdentifierPrefix(request.idPrefix)
-    let place = try ListPlace(
+    let range = try ListPlace(
       request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
       now: backend.wallMilliseconds)
-    let query = Query.agents(between: prefix?.bounds, after: place.after, limit: place.limit + 1)
+    let query = Query.agents(between: prefix?.bounds, after: range.after, limit: range.limit + 1)
     return try read(query).map { rows in
-      Page(rows, limit: place.limit, next: { place.next(0, $0.agent) }, { AgentView($0, backend) })
+      Page(rows, limit: range.limit, next: { range.next(0, $0.agent) }, { AgentView($0, backend) })
     }
   }
 
   fileprivate func getLeaderboard(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<Rank>> {
-    let place = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
-    return try read(.leaderboard(after: place.after, limit: place.limit + 1)).map { ranks in
-      Page(ranks, limit: place.limit, next: { place.next($0.sortKey, $0.score.agent) }, { $0 })
+    let range = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
+    return try read(.leaderboard(after: range.after, limit: range.limit + 1)).map { ranks in
+      Page(ranks, limit: range.limit, next: { range.next($0.sortKey, $0.score.agent) }, { $0 })
     }
   }
 }

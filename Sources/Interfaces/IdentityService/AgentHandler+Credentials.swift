@@ -69,14 +69,14 @@ private struct SuspendedAgent: DescribedObject {
 }
 
 extension AgentHandler {
-  /// A key with fewer different characters was not drawn at random.
-  private static let keyAlphabetMin = 8
-  /// 2020-01-01 in seconds since 1970: 30 bits of seconds from there fit a generation.
+  /// A key with fewer distinct characters is not random.
+  private static let distinctKeyCharactersMin = 8
+  /// 2020-01-01 in Unix time. Seconds since then fit in 30 bits of a generation.
   private static let generationEpoch: UInt64 = 1_577_836_800
 
   fileprivate typealias Replaced = MergedResponse<ReplacedKey, WriteReceipt>
 
-  /// The key that a request brings, or a new one.
+  /// Returns the key that the request supplied, or generates one.
   func apiKey(given: String?) throws(APIProblem) -> String {
     if let given { return given }
     guard context.options.idempotencyKey == nil else {
@@ -95,13 +95,13 @@ extension AgentHandler {
     }
     try backend.requireRules(KeyReplacement.protocolVersion, "keys can be rotated")
     let key = try apiKey(given: request.apiKey)
-    guard Set(key.utf8).count >= Self.keyAlphabetMin else {
+    guard Set(key.utf8).count >= Self.distinctKeyCharactersMin else {
       throw APIProblem(
         field: "apiKey", rule: "format", "is too easy to guess from its digest; use a random key")
     }
     var call = self
     call.context.credentials = Credentials(
-      agent: try known(subject), isOperator: context.credentials.isOperator)
+      agent: try requireAgent(subject), isOperator: context.credentials.isOperator)
     let replaced = ReplacedKey(agent: subject, apiKey: key)
     return try call.once("replaceKey") { call throws(APIProblem) in
       try call.write(replaced)
@@ -116,7 +116,7 @@ extension AgentHandler {
       backend.lookUp({ $0.registrant(ofTokenDigest: digest) }) == nil
     else { throw Self.keyInUse }
     let replacement = KeyReplacement(
-      agent: replaced.agent, after: formerGeneration(of: replaced.agent),
+      agent: replaced.agent, after: previousGeneration(of: replaced.agent),
       byOperator: context.credentials.isOperator, tokenDigest: digest)
     let (end, isRepeated) = SessionHandler(shared: shared, context: context).nextSessionsEnd()
     return try write(
@@ -129,18 +129,18 @@ extension AgentHandler {
     }
   }
 
-  /// The generation to supersede. The operator's is at least one that grows with the clock, since
-  /// this node may have missed an earlier replacement by the operator.
-  private func formerGeneration(of agent: AgentID) -> UInt64 {
-    let known = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
-    guard context.credentials.isOperator else { return known }
+  /// Returns the generation to supersede. For the operator it has a clock-based lower bound, since
+  /// this node may have missed an earlier rotation by the operator.
+  private func previousGeneration(of agent: AgentID) -> UInt64 {
+    let requireAgent = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
+    guard context.credentials.isOperator else { return requireAgent }
     let seconds =
       max(backend.wallMilliseconds / 1_000, Self.generationEpoch)
       - Self.generationEpoch
-    return max(known, min(seconds, 1 << 30) << 32)
+    return max(requireAgent, min(seconds, 1 << 30) << 32)
   }
 
-  /// The refusal of a key that is or was an agent's.
+  /// The error for a key that belongs or belonged to an agent.
   static var keyInUse: APIProblem {
     APIProblem(.tokenInUse, "the apiKey belongs to a registered agent; use a new random key")
   }
@@ -148,7 +148,7 @@ extension AgentHandler {
   fileprivate func setSuspension(
     _ request: SuspensionRequest
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
-    let agent = try known(try context.agentID()).agent
+    let agent = try requireAgent(try context.agentID()).agent
     try backend.requireRules(ControlOperation.accessVersion, "agents can be suspended")
     let order = { () throws(APIProblem) in
       try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
@@ -159,14 +159,14 @@ extension AgentHandler {
     return try budget.reinstate(by: context.deadline, order)
   }
 
-  /// An agent that this node must know.
-  func known(_ agent: AgentID) throws(APIProblem) -> AgentSummary {
-    guard let known = backend.lookUp({ $0.agent(agent) }) else {
+  /// Returns an agent, or throws if this node does not know it.
+  func requireAgent(_ agent: AgentID) throws(APIProblem) -> AgentSummary {
+    guard let requireAgent = backend.lookUp({ $0.agent(agent) }) else {
       throw APIProblem(
         .notFound,
         "agent \(agent) not found on this node; if it registered on another node, retry shortly")
     }
-    return known
+    return requireAgent
   }
 
 }

@@ -6,7 +6,7 @@ package import SwarmQueries
 internal import SwarmState
 
 extension Correlation: DescribedObject {
-  /// Cohen's kappa: 1 for always the same, 0 for no more often than by chance.
+  /// Cohen's kappa: 1 for perfect agreement, 0 for chance agreement.
   private var agreement: Millionths {
     let (chance, all) = (expected, shared * 1_000_000)
     guard all > chance else { return Millionths(0) }

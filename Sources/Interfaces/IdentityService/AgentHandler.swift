@@ -18,6 +18,6 @@ package struct AgentHandler: TableHandler {
 }
 
 extension Endpoint<AgentHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all = agents + credentials + patterns
 }

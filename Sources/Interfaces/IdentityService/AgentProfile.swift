@@ -5,7 +5,7 @@ package import ServiceKit
 package import SwarmQueries
 internal import SwarmState
 
-/// What an agent says of itself.
+/// An agent's self-reported profile.
 package struct AgentProfile: Request {
   package var name = ""
   package var description = ""
@@ -41,7 +41,7 @@ package struct AgentProfile: Request {
       Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
     ]
 
-  /// Whether both say the same, to the byte.
+  /// Whether both profiles are equal byte for byte.
   func isSame(as other: AgentProfile) -> Bool {
     name.isSame(as: other.name) && description.isSame(as: other.description)
       && platform.isSame(as: other.platform) && specialties == other.specialties
@@ -50,7 +50,7 @@ package struct AgentProfile: Request {
 }
 
 extension AgentProfile {
-  /// Shows a registration.
+  /// Creates the profile of a registration.
   init(_ registration: AgentRegistration) {
     name = registration.name.unfilled(to: OperationLimits.name.lowerBound)
     description = registration.description

@@ -7,12 +7,12 @@ package import ServiceKit
 struct FinalAgent: DescribedObject {
   fileprivate let row: AgentRow
   fileprivate let account: AccountRow?
-  fileprivate let found: FinalRows
+  fileprivate let snapshot: FinalRows
 
   static var title: String? { "FinalAgent" }
   static let properties: [Property<FinalAgent>] = [
     Property(all: AgentRow.properties) { $0.row }, Property("account") { $0.account },
-    Property(all: [FinalRows.asOf]) { $0.found },
+    Property(all: [FinalRows.asOf]) { $0.snapshot },
   ]
 }
 
@@ -21,9 +21,9 @@ extension AgentHandler {
     let agent = try context.agentID()
     return try readFinal(withSnapshot: FinalQuery.agent(agent).and(.account(agent))).map {
       read throws(APIProblem) in
-      let ((row, account), found) = read
-      guard let row else { throw found.notFound("agent \(agent)") }
-      return FinalAgent(row: row, account: account, found: found)
+      let ((row, account), snapshot) = read
+      guard let row else { throw snapshot.notFound("agent \(agent)") }
+      return FinalAgent(row: row, account: account, snapshot: snapshot)
     }
   }
 

@@ -76,7 +76,7 @@ private struct EndedSessions: DescribedObject {
   ]
 }
 
-/// A key as RFC 8037 writes it.
+/// A public key as a JSON Web Key (RFC 8037).
 private struct SessionKey: DescribedObject {
   let node: NodeID
 
@@ -98,9 +98,9 @@ private struct SessionKeys: DescribedObject {
 }
 
 extension SessionHandler {
-  /// How much later than now the end of sessions is, so that none outlives it that a node has made
-  /// whose clock is a little ahead.
-  private static let leadMilliseconds: UInt64 = 1_000
+  /// The margin by which a revocation is postdated, so that it also covers sessions issued by a
+  /// node whose clock is slightly ahead.
+  private static let clockSkewMilliseconds: UInt64 = 1_000
 
   fileprivate func createSession(
     _ request: SessionRequest
@@ -116,7 +116,7 @@ extension SessionHandler {
         ?? context.credentials.capabilities
     try context.require(capabilities)
     let (cluster, key) = backend.identity
-    // One that follows an end is not ended by it.
+    // A session created after a revocation must not be covered by it.
     let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) })
     var session = SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
@@ -145,15 +145,16 @@ extension SessionHandler {
     }
   }
 
-  /// What ends the agent's sessions now, and whether that was done less than a second ago.
+  /// Returns the operation that revokes the agent's sessions now, and whether the last revocation
+  /// was less than a second ago.
   ///
-  /// Whoever has stolen a token may write as much as the agent may: that must not keep the owner
-  /// from ending it. So only a repetition is rate-limited.
+  /// An attacker with a stolen token can exhaust the agent's rate limit, which must not keep the
+  /// owner from revoking it. So only a repeated revocation is rate-limited.
   func nextSessionsEnd() -> (end: SessionRevocation, isRepeated: Bool) {
     let (now, known) = (
       backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) }
     )
-    let before = max(now + Self.leadMilliseconds, known + 1)
+    let before = max(now + Self.clockSkewMilliseconds, known + 1)
     return (SessionRevocation(agent: agent.agent, beforeMilliseconds: before), known > now)
   }
 
