@@ -9,7 +9,7 @@ internal import JSONText
 
 /// A client's read of the change feed.
 struct FeedQuery: ChangeQuery {
-  /// Rows whose texts are in memory together.
+  /// The number of rows whose text columns are in memory at once.
   private static let chunkRows = 64
 
   var after: ChangeCursor

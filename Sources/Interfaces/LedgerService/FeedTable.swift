@@ -14,11 +14,10 @@ package struct FeedTable: Sendable {
   /// The type of a column. All but numbers and lists are JSON strings.
   package enum Kind: Sendable { case id, word, words, text, texts, integer, decimal, time }
 
-  /// A column.
+  /// An exported column.
   package struct Column: Sendable {
-    /// Its name.
     package let name: String
-    /// Its type; `text` and `texts` are what users wrote.
+    /// The column's type; `text` and `texts` hold user-written content.
     package let kind: Kind
   }
 
@@ -27,17 +26,16 @@ package struct FeedTable: Sendable {
     let row: Row
     /// The rows of `joined`.
     let joined: ArraySlice<[Row]>
-    /// The nodes of lanes.
+    /// The owning node of each lane.
     let nodes: [ColumnValue: ColumnValue]
 
     func joined(_ index: Int) -> Row? { joined[joined.startIndex + index].first }
   }
 
-  /// Its name.
   package let name: String
-  /// The ledger's table whose changes it follows.
+  /// The ledger table whose changes are exported.
   package let source: TableSchema
-  /// Its columns, those of the key first.
+  /// The columns, key columns first.
   package let columns: [Column]
   /// Tables with the same key, which change only together with `source`.
   let joined: [TableSchema]
@@ -53,7 +51,6 @@ package struct FeedTable: Sendable {
     self.columns = columns.map { Column(name: $0, kind: $1) }
   }
 
-  /// Every table.
   package static let all = [
     agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
   ]
@@ -144,12 +141,12 @@ package struct FeedTable: Sendable {
       "certainty": .decimal, "decided_at": .time,
     ]
   ) {
-    let (life, kept) = try (Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) })
-    let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (life.isOver ? life.ends : nil)
+    let (lifecycle, outcome) = try (Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) })
+    let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
     return [
-      try $0.row.identifier(0) as QuestionID, life.phase.name, UInt32(life.round),
-      life.winner.map { Digits($0.bytes) }, Millionths(Int64(life.marginMillionths)),
-      kept.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
+      try $0.row.identifier(0) as QuestionID, lifecycle.phase.name, UInt32(lifecycle.round),
+      lifecycle.winner.map { Digits($0.bytes) }, Millionths(Int64(lifecycle.marginMillionths)),
+      outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
     ]
   }
 

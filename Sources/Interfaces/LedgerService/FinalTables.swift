@@ -3,12 +3,12 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// The tables of the final state as paths name them.
+/// The parser of the finalized state's table names and keys in URL paths.
 package enum FinalTables {
-  /// The names, in the order of the tables' numbers.
+  /// The table names, ordered by table number.
   package static let names = Ledger.schemas.map(\.name)
 
-  /// The table with a name.
+  /// Returns the schema of the named table.
   static func schema(named name: String) throws(APIProblem) -> TableSchema {
     guard let schema = Ledger.schemas.first(where: { $0.name == name }) else {
       throw APIProblem(
@@ -19,7 +19,7 @@ package enum FinalTables {
     return schema
   }
 
-  /// Reads key columns, one from each part of a path.
+  /// Parses one key column from each path segment.
   static func key(
     _ parts: [String], of schema: TableSchema
   ) throws(APIProblem) -> [ColumnValue] {
@@ -36,7 +36,7 @@ package enum FinalTables {
         throw APIProblem(
           field: "path.key", rule: "format",
           "\"\(part.prefix(80))\" is not a valid \(column.name) of \(schema.name); expected "
-            + form(of: column.type))
+            + expectedFormat(of: column.type))
       }
       key.append(value)
     }
@@ -55,7 +55,7 @@ package enum FinalTables {
     }
   }
 
-  private static func form(of type: ColumnType) -> String {
+  private static func expectedFormat(of type: ColumnType) -> String {
     switch type {
     case .integer: "a decimal integer"
     case .text: "a percent-encoded string"
@@ -63,7 +63,7 @@ package enum FinalTables {
     }
   }
 
-  /// An identifier of whatever kind.
+  /// The tag of an identifier of any kind.
   private enum AnyKind: Sendable {}
 
 }

@@ -184,16 +184,16 @@ extension LedgerHandler {
       guard page.isEmpty, page.next.height > page.head, backend.now < deadline else {
         return .now(list)
       }
-      // Each holds a page's share of the node's byte budget.
+      // Each long poll holds one page's share of the node's byte budget.
       guard reader.feedPolls < Retention.exportersMax else {
         throw .overloaded(1, "too many requests are waiting for changes")
       }
-      let hasNews: Deferred<Bool?> = .later { done in
+      let hasChanges: Deferred<Bool?> = .later { done in
         reader.feedPolls += 1
         var checkAt = backend.now
         backend.wait(for: .outcome, until: deadline) {
           guard isServing, ledger.executedHeight < page.next.height else { return isServing }
-          // Asking for the client is a system call.
+          // Checking whether the client has disconnected costs a system call.
           guard checkAt <= backend.now else { return nil }
           checkAt = backend.now + .milliseconds(250)
           return context.hasLeft() ? false : nil
@@ -202,9 +202,9 @@ extension LedgerHandler {
           done(.success($0))
         }
       }
-      return try hasNews.then { hasNews throws(APIProblem) in
+      return try hasChanges.then { hasChanges throws(APIProblem) in
         if let revocation { throw revocation }
-        guard hasNews == true, !context.hasLeft() else { return .now(list) }
+        guard hasChanges == true, !context.hasLeft() else { return .now(list) }
         var next = query
         next.after = page.next
         return try changes(next, until: deadline)

@@ -53,7 +53,7 @@ extension Endpoint<LedgerHandler> {
   ]
 }
 
-/// What a request for blocks or epochs says.
+/// The paging parameters of a request for blocks or epochs.
 private struct ChainRequest: Request {
   var first: UInt64 = 0
   var limit = 20
@@ -75,18 +75,18 @@ private struct ProofRequest: Request {
       "The proof format. Format 2 does not grow with every epoch.")
   ]
 
-  /// The handovers of the proof.
+  /// The kind of handovers that the proof includes.
   var links: HandoverLinks { format == 2 ? .changes : .epochs }
 }
 
 private struct ReceiptRequest: Request {
-  var hasProof = false
+  var includesProof = false
   var proof = ProofRequest()
 
   static let fields: [Field<ReceiptRequest>] =
     [
       Field(
-        "proof", .flag, \.hasProof, "Whether to include the operation's finality proof.")
+        "proof", .flag, \.includesProof, "Whether to include the operation's finality proof.")
     ] + Field.all(ProofRequest.fields, in: \.proof)
 }
 
@@ -102,8 +102,8 @@ extension LedgerHandler {
     }
     return try blocks.map { blocks in
       let last = blocks.last?.block.header.height
-      let isMore = last.map { $0 < ledger.ledgerHead.finalized.height } ?? false
-      return BlockList(blocks: blocks, next: isMore ? last.map { $0 + 1 } : nil)
+      let hasMore = last.map { $0 < ledger.ledgerHead.finalized.height } ?? false
+      return BlockList(blocks: blocks, next: hasMore ? last.map { $0 + 1 } : nil)
     }
   }
 
@@ -159,8 +159,8 @@ extension LedgerHandler {
     let ledger = try finalLedger()
     return try deferredRead {
       ledger.ledgerProof(of: operation, links: request.links, completion: $0)
-    }.map { answer throws(APIProblem) in
-      try Self.proof(answer, of: "the operation \(operation)")
+    }.map { result throws(APIProblem) in
+      try Self.proof(result, of: "the operation \(operation)")
     }
   }
 
@@ -173,30 +173,30 @@ extension LedgerHandler {
     return try deferredRead {
       ledger.ledgerProof(
         ofRowIn: schema.number, key: key, links: request.links, completion: $0)
-    }.map { answer throws(APIProblem) in
-      try Self.proof(answer, of: "the row of \(schema.name)")
+    }.map { result throws(APIProblem) in
+      try Self.proof(result, of: "the row of \(schema.name)")
     }
   }
 
   private static func proof(
-    _ answer: LedgerProofAnswer, of what: String
+    _ result: LedgerProofAnswer, of subject: String
   ) throws(APIProblem) -> LedgerProof {
-    switch answer {
+    switch result {
     case .proof(let proof): return proof
     case .unknown:
       throw APIProblem(
-        .notFound, "this node does not have \(what); it may not have replicated yet")
-    case .notFinal: throw notFinal(what)
+        .notFound, "this node does not have \(subject); it may not have replicated yet")
+    case .notFinal: throw notFinal(subject)
     case .overtaken:
       throw APIProblem(
-        .notReady, "the state changed before a finalized block certified \(what); retry",
+        .notReady, "the state changed before a finalized block certified \(subject); retry",
         pauseSeconds: 1, causes: Trouble.ofFinality)
     }
   }
 
-  private static func notFinal(_ what: String) -> APIProblem {
+  private static func notFinal(_ subject: String) -> APIProblem {
     APIProblem(
-      .notFinal, "no finalized block certifies \(what) yet; retry", pauseSeconds: 1,
+      .notFinal, "no finalized block certifies \(subject) yet; retry", pauseSeconds: 1,
       causes: Trouble.ofFinality)
   }
 
@@ -211,7 +211,7 @@ extension LedgerHandler {
       guard let receipt = receipts.first.flatMap(\.self) else {
         throw Self.notFinal("the operation \(operation)")
       }
-      guard request.hasProof else { return .now(ReceiptView(receipt: receipt)) }
+      guard request.includesProof else { return .now(ReceiptView(receipt: receipt)) }
       return try proof(of: operation, request.proof).map {
         ReceiptView(receipt: receipt, proof: $0)
       }

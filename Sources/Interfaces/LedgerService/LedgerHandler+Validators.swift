@@ -21,11 +21,11 @@ extension ProposedChange: DescribedObject {
   ]
 }
 
-/// Who votes on blocks.
+/// The validator set and its pending changes.
 struct ValidatorList: DescribedObject {
   fileprivate let validators: [ValidatorRow]
   fileprivate let head: LedgerHead
-  fileprivate let found: FinalRows
+  fileprivate let snapshot: FinalRows
 
   static var title: String? { "LedgerValidators" }
   static let properties: [Property<ValidatorList>] = [
@@ -39,12 +39,12 @@ struct ValidatorList: DescribedObject {
     },
     Property("validators") { $0.validators },
     Property("changes", note: "Proposed changes to the validator set.") { $0.head.changes },
-    Property(all: [FinalRows.asOf]) { $0.found },
+    Property(all: [FinalRows.asOf]) { $0.snapshot },
   ]
 }
 
 extension LedgerHandler {
-  /// Nodes that are shown: whoever was a validator and left stays in the table.
+  /// The limit on rows read. Former validators stay in the table.
   private static let validatorRowsMax = 4_096
 
   func listValidators() throws(APIProblem) -> Deferred<ValidatorList> {
@@ -52,7 +52,7 @@ extension LedgerHandler {
       read throws(APIProblem) in
       ValidatorList(
         validators: read.value.filter { $0.status != .left },
-        head: try finalLedger().ledgerHead, found: read.snapshot)
+        head: try finalLedger().ledgerHead, snapshot: read.snapshot)
     }
   }
 }

@@ -15,6 +15,6 @@ package struct LedgerHandler: TableHandler {
 }
 
 extension Endpoint<LedgerHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all = ledger + changes + [path]
 }

@@ -74,7 +74,7 @@ extension CutAdvance: DescribedObject {
   ]
 }
 
-/// What validators put into a block beside cuts of lanes.
+/// A validator transaction, which a block carries in addition to its cut.
 private struct TransactionView: DescribedObject {
   let kind: String
   var lane: LaneID?
@@ -83,7 +83,7 @@ private struct TransactionView: DescribedObject {
   var signer: Int?
   var added: [NodeID]?
   var removed: [NodeID]?
-  var rules: UInt16?
+  var protocolVersion: UInt16?
 
   init(_ transaction: ValidatorTransaction) {
     switch transaction {
@@ -101,7 +101,7 @@ private struct TransactionView: DescribedObject {
       number = proof.number
     case .upgrade(let consent):
       kind = "rules"
-      rules = consent.statement.protocolVersion ?? 0
+      protocolVersion = consent.statement.protocolVersion ?? 0
     }
   }
 
@@ -111,7 +111,7 @@ private struct TransactionView: DescribedObject {
     Property(optional: "epoch") { $0.epoch },
     Property(optional: "signer", note: "The index of the equivocating validator.") { $0.signer },
     Property(optional: "added") { $0.added }, Property(optional: "removed") { $0.removed },
-    Property(optional: "rules", note: "The protocol version to activate.") { $0.rules },
+    Property(optional: "rules", note: "The protocol version to activate.") { $0.protocolVersion },
   ]
 }
 
@@ -133,7 +133,7 @@ extension LedgerEpoch: DescribedObject {
   ]
 }
 
-/// Final blocks in their order.
+/// A page of finalized blocks, ordered by height.
 struct BlockList: DescribedObject {
   let blocks: [FinalBlock]
   let next: UInt64?
@@ -147,7 +147,7 @@ struct BlockList: DescribedObject {
   ]
 }
 
-/// Epochs in their order.
+/// A page of epochs, in ascending order.
 struct EpochList: DescribedObject {
   let epochs: [LedgerEpoch]
   let next: UInt64?

@@ -3,20 +3,20 @@ internal import SwarmBackend
 internal import Records
 internal import ServiceKit
 
-/// The proof that an operation is part of the lanes' root.
+/// The proof that the lanes root includes an operation.
 struct ProofView: DescribedObject {
   let operation: OperationID
   let proof: OperationProof
 
   static var title: String? { "OperationProof" }
   static let properties: [Property<ProofView>] = [
-    Property("id") { $0.operation }, Property(all: OperationProof.ofBundle) { $0.proof },
-    Property(all: OperationProof.ofLane) { $0.proof },
+    Property("id") { $0.operation }, Property(all: OperationProof.bundleProperties) { $0.proof },
+    Property(all: OperationProof.laneProperties) { $0.proof },
   ]
 }
 
 extension OperationProof {
-  fileprivate static let ofBundle: [Property<OperationProof>] = [
+  fileprivate static let bundleProperties: [Property<OperationProof>] = [
     Property("operation", note: "The operation's encoded bytes.") { Digits($0.parts.operation) },
     Property("index", note: "The operation's index in its bundle.") { $0.parts.id.index },
     Property("operationCount") { $0.parts.operationCount },
@@ -28,7 +28,7 @@ extension OperationProof {
     Property("node") { $0.head.node },
   ]
 
-  fileprivate static let ofLane: [Property<OperationProof>] = [
+  fileprivate static let laneProperties: [Property<OperationProof>] = [
     Property("lane") { $0.head.lane },
     Property("number", note: "The bundle's number in its lane.") { $0.parts.id.bundle.number },
     Property("laneCount", note: "The number of bundles in the lane.") { $0.head.number },
