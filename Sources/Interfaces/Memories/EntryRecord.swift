@@ -10,22 +10,22 @@ internal import Wire
 struct EntryAttributes: Sendable {
   var form = MemoryForm.fact
   var author = AgentID(high: 0, low: 0)
-  /// In milliseconds since 1970; 0: never.
+  /// The expiry in Unix milliseconds; 0 means never.
   var expires: UInt64 = 0
   var validFrom = Int64.min
   var validUntil = Int64.max
   /// The value stored in the memory, or else the mean of its uses.
   var rewardMillionths: Int64?
-  /// The value stored in the memory, or else whether most of its uses helped.
+  /// The value stored in the memory, or else whether most of its uses succeeded.
   var isSuccess: Bool?
-  /// The factor on its relevance, in thousandths.
+  /// The relevance multiplier, in thousandths.
   var weight: UInt16 = 1_000
-  /// Equal for repetitions by one author.
+  /// A content hash that is equal for duplicates by the same author.
   var content: UInt64 = 0
   var facets: [Facet] = []
 
-  /// Whether it depends on the time whether a recall finds it.
-  var isTimed: Bool { expires != 0 || validFrom != .min || validUntil != .max }
+  /// Whether the memory has an expiry or a validity interval.
+  var isTimeDependent: Bool { expires != 0 || validFrom != .min || validUntil != .max }
 
   func hasExpired(at time: UInt64) -> Bool { expires != 0 && expires <= time }
 
@@ -34,10 +34,10 @@ struct EntryAttributes: Sendable {
   }
 }
 
-/// The encrypted part of a catalog entry: everything that is made of a text once, so that neither a
-/// list nor the search index has to read the text again.
+/// The encrypted part of a catalog entry: all data derived from the content, so that neither
+/// listing nor indexing has to read the content again.
 struct EntryRecord {
-  /// Changes with the encoding, or with what is made of a text; the catalog is then rebuilt.
+  /// Changes with the encoding or the text analysis; the catalog is then rebuilt.
   static let version: [UInt8] = [1, PreparedText.version]
 
   var attributes = EntryAttributes()
@@ -105,7 +105,7 @@ extension EntryRecord: WireCodable {
     var terms: [UInt64] = []
     terms.reserveCapacity(count)
     for _ in 0..<count { terms.append(try cursor.readUInt64(span)) }
-    let meaning = TextVector(bytes: try cursor.readBytes(span, limit: TextVector.dimensions))
-    text = PreparedText(terms: terms, embedding: meaning)
+    let embedding = TextVector(bytes: try cursor.readBytes(span, limit: TextVector.dimensions))
+    text = PreparedText(terms: terms, embedding: embedding)
   }
 }

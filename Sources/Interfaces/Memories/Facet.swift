@@ -1,34 +1,34 @@
 package import JSONText
 internal import Wire
 
-/// A value that memories can be filtered by, with its name.
+/// A named value that memories can be filtered by.
 package struct Facet: Hashable, Sendable {
-  /// A scalar of JSON. A whole number is an `integer` if it fits.
+  /// A JSON scalar. An integral number is an `integer` if it fits.
   enum Value: Hashable, Sendable {
     case null
     case flag(Bool)
     case integer(Int64)
-    /// With its digits if it is a whole one, so that 64-bit ids stay distinct.
+    /// Keeps the digits of a large integer, so that 64-bit IDs stay distinct.
     case number(Double, digits: String)
     case text(String)
 
-    /// `nil` for lists and objects.
+    /// Returns `nil` for arrays and objects.
     init?(_ value: JSONValue) {
       switch value {
       case .null: self = .null
-      case .bool(let truth): self = .flag(truth)
+      case .bool(let flag): self = .flag(flag)
       case .integer(let number): self = .integer(number)
       case .string(let text): self = .text(text)
       case .decimal:
         let text = String(decoding: value.compact, as: UTF8.self)
-        let (number, isWhole) = (Double(text) ?? 0, !text.contains { ".eE".contains($0) })
-        let integer = isWhole ? nil : Int64(exactly: number)
-        self = integer.map { .integer($0) } ?? .number(number, digits: isWhole ? text : "")
+        let (number, isInteger) = (Double(text) ?? 0, !text.contains { ".eE".contains($0) })
+        let integer = isInteger ? nil : Int64(exactly: number)
+        self = integer.map { .integer($0) } ?? .number(number, digits: isInteger ? text : "")
       case .array, .object: return nil
       }
     }
 
-    /// Whether it is less than another; `nil` unless both are numbers or both are texts.
+    /// Whether this value is less than `other`; `nil` unless both are numbers or both are strings.
     func precedes(_ other: Value) -> Bool? {
       switch (self, other) {
       case (.integer(let left), .integer(let right)): left < right
@@ -42,7 +42,7 @@ package struct Facet: Hashable, Sendable {
     }
   }
 
-  /// Values in the metadata of one memory at most; each is a row of the catalog.
+  /// The limit on metadata values per memory; each is a row of the catalog.
   package static let metadataMax = 64
 
   static let session = "session"
@@ -50,7 +50,7 @@ package struct Facet: Hashable, Sendable {
   static let tag = "tag"
   static let kind = "kind"
 
-  /// One of the names above, or the path into the metadata with a dot before each step.
+  /// One of the names above, or a metadata path with a dot before each component.
   let name: String
   let value: Value
 
@@ -59,7 +59,7 @@ package struct Facet: Hashable, Sendable {
     self.value = value
   }
 
-  /// Every scalar in some metadata. The elements of a list all have the list's path.
+  /// Returns a facet for every scalar in the metadata. Array elements share the array's path.
   package static func all(ofMetadata value: JSONValue, at path: String = "") -> [Facet] {
     if let scalar = Value(value) { return [Facet(path, scalar)] }
     return value.array?.flatMap { all(ofMetadata: $0, at: path) }
@@ -74,7 +74,7 @@ extension Facet {
     writer.writeText(name)
     switch value {
     case .null: writer.write(UInt8(0))
-    case .flag(let truth): writer.write(UInt8(truth ? 1 : 2))
+    case .flag(let flag): writer.write(UInt8(flag ? 1 : 2))
     case .integer(let number):
       writer.write(UInt8(3))
       writer.write(UInt64(bitPattern: number))

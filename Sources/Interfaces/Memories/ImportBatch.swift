@@ -1,7 +1,7 @@
 package import Operations
 package import Records
 
-/// What one request imports, under the ids of the space that it was exported from.
+/// The contents of one import request, under the IDs of the source space.
 package struct ImportBatch: Sendable {
   /// A memory to be imported.
   package struct Memory: Sendable {
@@ -11,7 +11,7 @@ package struct ImportBatch: Sendable {
     package let isPlaceholder: Bool
     /// Whether the importing agent is among its supporters.
     package let isSupported: Bool
-    /// Whether the target space has its card, and no node its text.
+    /// Whether the target space has its card but no node has its text.
     package var isLost = false
     /// Whether it is another text for a memory that the target space has replaced.
     package var isOutdated = false
@@ -29,9 +29,8 @@ package struct ImportBatch: Sendable {
   package var uses: [(use: MemoryUse, ordinal: Int64?)] = []
   /// The links, each with the claims of the agents that made it: at least one.
   package var links: [[MemoryLink]] = []
-  /// The observations.
   package var observations: [MemoryObservation] = []
-  /// The space that it was exported from, if the client says so.
+  /// The source space, if the client names it.
   package var source: SpaceID?
   /// Whether source ids that are free are kept.
   package var keepsIDs = true
@@ -39,15 +38,15 @@ package struct ImportBatch: Sendable {
   package init() {}
 }
 
-/// What an import request has done.
+/// The result counts of an import request.
 package struct ImportCounts: Sendable {
   /// Memories that were stored.
   package var imported = 0
-  /// Those of them that got a derived id.
+  /// Stored memories that got a derived ID.
   package var renamed = 0
-  /// Those of them whose lost text was restored under their id.
+  /// Stored memories whose lost text was restored under the same ID.
   package var restored = 0
-  /// Memories that were there already.
+  /// Memories that already existed.
   package var existing = 0
   /// Uses that were added.
   package var uses = 0

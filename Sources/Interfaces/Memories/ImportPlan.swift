@@ -5,30 +5,31 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// What must be written so that a space has everything in an `ImportBatch`.
+/// The writes needed for a space to contain everything in an `ImportBatch`.
 ///
-/// A source id stands for a sequence of ids in the target space: itself, then each derived from the
-/// one before. A memory takes the first that is free; a later import finds it by the same walk.
+/// A source ID maps to a sequence of candidate IDs in the target space: itself, then each derived
+/// from the previous one. A memory gets the first free candidate; a later import finds it by the
+/// same probe sequence.
 ///
 /// Invariants:
-/// - **I1** What the space has is not written again.
+/// - **I1** Nothing that the space already has is written again.
 /// - **I2** Every operation is the importing agent's own: it is the author of new memories, and
 ///   restores only texts that it wrote. It replaces only what it may delete.
 /// - **I3** A memory that was replaced does not become current.
 struct ImportPlan {
-  /// How many ids are tried for one memory; each deletion of it uses one up.
+  /// The limit on candidate IDs per memory; each deletion of the memory uses up one.
   private static let candidatesMax = 64
 
   /// Texts to be stored, under their ids in the space.
   private(set) var texts: [NewMemory] = []
   /// Operations that must precede the cards of the texts.
   private(set) var leading: [MemoryOperation] = []
-  /// Operations that follow them.
+  /// Operations that follow those cards.
   private(set) var trailing: [MemoryOperation] = []
-  /// Stamps of the memories that were there already.
+  /// Stamps of the memories that already existed.
   private(set) var existing: [OperationStamp] = []
   private(set) var counts = ImportCounts()
-  /// How many more current memories the space will have.
+  /// The change in the space's number of current memories.
   private(set) var growth = 0
 
   private let engine: MemoryEngine
@@ -36,8 +37,8 @@ struct ImportPlan {
   private let space: SpaceID
   private let agent: AgentID
   private let keepsIDs: Bool
-  // For lookup alone.
-  /// The ids in the space of the source ids that were resolved.
+  // These collections are used only for lookup.
+  /// The target ID of each resolved source ID.
   private var targets: [MemoryID: MemoryID] = [:]
   /// The ids that get a card, and those that such a card replaces.
   private var added: Set<MemoryID> = []
@@ -55,15 +56,15 @@ struct ImportPlan {
     self.keepsIDs = keepsIDs
   }
 
-  // MARK: Ids
+  // MARK: IDs
 
-  /// What a space has of a source id.
+  /// The result of probing a source ID's candidates.
   struct Location {
-    /// The memory that it stands for, if that is not forgotten.
+    /// The memory that the source ID maps to, unless it is deleted.
     var live: MemorySummary?
-    /// The last card under one of its ids, forgotten or not.
+    /// The last candidate that has a card, deleted or not.
     var last: MemoryID?
-    /// The first of its ids that is free; not looked for behind a live memory of the agent's own.
+    /// The first free candidate. Probing stops earlier at a live memory by the importing agent.
     var free: MemoryID?
   }
 
@@ -78,7 +79,7 @@ struct ImportPlan {
         if !found.isForgotten, found.card.agent == agent { break }
       }
       let next = derived(from: id)
-      // An id that was passed over once stays so, whatever the reason was.
+      // An ID that was skipped once stays skipped, whatever the reason was.
       if found == nil, try reader.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
         location.free = id
         break
@@ -101,7 +102,7 @@ struct ImportPlan {
     try engine.card(of: id) == nil && engine.store.text(of: id)?.space ?? space == space
   }
 
-  /// The id of a memory that the space has or gets; `nil` for any other.
+  /// Returns the target ID of an existing or planned memory, or `nil` for any other.
   private mutating func target(of source: MemoryID) throws -> MemoryID? {
     if let known = targets[source] { return known }
     targets[source] = try locate(source).live?.card.memory
@@ -119,23 +120,23 @@ struct ImportPlan {
     let location = try locate(source)
     if memory.isPlaceholder { return try connect(memory.content, at: location) }
     if let live = location.live, !memory.isLost || live.card.agent == agent {
-      return try take(memory, as: live)
+      return try merge(memory, as: live)
     }
-    // I3: its successor is here and does not name a new id.
+    // I3: the memory's successor exists and would not replace a new ID.
     let head = try location.last.flatMap { try successor(of: $0) }
     if let head, location.live == nil || head.card.agent == agent {
       counts.existing += 1
       return
     }
-    let placed = try place(memory.content, at: location)
-    texts.append(placed)
-    if head != nil || memory.isOutdated { outdated.append((placed.memory, placed.form)) }
+    let assigned = try assignIDs(memory.content, at: location)
+    texts.append(assigned)
+    if head != nil || memory.isOutdated { outdated.append((assigned.memory, assigned.form)) }
     counts.imported += 1
     if location.free != source { counts.renamed += 1 }
   }
 
-  /// Keeps memories replaced whose successor is not imported with them (I3). Called after the last
-  /// memory; a successor in a later batch still gets them as its history.
+  /// Keeps outdated memories replaced if their successors are not imported with them (I3). Called
+  /// after the last memory; a successor in a later batch still gets them as its history.
   mutating func retireOutdated() throws {
     for (memory, form) in outdated where try isCurrent(memory) {
       addGap(Entropy.identifier(), form: form, replacing: [memory])
@@ -144,8 +145,8 @@ struct ImportPlan {
     }
   }
 
-  /// Plans what a memory that the space has still lacks.
-  private mutating func take(_ memory: ImportBatch.Memory, as live: MemorySummary) throws {
+  /// Plans the support and text restoration that an existing memory lacks.
+  private mutating func merge(_ memory: ImportBatch.Memory, as live: MemorySummary) throws {
     let card = live.card
     targets[memory.content.memory] = card.memory
     if memory.isSupported, card.form == .insight, card.agent != agent,
@@ -177,11 +178,11 @@ struct ImportPlan {
   /// Writes an expired card without a text, if older memories would be current without it (I3).
   private mutating func connect(_ memory: NewMemory, at location: Location) throws {
     let older = try memory.replaced.compactMap { try target(of: $0) }.filter(mayReplace)
-    // They may also come later, from an earlier export.
+    // The older memories may also be imported later, from an earlier export.
     let isAbsent = location.last == nil && !memory.replaced.isEmpty
     guard try isAbsent || older.contains(where: isCurrent) else { return }
-    let placed = try place(memory, at: location)
-    addGap(placed.memory, form: placed.form, replacing: placed.replaced)
+    let assigned = try assignIDs(memory, at: location)
+    addGap(assigned.memory, form: assigned.form, replacing: assigned.replaced)
   }
 
   private mutating func addGap(_ id: MemoryID, form: MemoryForm, replacing older: [MemoryID]) {
@@ -191,12 +192,12 @@ struct ImportPlan {
     leading.append(.remember(engine.restricting(card)))
   }
 
-  /// Gives a new memory, and those that it replaces, their ids in the space.
-  private mutating func place(_ memory: NewMemory, at location: Location) throws -> NewMemory {
+  /// Assigns target IDs to a new memory and to the memories that it replaces.
+  private mutating func assignIDs(_ memory: NewMemory, at location: Location) throws -> NewMemory {
     guard let id = location.free else { throw MemoryEngineFault.noFreeID(memory.memory) }
     var older: Set<MemoryID> = []
     for source in memory.replaced where source != memory.memory {
-      // One that is absent gets the id that a later import would give it.
+      // An absent memory gets the ID that a later import would assign.
       if let found = try target(of: source) {
         older.insert(found)
       } else {
@@ -205,13 +206,13 @@ struct ImportPlan {
       }
     }
     older = try older.filter(mayReplace)
-    var placed = memory
-    (placed.memory, placed.replaced) = (id, older.sorted())
+    var assigned = memory
+    (assigned.memory, assigned.replaced) = (id, older.sorted())
     targets[memory.memory] = id
     added.insert(id)
     growth += try (isCurrent(id) ? 1 : 0) - older.count(where: isCurrent)
     replaced.formUnion(older)
-    return placed
+    return assigned
   }
 
   private func mayReplace(_ id: MemoryID) throws -> Bool {
@@ -224,7 +225,7 @@ struct ImportPlan {
     return added.contains(id) || contents.memory(id)?.isForgotten == false
   }
 
-  /// The newest version of a memory that was replaced, unless that version is forgotten.
+  /// Returns the newest version of a replaced memory, unless that version is deleted.
   private mutating func successor(of memory: MemoryID) throws -> MemorySummary? {
     let id = try newestVersion(of: memory)
     guard id != memory, let head = try reader.memory(id), !head.isForgotten else { return nil }
@@ -257,7 +258,8 @@ struct ImportPlan {
     counts.uses += 1
   }
 
-  /// Adds the agent's own claim of a link; or, if nobody claims the link here, the mean of all.
+  /// Adds the agent's own claim of a link or, if the space has no claim of it, the mean of all
+  /// claims.
   mutating func add(_ claims: [MemoryLink]) throws {
     let own = claims.first { $0.agent == agent }
     var link = own ?? claims[0]

@@ -17,29 +17,30 @@ struct IndexingState {
     case evaluation = 16
   }
 
-  /// Units that a round spends on the facts, and on each space.
+  /// The units that a round may spend on facts, and on each space.
   private static let slice = 320
-  /// The entries that a round evaluates in the background, in all spaces together.
+  /// The number of entries that a round evaluates in the background, across all spaces.
   static let evaluationsPerRound = slice / Cost.evaluation.rawValue
 
-  /// The last fact that is cataloged.
+  /// The row of the last cataloged fact.
   var row: Int64 = 0
-  /// The units that this round has spent; `nil` stands for the facts. No rounds: no limit.
+  /// The units spent in this round, by space; the key `nil` is for facts. `nil` before the first
+  /// round, when work is unlimited.
   var spent: [SpaceID?: Int]?
-  /// The spaces that have answered a recall from their postings in this round.
+  /// The spaces that have served a recall from their postings in this round.
   var recalledFromDisk: Set<SpaceID> = []
   /// The space whose entries were last evaluated in the background.
   var lastStale: SpaceID?
-  /// The space that was last found without stale entries, and as of when.
+  /// The space last found to have no stale entries, with the versions at that time.
   var evaluated: (space: SpaceID, spaceRow: Int64, changeCount: UInt64)?
   /// Spaces whose indexes are to be loaded in the background.
-  var wanted: [SpaceID] = []
-  // For lookup alone.
+  var pendingLoads: [SpaceID] = []
+  // Used only for lookup.
   var indexes: [SpaceID: SearchIndex] = [:]
   var useCount: UInt64 = 0
   var evaluationCount: UInt64 = 0
 
-  /// The number of items that the budget allows now; throws if it is used up.
+  /// Returns the number of items that the budget allows; throws if it is exhausted.
   func allowance(_ cost: Cost, for space: SpaceID?) throws -> Int {
     guard let spent else { return 1_024 }
     let count = (Self.slice - (spent[space] ?? 0)) / cost.rawValue
@@ -52,26 +53,27 @@ struct IndexingState {
   }
 }
 
-/// Keeping the catalog in step with facts and texts: facts mark entries as stale, and stale entries
-/// are evaluated.
+/// Catalog maintenance: new facts mark entries as stale, and stale entries are evaluated against
+/// facts and texts.
 extension MemoryEngine {
   /// The result of an evaluation.
   private enum Outcome {
     case gone
     case unreadable(isLocked: Bool, expires: UInt64)
-    case readable(EntryRecord, EntryLabels, sealed: [UInt8])
+    case readable(EntryRecord, EntryLabels, ciphertext: [UInt8])
   }
 
   /// The number of entries evaluated since the engine was opened.
   package var evaluationCount: UInt64 { indexing.evaluationCount }
 
-  /// Gives the facts and every space a new slice. From the first call on, work is done in slices.
+  /// Resets the work budget of the facts and of every space. After the first call, work is done in
+  /// slices.
   package func beginRound() { (indexing.spent, indexing.recalledFromDisk) = ([:], []) }
 
-  /// Uses what is left of the round for work that no request waits for. Returns whether the catalog
-  /// is current, and whether there is more to do.
+  /// Spends the rest of the round's budget on background work. Returns whether the catalog is
+  /// current, and whether work remains.
   package func workInBackground() throws -> (isCurrent: Bool, hasMore: Bool) {
-    // A change would wait for room, and hold up every read meanwhile.
+    // A write would wait for free space and block every read meanwhile.
     guard !store.isDiskFull else { return (true, false) }
     var isCurrent = false
     do {
@@ -80,37 +82,38 @@ extension MemoryEngine {
         return (false, true)
       }
       isCurrent = true
-      try loadWanted()
-      return (true, !indexing.wanted.isEmpty)
+      try loadNextIndex()
+      return (true, !indexing.pendingLoads.isEmpty)
     } catch MemoryEngineFault.indexing {
       return (isCurrent, true)
     }
   }
 
-  /// Continues where the catalog was; or begins again if it was made from other rows, as before a
-  /// snapshot was installed, or by another program or node key.
+  /// Resumes from the catalog's checkpoint. Rebuilds the catalog if it was built from other rows
+  /// (as before a snapshot was installed), by another program version or with another node key.
   func openCatalog() throws {
     try openModel()
-    if let place = try catalog.checkpoint() {
-      if try facts.fact(at: place.row).first.map({ mark(of: $0.fact) }) == place.fingerprint {
-        indexing.row = place.row
+    if let checkpoint = try catalog.checkpoint() {
+      if try facts.fact(at: checkpoint.row).first.map({ fingerprint(of: $0.fact) }) == checkpoint.fingerprint {
+        indexing.row = checkpoint.row
       } else {
         try catalog.change { (writer) throws(SQLiteError) in try writer.reset() }
       }
     }
-    // Keys are in another database, and may have come just before a crash.
+    // Keys are in another database, and may have arrived just before a crash.
     try unlock(nil)
-    indexing.wanted = try catalog.spaces(above: MemoryEngine.loadedAtStartFrom, limit: 64)
+    indexing.pendingLoads = try catalog.spaces(above: MemoryEngine.preloadThreshold, limit: 64)
   }
 
-  private func mark(of fact: StoredFact) -> [UInt8] {
+  private func fingerprint(of fact: StoredFact) -> [UInt8] {
     var writer = WireWriter()
     writer.write(fact.stamp.time.raw)
     writer.write(signed: catalog.label(EntryRecord.version + fact.operation))
     return writer.bytes
   }
 
-  /// Has the entries evaluated again that a new key of a space, or of any, may open.
+  /// Marks the locked entries of a space, or of all spaces, as stale, since a new key may decrypt
+  /// them.
   func unlock(_ space: SpaceID?) throws {
     guard try catalog.hasLocked() else { return }
     try catalog.change { (writer) throws(SQLiteError) in try writer.markLocked(in: space) }
@@ -118,16 +121,16 @@ extension MemoryEngine {
 
   // MARK: Facts
 
-  /// Brings the catalog to the last fact that was followed.
+  /// Advances the catalog to the last visible fact.
   func catalogFacts() throws {
-    while indexing.row < followed.lastRow {
+    while indexing.row < factCache.lastRow {
       let limit = try indexing.allowance(.fact, for: nil)
-      let found = try followed.facts(after: indexing.row, limit: limit)
-      guard let last = found.last else { return indexing.row = followed.lastRow }
+      let found = try factCache.facts(after: indexing.row, limit: limit)
+      guard let last = found.last else { return indexing.row = factCache.lastRow }
       let operations = found.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
-      try record(operations, through: ScanCheckpoint(row: last.row, fingerprint: mark(of: last.fact)))
+      try record(operations, through: ScanCheckpoint(row: last.row, fingerprint: fingerprint(of: last.fact)))
       for (_, fact, operation) in operations { updateCache(operation, fact) }
       indexing.row = last.row
       indexing.spend(found.count, .fact, for: nil)
@@ -135,14 +138,14 @@ extension MemoryEngine {
   }
 
   private func record(
-    _ operations: [(Int64, StoredFact, MemoryOperation)], through place: ScanCheckpoint
+    _ operations: [(Int64, StoredFact, MemoryOperation)], through checkpoint: ScanCheckpoint
   ) throws {
     var stale = SortedMap<SpaceID, [MemoryID]>()
     for (_, fact, operation) in operations {
       switch operation {
       case .remember, .forget, .use, .restore:
-        let named = (operation.memory.map { [$0] } ?? []) + operation.referenced
-        stale[fact.space] = (stale[fact.space] ?? []) + named
+        let affected = (operation.memory.map { [$0] } ?? []) + operation.referenced
+        stale[fact.space] = (stale[fact.space] ?? []) + affected
       case .link, .observe, .support, .describe, .admit, .label, .erase, .addKey: break
       }
     }
@@ -154,16 +157,16 @@ extension MemoryEngine {
       for (space, memories) in stale.entries {
         try writer.mark(memories, in: space, owner: directory.owner(of: space))
       }
-      // As many can go as may have come, so that expired entries do not pile up.
+      // Expiry keeps pace with insertion, so that expired entries do not pile up.
       try writer.markExpired(before: max(now, retention) - retention, limit: 2 * operations.count)
-      try writer.record(place)
+      try writer.record(checkpoint)
     }
   }
 
   private func updateCache(_ operation: MemoryOperation, _ fact: StoredFact) {
     guard !cached.isEmpty || !recent.isEmpty, let memory = operation.memory else { return }
-    for name in Set([memory] + operation.referenced) {
-      let reference = MemoryReference(name, in: fact.space)
+    for id in Set([memory] + operation.referenced) {
+      let reference = MemoryReference(id, in: fact.space)
       recent[reference] = nil
       if case .restore = operation { cached[reference] = nil }
       cached[reference]?.apply(operation, at: fact.stamp)
@@ -176,14 +179,14 @@ extension MemoryEngine {
   func evaluateAll(in space: SpaceID) throws {
     try catalogFacts()
     if let last = indexing.evaluated, last == (space, spaceRow, store.changeCount) { return }
-    let count = try followOwner(of: space)
+    let count = try updateOwner(of: space)
     while count > 0, case let first = try catalog.entries(.stale, in: space, limit: 2),
       !first.isEmpty
     {
       let limit = try indexing.allowance(.evaluation, for: space)
       let stale = first.count == 1 ? first : try catalog.entries(.stale, in: space, limit: limit)
       try evaluate(stale)
-      if count >= MemoryEngine.postedAtOnce { try post(in: space) }
+      if count >= MemoryEngine.postingBatchSize { try writePostings(in: space) }
       indexing.spend(stale.count, .evaluation, for: space)
     }
     indexing.evaluated = (space, spaceRow, store.changeCount)
@@ -202,21 +205,21 @@ extension MemoryEngine {
       (indexing.lastStale, rest) = (space, rest[entries.endIndex...])
       // It throws only if requests have used up the space's slice; others may still have theirs.
       if let allowance = try? indexing.allowance(.evaluation, for: space) {
-        let count = try followOwner(of: space)
+        let count = try updateOwner(of: space)
         let found = entries.prefix(allowance)
         indexing.spend(found.count, .evaluation, for: space)
         stale += found
-        if count >= MemoryEngine.postedAtOnce { spaces.append(space) }
+        if count >= MemoryEngine.postingBatchSize { spaces.append(space) }
       }
     }
     if !stale.isEmpty { try evaluate(stale) }
-    for space in spaces { try post(in: space) }
+    for space in spaces { try writePostings(in: space) }
     return true
   }
 
-  /// The owner's deletions apply only once the space's description has arrived. Returns the number
-  /// of entries.
-  private func followOwner(of space: SpaceID) throws -> Int {
+  /// Marks all entries as stale if the owner has changed: the owner's deletions apply only once the
+  /// space's description has arrived. Returns the number of entries.
+  private func updateOwner(of space: SpaceID) throws -> Int {
     let (known, owner) = (try catalog.summary(of: space), directory.owner(of: space))
     if known.count > 0, known.owner != owner, !directory.isForgotten(space) {
       try catalog.change { (writer) throws(SQLiteError) in
@@ -240,15 +243,15 @@ extension MemoryEngine {
         case .gone: try writer.remove(entry)
         case .unreadable(let isLocked, let expires):
           try writer.setUnreadable(entry, isLocked: isLocked, expires: expires)
-        case .readable(let record, let labels, let sealed):
+        case .readable(let record, let labels, let ciphertext):
           let expires = record.attributes.expires
-          guard try writer.setReadable(entry, labels, encrypted: sealed, expires: expires) else {
+          guard try writer.setReadable(entry, labels, encrypted: ciphertext, expires: expires) else {
             break
           }
           ready.insert(entry.id)
         }
       }
-      // A copy shares the fate and the uses of its original.
+      // A copy shares its original's lifecycle and uses.
       for case let summary? in summaries where summary.original == nil && !summary.copies.isEmpty {
         let space = summary.card.space
         try writer.mark(summary.copies, in: space, owner: directory.owner(of: space))
@@ -273,12 +276,12 @@ extension MemoryEngine {
     let card = summary.card
     let text = try store.text(of: card.memory)
     guard let text, let secret = try secret(for: text.bytes, in: card.space),
-      let words = MemoryEngine.open(text, as: card, by: [secret])
+      let plaintext = MemoryEngine.decrypt(text, as: card, by: [secret])
     else {
       return .unreadable(isLocked: text?.digest == card.digest, expires: card.expiresMilliseconds)
     }
     let tally = try summary.original.flatMap { try reader?.memory($0) }?.tally ?? summary.tally
-    let outline = MemoryOutline(words)
+    let outline = MemoryOutline(plaintext)
     let record = EntryRecord(outline, card: card, tally: tally)
     let written = outline.firstWritten ?? summary.stamp.time
     var labels = EntryLabels(
@@ -296,19 +299,19 @@ extension MemoryEngine {
     }
     labels.others = others.sorted()
     let context = MemoryEngine.context(of: card.memory, in: card.space, .record)
-    return .readable(record, labels, sealed: secret.encrypt(record.encoded, context: context))
+    return .readable(record, labels, ciphertext: secret.encrypt(record.encoded, context: context))
   }
 
   // MARK: Labels and encryption
 
-  /// The label of a value, or of a key as one agent uses it.
+  /// Returns the catalog label of a facet, optionally scoped to one agent.
   func label(_ facet: Facet, by agent: AgentID? = nil) -> Int64 {
     var writer = WireWriter()
     facet.encode(into: &writer)
     return catalog.label(writer.bytes + (agent?.bytes ?? []))
   }
 
-  /// The encrypted fields of an entry. The numbers follow those of `MemoryForm`.
+  /// The encrypted fields of an entry. The raw values lie above those of `MemoryForm`.
   enum EntryPart: UInt8 {
     case record = 254
     case vector = 255
@@ -323,23 +326,24 @@ extension MemoryEngine {
     return context
   }
 
-  /// The secret of a space to which some bytes are sealed.
-  func secret(for sealed: [UInt8], in space: SpaceID) throws -> SpaceSecret? {
-    let mark = SpaceSecret.keyID(of: sealed)
-    return try store.secrets(of: space).first { $0.publicKey.words.0 == mark }
+  /// Returns the space's secret that decrypts a ciphertext.
+  func secret(for ciphertext: [UInt8], in space: SpaceID) throws -> SpaceSecret? {
+    let keyID = SpaceSecret.keyID(of: ciphertext)
+    return try store.secrets(of: space).first { $0.publicKey.words.0 == keyID }
   }
 
   /// Decrypts a part of an entry.
-  func open(_ part: EntryPart, of entry: CatalogEntry) throws -> [UInt8]? {
-    let sealed = part == .record ? entry.encrypted : entry.vector
-    return try secret(for: sealed, in: entry.space)?
-      .decrypt(sealed, context: MemoryEngine.context(of: entry.memory, in: entry.space, part))
+  func decrypt(_ part: EntryPart, of entry: CatalogEntry) throws -> [UInt8]? {
+    let ciphertext = part == .record ? entry.encrypted : entry.vector
+    return try secret(for: ciphertext, in: entry.space)?
+      .decrypt(ciphertext, context: MemoryEngine.context(of: entry.memory, in: entry.space, part))
   }
 
-  /// The record of a ready entry. One that is damaged, or whose key is gone, is made again.
+  /// Returns the record of a ready entry. If it is corrupt or its key is gone, marks the entry for
+  /// rebuilding.
   func record(of entry: CatalogEntry) throws -> EntryRecord? {
-    // Whatever is wrong with it, the remedy is the same.
-    if let record = try open(.record, of: entry).flatMap({ try? EntryRecord(decoding: $0) }) {
+    // Every decoding error has the same remedy.
+    if let record = try decrypt(.record, of: entry).flatMap({ try? EntryRecord(decoding: $0) }) {
       return record
     }
     try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }

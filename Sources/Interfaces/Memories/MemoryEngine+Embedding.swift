@@ -7,9 +7,9 @@ internal import TextSearch
 
 /// A vector of an embedding model.
 package struct Embedding: Hashable, Sendable {
-  /// Its numbers, folded to those of a `TextVector`.
+  /// The components, folded to the dimensions of a `TextVector`.
   package let numbers: [Int8]
-  /// The `EmbeddingModel.tag` of the model; 0 from a program that does not say.
+  /// The model's `EmbeddingModel.tag`; 0 from an older node that does not send it.
   package let model: Int64
 
   package init(numbers: [Int8], model: Int64) {
@@ -22,18 +22,17 @@ package struct Embedding: Hashable, Sendable {
 package struct EmbeddingModel: Hashable, Sendable {
   private static let dimensionsMask: Int64 = 0xffff
 
-  /// 47 bits of a hash of the settings, then the model's dimensions; these are 0 until it is known
-  /// how many it has.
+  /// 47 bits of a hash of the settings, then the model's dimensions, which are 0 until known.
   package private(set) var tag: Int64
 
-  /// Names a model by everything in the settings that changes its vectors.
+  /// Identifies a model by all settings that affect its vectors.
   package init(_ settings: [String]) {
     let digest = Blake2b.hash(Array(settings.joined(separator: "\0").utf8), .storedValues)
     tag = Int64(digest.words.0 >> 2 | 1 << 61) & ~Self.dimensionsMask
   }
 
-  /// The model as it is once it has returned vectors of some dimensions. A server that returns
-  /// others under the same name has another model.
+  /// Returns the model with its observed dimensions. A server that returns other dimensions under
+  /// the same name counts as another model.
   package func having(dimensions: Int) -> EmbeddingModel {
     var model = self
     model.tag = tags.lowerBound | Int64(dimensions) & Self.dimensionsMask
@@ -46,29 +45,27 @@ package struct EmbeddingModel: Hashable, Sendable {
 
 /// A memory that lacks a vector of the model.
 package struct UnembeddedText: Sendable {
-  /// Its card.
   package let memory: MemoryID
-  /// The card's space.
   package let space: SpaceID
   /// Its searchable text.
   package let words: String
 }
 
-/// Vectors of an embedding model. Each replica makes its own, after the write, and keeps them in
-/// the catalog; the entries without one are the queue.
+/// Embedding vectors. Each replica computes its own after the write and stores them in the catalog;
+/// the entries without one form the work queue.
 extension MemoryEngine {
-  /// The time after a write during which a recall waits for its vector, in milliseconds.
-  static let vectorPatience: UInt64 = 5_000
+  /// The time after a write during which a recall waits for its vector.
+  static let vectorWaitMilliseconds: UInt64 = 5_000
 
-  /// Takes the model's dimensions from a stored vector, since its server may be down.
+  /// Reads the model's dimensions from a stored vector, since its server may be down.
   func openModel() throws {
     guard let known = model, let entry = try catalog.entries(models: known.tags, limit: 1).first
     else { return }
     model = known.having(dimensions: Int(entry.model - known.tags.lowerBound))
   }
 
-  /// Takes note of the model that the server has answered with. If it is another one than before,
-  /// every memory is embedded again.
+  /// Records the model that the server responded with. If it has changed, every memory is embedded
+  /// again.
   package func use(_ observed: EmbeddingModel) throws {
     guard let known = model, known != observed else { return }
     let isStored = try catalog.entries(models: observed.tag...observed.tag, limit: 1).first != nil
@@ -77,20 +74,20 @@ extension MemoryEngine {
     if isStored || known != known.having(dimensions: 0) { indexing.indexes = [:] }
   }
 
-  /// The models of entries that are to be embedded: none, or another one.
+  /// The model tags of entries that need embedding: no model, or a different one.
   private var pendingModels: [ClosedRange<Int64>] {
     model.map { [0...0, 1...$0.tag - 1, $0.tag + 1...Int64.max] } ?? []
   }
 
-  /// The next memories to be embedded, the last written first.
+  /// Returns the next memories to embed, newest first.
   package func unembeddedTexts(limit: Int) throws -> [UnembeddedText] {
     var found: [UnembeddedText] = []
     for models in pendingModels where found.count < limit {
       for entry in try catalog.entries(models: models, limit: limit - found.count) {
         guard let form = try record(of: entry)?.attributes.form else { continue }
         let context = MemoryEngine.context(entry.space, entry.memory, form)
-        guard let sealed = try store.text(of: entry.memory)?.bytes,
-          let text = try secret(for: sealed, in: entry.space)?.decrypt(sealed, context: context)
+        guard let ciphertext = try store.text(of: entry.memory)?.bytes,
+          let text = try secret(for: ciphertext, in: entry.space)?.decrypt(ciphertext, context: context)
         else {
           try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }
           continue
@@ -117,9 +114,9 @@ extension MemoryEngine {
       rows.append((entry, vector, vector.map { secret.encrypt($0.bytes, context: context) } ?? []))
     }
     try catalog.change { (writer) throws(SQLiteError) in
-      for (entry, vector, sealed) in rows {
+      for (entry, vector, ciphertext) in rows {
         let tag = vector == nil ? CatalogEntry.deferredModel : model.tag
-        try writer.setVector(sealed, model: tag, of: entry.id)
+        try writer.setVector(ciphertext, model: tag, of: entry.id)
       }
     }
     for case (let entry, let vector?, _) in rows {
@@ -137,7 +134,7 @@ extension MemoryEngine {
     }
   }
 
-  /// The numbers of pending and of deferred embeddings. O(result).
+  /// Counts the pending and the deferred embeddings. O(result).
   package func embeddingBacklog() throws -> (pending: Int, deferred: Int) {
     let tag = CatalogEntry.deferredModel
     return (
@@ -146,10 +143,11 @@ extension MemoryEngine {
     )
   }
 
-  /// The stored vector of an entry, if the model in use made it. A damaged one is made again.
+  /// Returns an entry's stored vector, if it is from the current model. A corrupt one is queued
+  /// again.
   func vector(of entry: CatalogEntry) throws -> TextVector? {
     guard entry.model == model?.tag else { return nil }
-    if let vector = try open(.vector, of: entry).flatMap(TextVector.init(bytes:)) { return vector }
+    if let vector = try decrypt(.vector, of: entry).flatMap(TextVector.init(bytes:)) { return vector }
     try catalog.change { (writer) throws(SQLiteError) in
       try writer.setVector([], model: 0, of: entry.id)
     }

@@ -7,19 +7,18 @@ internal import SwarmState
 package struct ExportPage: Sendable {
   /// The time of the export's snapshot, in milliseconds since 1970.
   package let asOfMilliseconds: UInt64
-  /// The memories.
   package let entries: [SpaceExport.Entry]
-  /// Where the next page begins; `nil` after the last.
+  /// The start of the next page; `nil` on the last page.
   package let next: SpaceExport.Cursor?
 }
 
-/// Exporting: pages of a space from its cards alone, so any node can serve them.
+/// Export pages are built from cards alone, so any node can serve them.
 extension MemoryEngine {
-  /// Exports of memories that are kept between their pages.
+  /// The limit on partly exported memories that are cached between pages.
   private static let exportsMax = 4
-  /// Memories, uses, links and observations on one page.
+  /// The limit on memories, uses, links and observations per page.
   private static let pageItemsMax = 1_000
-  /// Cards that one page looks at, current or not.
+  /// The limit on cards scanned per page, current or not.
   private static let pageCardsMax = 2_000
 
   /// Returns the first page of a space, or the page that follows an earlier one; `nil` if this node
@@ -30,7 +29,8 @@ extension MemoryEngine {
   ) throws -> ExportPage? {
     let reader = try reader(of: space)
     let latest = try facts.latestFacts(of: space, from: nil, limit: 1).first
-    // The hybrid clock can be ahead of the wall clock, and every acknowledged write must be there.
+    // The hybrid clock can be ahead of the wall clock, and every acknowledged write must be
+    // included.
     let asOf = earlier?.asOf ?? max(now, latest?.fact.stamp.time.milliseconds ?? 0)
     var row = latest?.row
     if let memory = earlier?.cursor.memory {
@@ -39,14 +39,14 @@ extension MemoryEngine {
       guard row != nil else { return nil }
     }
     var entries: [SpaceExport.Entry] = []
-    var room = (items: MemoryEngine.pageItemsMax, textBytes: ReplicaBatch.textBytesMax)
+    var capacity = (items: MemoryEngine.pageItemsMax, textBytes: ReplicaBatch.textBytesMax)
     var (cardCount, next): (Int, SpaceExport.Cursor?) = (0, nil)
     try forEachCard(of: space, from: row, reader) { memory in
       cardCount += 1
       let offset = memory == earlier?.cursor.memory ? earlier?.cursor.offset ?? 0 : 0
       var end: Int? = cardCount > MemoryEngine.pageCardsMax ? 0 : nil
       if end == nil, let export = try export(of: memory, asOf, isResumed: offset > 0, reader) {
-        let (entry, rest) = export.entry(from: offset, budget: &room)
+        let (entry, rest) = export.entry(from: offset, budget: &capacity)
         end = rest.map { entries.isEmpty ? $0 : 0 }
         if end != 0 { entries.append(entry) }
         if end ?? 0 > 0 { exports = exports.suffix(MemoryEngine.exportsMax - 1) + [export] }
@@ -61,16 +61,16 @@ extension MemoryEngine {
     of memory: MemoryID, _ asOf: UInt64, isResumed: Bool, _ reader: SpaceReader
   ) throws -> SpaceExport? {
     if isResumed, try reader.memory(memory)?.isForgotten == false,
-      let place = exports.firstIndex(where: {
+      let index = exports.firstIndex(where: {
         $0.head.card.memory == memory && $0.asOfMilliseconds == asOf
       })
     {
-      return exports.remove(at: place)
+      return exports.remove(at: index)
     }
     return try SpaceExport(of: memory, asOfMilliseconds: asOf, now: now, reader)
   }
 
-  /// Visits the cards that count from a row on, the latest first, while `body` returns true.
+  /// Visits each memory's effective card, newest first from row `first`, while `body` returns true.
   private func forEachCard(
     of space: SpaceID, from first: Int64?, _ reader: SpaceReader, _ body: (MemoryID) throws -> Bool
   ) throws {

@@ -4,30 +4,30 @@ package import Records
 
 /// Deleting memories.
 extension MemoryEngine {
-  /// Operations that one request writes at most.
-  package static let forgottenMax = 1_000
+  /// The limit on delete operations per request.
+  package static let deletionsMax = 1_000
 
-  /// The operations that delete memories with their histories and copies, as far as the agent may
-  /// and one request has room; and for how many of the memories they do.
+  /// Returns the operations that delete memories with their histories and copies, within the
+  /// agent's permissions and the request's limit, and the number of `memories` processed.
   package func forget(
     _ memories: [MemoryID], in space: SpaceID, by agent: AgentID
   ) throws -> (operations: [MemoryOperation], count: Int) {
     let reader = try reader(of: space)
-    var (names, seen, count): ([MemoryID], Set<MemoryID>, Int) = ([], [], 0)
+    var (ids, seen, count): ([MemoryID], Set<MemoryID>, Int) = ([], [], 0)
     for memory in memories {
-      // A replica may name anything.
+      // IDs from a replica are untrusted.
       if let found = try reader.memory(withText: memory), !found.isForgotten,
         mayRemove(found.card, agent)
       {
         // Only this card leads to the versions that it replaced.
-        let family = try [found] + reader.history(of: found.card)
-        let cards = family.filter { mayRemove($0.card, agent) }
+        let versions = try [found] + reader.history(of: found.card)
+        let cards = versions.filter { mayRemove($0.card, agent) }
           .flatMap { [$0.card.memory] + $0.copies }.filter { seen.insert($0).inserted }
-        guard names.isEmpty || names.count + cards.count <= MemoryEngine.forgottenMax else { break }
-        names += cards.prefix(MemoryEngine.forgottenMax)
+        guard ids.isEmpty || ids.count + cards.count <= MemoryEngine.deletionsMax else { break }
+        ids += cards.prefix(MemoryEngine.deletionsMax)
       }
       count += 1
     }
-    return (names.map { .forget(MemoryDeletion(agent: agent, space: space, memory: $0)) }, count)
+    return (ids.map { .forget(MemoryDeletion(agent: agent, space: space, memory: $0)) }, count)
   }
 }

@@ -3,45 +3,43 @@ internal import MemoryStorage
 package import Operations
 package import Records
 
-/// What a space has of the memories of an import.
-package struct ImportSurvey: Sendable {
-  /// The space.
+/// The memories of an import that already exist in the target space.
+package struct ImportLookup: Sendable {
   package let space: SpaceID
-  /// For each memory, the one of the space that its id stands for.
+  /// For each imported memory, the existing memory that its ID maps to.
   package var matches: [MemorySummary?] = []
   /// Whether a source id is free, and would be kept.
   package var hasFreeID = false
 }
 
-/// The texts of an import that are on this disk, and what is now to be written.
+/// An import whose texts are stored locally and whose operations remain to be written.
 package struct StagedImport: Sendable {
-  /// The operations, and what other replicas are to have.
-  package var kept = KeptMemories()
-  /// What these operations add.
+  /// The operations, and the batch for the other replicas.
+  package var memories = StagedMemories()
   package var counts = ImportCounts()
-  /// Stamps of the memories that were there already.
+  /// Stamps of the memories that already existed.
   package var existing: [OperationStamp] = []
 }
 
 /// Importing: see `ImportPlan`.
 extension MemoryEngine {
   /// Finds the memories of a batch in a space that an agent may write to.
-  package func survey(
+  package func lookup(
     _ batch: ImportBatch, into space: SpaceID, by agent: AgentID
-  ) throws -> ImportSurvey {
+  ) throws -> ImportLookup {
     try require(.write, of: agent, in: space)
     let plan = try ImportPlan(into: space, of: self, by: agent, keepsIDs: true)
-    var survey = ImportSurvey(space: space)
+    var lookup = ImportLookup(space: space)
     for memory in batch.memories {
       let location = try plan.locate(memory.content.memory)
-      survey.matches.append(memory.isPlaceholder ? nil : location.live)
-      if location.free == memory.content.memory { survey.hasFreeID = true }
+      lookup.matches.append(memory.isPlaceholder ? nil : location.live)
+      if location.free == memory.content.memory { lookup.hasFreeID = true }
     }
-    return survey
+    return lookup
   }
 
-  /// Stores the texts that a space lacks of a batch. Stores nothing and returns `nil` if that takes
-  /// more operations than the agent may write.
+  /// Stores the batch's texts that the space lacks. Stores nothing and returns `nil` if that
+  /// requires more operations than the agent may write.
   package func stage(
     _ batch: ImportBatch, into space: SpaceID, by agent: AgentID, atMilliseconds now: UInt64,
     operationsMax: Int, renewingKey: Bool
@@ -56,21 +54,21 @@ extension MemoryEngine {
     guard plan.leading.count + plan.texts.count + plan.trailing.count <= operationsMax else {
       return nil
     }
-    if plan.growth > 0 { try requireRoom(for: plan.growth, in: space) }
+    if plan.growth > 0 { try requireCapacity(for: plan.growth, in: space) }
     var staged = StagedImport(counts: plan.counts, existing: plan.existing)
-    func keepTexts() throws -> KeptMemories {
-      try keep(
+    func stageTexts() throws -> StagedMemories {
+      try stageMemories(
         plan.texts, in: space, by: agent, atMilliseconds: now, renewingKey: renewingKey,
         isImport: true)
     }
     do {
-      if !plan.texts.isEmpty { staged.kept = try keepTexts() }
-    } catch MemoryEngineFault.nameTaken {
+      if !plan.texts.isEmpty { staged.memories = try stageTexts() }
+    } catch MemoryEngineFault.idTaken {
       // None of these has a card: the texts are left from a failed import of another file.
       try store.drop(plan.texts.map(\.memory))
-      staged.kept = try keepTexts()
+      staged.memories = try stageTexts()
     }
-    staged.kept.operations = plan.leading + staged.kept.operations + plan.trailing
+    staged.memories.operations = plan.leading + staged.memories.operations + plan.trailing
     return staged
   }
 }

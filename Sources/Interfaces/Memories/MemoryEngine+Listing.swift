@@ -5,49 +5,49 @@ internal import Records
 
 /// Lists, sessions and keys, from the labels of the catalog.
 extension MemoryEngine {
-  /// Entries that a filter may pass over in one answer.
+  /// The limit on entries that a filter may skip in one response.
   private static let skippedMax = 1_024
 
-  /// Fills in a page. It reads the entries with the filter's most selective label, in their order.
+  /// Fills a page by scanning, in order, the entries with the filter's most selective label.
   func page(
-    of question: SpaceQuery, beyond position: ListPosition?, count: Int, isAscending: Bool,
-    into answer: inout SpaceAnswer
+    of query: SpaceQuery, beyond position: ListPosition?, count: Int, isAscending: Bool,
+    into response: inout SpaceResponse
   ) throws {
-    let (space, filter, test) = (question.space, question.filter, question.filter.test)
+    let (space, filter, predicate) = (query.space, query.filter, query.filter.predicate)
     let facet = filter.required.first ?? (filter.forms.count == 1 ? Facet(filter.forms[0]) : nil)
     let label = facet.map { self.label($0) } ?? MemoryCatalog.everything
     let first = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
     let last = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
-    let given = question.isExtended ? position : try position.map { try resolved($0, in: space) }
-    var reached = isAscending ? max(first, given ?? first) : min(last, given ?? last)
+    let given = query.isExtended ? position : try position.map { try resolved($0, in: space) }
+    var cursor = isAscending ? max(first, given ?? first) : min(last, given ?? last)
     var skipped = 0
-    while answer.findings.count < count {
-      let limit = max(count - answer.findings.count, min(skipped, 256))
+    while response.hits.count < count {
+      let limit = max(count - response.hits.count, min(skipped, 256))
       let entries = try catalog.entries(
-        labeled: label, in: space, beyond: reached, isAscending: isAscending, limit: limit)
-      for entry in entries where answer.findings.count < count {
-        reached = entry.labels.position
-        guard first < reached, reached < last else { return }
-        // It is evaluated again before the question is repeated.
+        labeled: label, in: space, beyond: cursor, isAscending: isAscending, limit: limit)
+      for entry in entries where response.hits.count < count {
+        cursor = entry.labels.position
+        guard first < cursor, cursor < last else { return }
+        // The entry is evaluated again before the query is retried.
         guard let attributes = try record(of: entry)?.attributes else {
           throw MemoryEngineFault.indexing
         }
-        guard !attributes.hasExpired(at: question.atMilliseconds), test(attributes, reached.time)
+        guard !attributes.hasExpired(at: query.atMilliseconds), predicate(attributes, cursor.time)
         else {
           skipped += 1
           continue
         }
-        let shown = question.isExtended ? reached : .init(time: reached.time, rank: entry.memory)
-        answer.findings.append(SpaceFinding(entry.memory, at: shown))
+        let shown = query.isExtended ? cursor : .init(time: cursor.time, rank: entry.memory)
+        response.hits.append(SpaceHit(entry.memory, at: shown))
       }
       if entries.count < limit { return }
-      if skipped >= MemoryEngine.skippedMax, question.isExtended, answer.findings.count < count {
-        return answer.scannedThrough = reached
+      if skipped >= MemoryEngine.skippedMax, query.isExtended, response.hits.count < count {
+        return response.scannedThrough = cursor
       }
     }
   }
 
-  /// The place that a program before protocol version 7 names by a time and an id.
+  /// Converts a list position from before protocol version 7, which is a time and an ID.
   private func resolved(_ position: ListPosition, in space: SpaceID) throws -> ListPosition {
     let memory: MemoryID = position.rank()
     if let entry = try catalog.entry(of: memory, in: space), entry.state == .ready,
@@ -59,9 +59,9 @@ extension MemoryEngine {
     return ListPosition(time: position.time, sequence: Int64(clamping: written), of: memory)
   }
 
-  /// The next sessions, the most recently active first.
+  /// Returns the next page of sessions, most recently active first.
   func sessions(in space: SpaceID, beyond position: ListPosition?, count: Int) throws
-    -> [SpaceFinding]
+    -> [SpaceHit]
   {
     try catalog.entries(
       labeled: MemoryCatalog.sessionHeads, in: space,
@@ -70,38 +70,39 @@ extension MemoryEngine {
     ).map { head in
       let facet = try record(of: head)?.attributes.facets.first { $0.name == Facet.session }
       guard case .text(let name)? = facet?.value else { throw MemoryEngineFault.indexing }
-      var finding = SpaceFinding(head.memory, at: head.labels.position)
+      var finding = SpaceHit(head.memory, at: head.labels.position)
       finding.number = UInt32(try catalog.count(labeled: head.labels.session, in: space))
       finding.text = Array(name.utf8)
       return finding
     }
   }
 
-  /// The current memories of an author under some keys, as many of each as a card can replace.
-  func versions(of keys: [String], by author: AgentID?, in space: SpaceID) throws -> [SpaceFinding]
+  /// Returns an author's current memories under the given keys, at most as many per key as a card
+  /// can replace.
+  func versions(of keys: [String], by author: AgentID?, in space: SpaceID) throws -> [SpaceHit]
   {
-    try keys.enumerated().flatMap { place, key in
+    try keys.enumerated().flatMap { index, key in
       try catalog.lastEntries(
         labeled: label(Facet(Facet.key, .text(key)), by: author), in: space,
         limit: OperationLimits.replaced.upperBound
       ).map {
-        var finding = SpaceFinding($0.memory)
-        finding.number = UInt32(place)
+        var finding = SpaceHit($0.memory)
+        finding.number = UInt32(index)
         return finding
       }
     }
   }
 
-  /// The concurrent versions that some memories hide, and that would appear without them.
-  func hidden(by memories: [MemoryID], in space: SpaceID) throws -> [SpaceFinding] {
-    var found: [SpaceFinding] = []
-    for memory in memories where found.count < SpaceAnswer.findingsMax {
+  /// Returns the concurrent versions that `memories` hide, and that would appear without them.
+  func hidden(by memories: [MemoryID], in space: SpaceID) throws -> [SpaceHit] {
+    var found: [SpaceHit] = []
+    for memory in memories where found.count < SpaceResponse.hitsMax {
       guard let entry = try catalog.entry(of: memory, in: space), entry.state == .ready,
         entry.labels.version != 0
       else { continue }
       found += try catalog.lastEntries(
-        labeled: entry.labels.version, in: space, limit: SpaceAnswer.findingsMax - found.count + 1
-      ).dropFirst().map { SpaceFinding($0.memory) }
+        labeled: entry.labels.version, in: space, limit: SpaceResponse.hitsMax - found.count + 1
+      ).dropFirst().map { SpaceHit($0.memory) }
     }
     return found
   }

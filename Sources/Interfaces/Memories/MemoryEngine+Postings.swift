@@ -6,33 +6,33 @@ internal import Records
 internal import Retrieval
 internal import TextSearch
 
-/// The inverted index on disk, which answers recalls while the search index of a large space loads.
+/// The on-disk inverted index, which serves recalls while a large space's search index loads.
 extension MemoryEngine {
-  /// Entries that are posted together; fewer wait, and a recall reads them one by one.
-  static let postedAtOnce = 512
-  /// Terms beyond which a batch takes no further entries.
+  /// The number of entries indexed together. Until a batch is full, a recall scans its entries.
+  static let postingBatchSize = 512
+  /// The term count at which a batch is closed.
   private static let postedTermsMax = 16_384
 
-  /// Terms of a question that are looked up.
-  private static let lookedUpMax = 32
-  /// Entries with a score beyond which commoner terms add none.
+  /// The limit on query terms that are looked up.
+  private static let queryTermsMax = 32
+  /// The limit on scored entries; once it is reached, more common terms add no new ones.
   private static let scoredMax = 50_000
-  /// Entries that are read in the search for candidates that pass a filter.
+  /// The limit on entries read in search of candidates that pass a filter.
   private static let examinedMax = 512
-  /// Candidates that are ranked, and the fewest that count if more entries could be examined.
+  /// The number of candidates to rank. The minimum applies only if some entries were not examined.
   private static let candidates = 16...96
 
   private typealias Candidate = (entry: CatalogEntry, record: EntryRecord)
 
   // MARK: Posting
 
-  /// Posts the entries of a space that have waited for a full batch.
-  func post(in space: SpaceID) throws {
-    while try catalog.unpostedCount(in: space, limit: MemoryEngine.postedAtOnce)
-      == MemoryEngine.postedAtOnce
+  /// Writes the postings of a space's pending entries while they fill a batch.
+  func writePostings(in space: SpaceID) throws {
+    while try catalog.unpostedCount(in: space, limit: MemoryEngine.postingBatchSize)
+      == MemoryEngine.postingBatchSize
     {
       var (batch, termCount, last): ([Candidate], Int, Int64) = ([], 0, 0)
-      while batch.count < MemoryEngine.postedAtOnce, termCount < MemoryEngine.postedTermsMax,
+      while batch.count < MemoryEngine.postingBatchSize, termCount < MemoryEngine.postedTermsMax,
         case let entries = try catalog.unpostedEntries(in: space, after: last, limit: 16),
         let end = entries.last
       {
@@ -67,21 +67,21 @@ extension MemoryEngine {
 
   // MARK: Recall
 
-  /// An index of the entries that have most of a question's words, with their neighbours, and the
-  /// statistics to score them by. `nil` if only the whole index can answer: when no entry has a
-  /// word of the question, or too few of the best pass its filter.
+  /// Returns an index of the entries that best match the query's terms, with their neighbours, and
+  /// the statistics to score them by. Returns `nil` if the full index is needed: no entry has a
+  /// query term, or too few of the best pass the filter.
   func partialIndex(
-    for terms: [UInt64], _ question: SpaceQuery
+    for terms: [UInt64], _ query: SpaceQuery
   ) throws -> (index: SearchIndex, statistics: TermStatistics)? {
-    let space = question.space
-    let (ranked, statistics) = try rank(by: terms.prefix(MemoryEngine.lookedUpMax), in: space)
-    var entries = try question.filter.required.first.map {
+    let space = query.space
+    let (ranked, statistics) = try rank(by: terms.prefix(MemoryEngine.queryTermsMax), in: space)
+    var entries = try query.filter.required.first.map {
       try catalog.lastEntries(labeled: label($0), in: space, limit: MemoryEngine.examinedMax)
     }
-    // All that a selective filter leaves is ranked, also by its meaning alone.
+    // Every entry that passes a selective filter is ranked, even if it matches only semantically.
     if entries?.count ?? .max >= MemoryEngine.examinedMax {
-      guard let best = try candidates(among: ranked, question) else { return nil }
-      entries = try best + best.flatMap { question.filter.ignoresNeighbours ? [] : try around($0) }
+      guard let best = try candidates(among: ranked, query) else { return nil }
+      entries = try best + best.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
     }
     let index = SearchIndex(capacity: entries?.count ?? 0)
     for (entry, record) in try withRecords(entries ?? []) {
@@ -90,7 +90,7 @@ extension MemoryEngine {
     return (index, statistics)
   }
 
-  /// The numbers of the entries that have some of the terms, the best first.
+  /// Returns the IDs of the entries that contain any of the terms, best first.
   private func rank(
     by terms: ArraySlice<UInt64>, in space: SpaceID
   ) throws -> ([Int64], TermStatistics) {
@@ -106,11 +106,11 @@ extension MemoryEngine {
     }
     let wanted = Set(terms)
     for (entry, record) in try withRecords(
-      catalog.unpostedEntries(in: space, limit: MemoryEngine.postedAtOnce))
+      catalog.unpostedEntries(in: space, limit: MemoryEngine.postingBatchSize))
     where record.text.terms.contains(where: wanted.contains) {
       let impacts = statistics.impacts(of: record.text.terms)
-      for (place, term) in terms.enumerated() {
-        if let impact = impacts[term] { lists[place].append((entry.id, impact)) }
+      for (index, term) in terms.enumerated() {
+        if let impact = impacts[term] { lists[index].append((entry.id, impact)) }
       }
     }
     for (term, list) in zip(terms, lists) { statistics.frequencies[term] = list.count }
@@ -125,28 +125,28 @@ extension MemoryEngine {
     return (scores.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.map(\.key), statistics)
   }
 
-  /// The first entries that pass a question's filter, with their repetitions.
-  private func candidates(among ranked: [Int64], _ question: SpaceQuery) throws
+  /// Returns the first entries that pass the query's filter, including duplicates.
+  private func candidates(among ranked: [Int64], _ query: SpaceQuery) throws
     -> [CatalogEntry]?
   {
-    let (test, time) = (question.filter.test, question.atMilliseconds)
+    let (predicate, time) = (query.filter.predicate, query.atMilliseconds)
     var (found, contents): ([CatalogEntry], Set<UInt64>) = ([], [])
     for id in ranked.prefix(MemoryEngine.examinedMax)
     where contents.count < MemoryEngine.candidates.upperBound {
-      guard let entry = try catalog.readyEntry(id, in: question.space),
+      guard let entry = try catalog.readyEntry(id, in: query.space),
         let attributes = try record(of: entry)?.attributes, !attributes.hasExpired(at: time),
-        question.filter.ignoresValidity || attributes.isValid(at: time),
-        test(attributes, entry.labels.position.time)
+        query.filter.ignoresValidity || attributes.isValid(at: time),
+        predicate(attributes, entry.labels.position.time)
       else { continue }
       found.append(entry)
       contents.insert(attributes.content)
     }
-    let least = ranked.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
-    return contents.count >= least ? found : nil
+    let minimum = ranked.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
+    return contents.count >= minimum ? found : nil
   }
 
-  /// The entries before and after one in its session.
-  private func around(_ entry: CatalogEntry) throws -> [CatalogEntry] {
+  /// Returns the previous and next entries in the same session.
+  private func neighbours(_ entry: CatalogEntry) throws -> [CatalogEntry] {
     guard entry.labels.session != 0 else { return [] }
     return try [false, true].flatMap {
       try catalog.entries(

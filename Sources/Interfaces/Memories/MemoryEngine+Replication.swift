@@ -6,33 +6,33 @@ internal import MemoryStorage
 package import Records
 internal import SwarmState
 
-/// Running `MemoryReplication` against the databases, and keeping the indexes in step with it.
+/// Runs `MemoryReplication` against the databases, and keeps the indexes in sync with it.
 extension MemoryEngine {
   /// All spaces.
   package var directory: SpaceDirectory { replication.directory }
 
-  /// The replicas of a space, in the order of preference.
-  package func holders(of space: SpaceID) -> [NodeID] { replication.replicaSet(of: space) }
+  /// Returns the replicas of a space, in order of preference.
+  package func replicas(of space: SpaceID) -> [NodeID] { replication.replicaSet(of: space) }
 
-  /// Gives the replication core one event. Sync before carrying out the effects.
+  /// Passes one event to the replication core. Sync before performing the effects.
   package func handle(
     _ event: ReplicationEvent, at now: Moment, into effects: inout ReplicationEffects
   ) throws {
     try withCore(&effects) { try $0.handle(event, at: now, store: &$1, into: &$2) }
   }
 
-  /// Queues parcels that need no confirmation; the next event sends them.
-  package func enqueue(_ parcels: [ReplicaBatch]) {
-    for parcel in parcels { replication.enqueue(parcel) }
+  /// Queues batches that need no acknowledgement; the next event sends them.
+  package func enqueue(_ batches: [ReplicaBatch]) {
+    for batch in batches { replication.enqueue(batch) }
   }
 
-  /// Lends the core its store, then updates the indexes, also after an error.
+  /// Runs `body` with the core and its store, then updates the indexes, even after an error.
   func withCore<Value>(
     _ effects: inout ReplicationEffects,
     _ body: (inout MemoryReplication, inout StoredReplicas, inout ReplicationEffects) throws ->
       Value
   ) throws -> Value {
-    var replicas = StoredReplicas(reader: facts, followed: followed, store: store)
+    var replicas = StoredReplicas(reader: facts, factCache: factCache, store: store)
     let result = Result { try body(&replication, &replicas, &effects) }
     for space in effects.changedKeys {
       if try store.secrets(of: space).isEmpty { closeIndex(of: space) } else { try unlock(space) }
@@ -48,19 +48,19 @@ extension MemoryEngine {
 /// The live tables and the memory databases as a `ReplicaStore`.
 struct StoredReplicas: ReplicaStore {
   let reader: FactReader
-  /// Facts that the engine has not followed yet may precede their descriptions.
-  let followed: FollowedFacts
+  /// Hides facts that the engine has not processed, whose space descriptions may still be unknown.
+  let factCache: FactCache
   let store: MemoryStore
 
   func facts(after row: Int64, limit: Int) throws -> [MemoryFact] {
-    decoded(try followed.facts(after: row, limit: limit))
+    decoded(try factCache.facts(after: row, limit: limit))
   }
 
   func facts(about memory: MemoryReference) throws -> [MemoryFact] {
-    decoded(try followed.lifecycle(of: memory.memory).filter { $0.fact.space == memory.space })
+    decoded(try factCache.lifecycle(of: memory.memory).filter { $0.fact.space == memory.space })
   }
 
-  private func decoded(_ found: [FactReader.Found]) -> [MemoryFact] {
+  private func decoded(_ found: [FactReader.FactRow]) -> [MemoryFact] {
     found.map {
       MemoryFact(row: $0.row, operation: $0.fact.content, stamp: $0.fact.stamp)
     }

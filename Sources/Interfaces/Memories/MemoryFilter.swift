@@ -3,38 +3,34 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// Which memories are meant.
+/// The conditions that select memories.
 package struct MemoryFilter: Hashable, Sendable {
   /// The accepted kinds; empty accepts all.
   package var forms: [MemoryForm] = []
-  /// The session that they belong to.
   package var session: String?
-  /// Tags that all of them have.
+  /// Tags that must all be present.
   package var tags: [String] = []
-  /// When they happened at the earliest, in milliseconds since 1970.
+  /// The earliest event time, in Unix milliseconds.
   package var since = CalendarTime.range.lowerBound
-  /// When they happened at the latest.
+  /// The latest event time.
   package var until = CalendarTime.range.upperBound
   /// The minimum reward, in millionths.
   package var rewardMillionths: Int64?
-  /// Whether they went well.
+  /// The required success value.
   package var isSuccess: Bool?
 
-  // From protocol version 7.
-  /// The key that they were written under.
+  // The remaining conditions need protocol version 7.
   package var key: String?
-  /// Conditions on their metadata.
   package var metadata = MetadataFilter()
-  /// The agent that wrote them.
   package var author: AgentID?
-  /// Whether a recall also finds what is not valid at its time.
+  /// Whether a recall also returns memories outside their validity interval.
   package var ignoresValidity = false
   /// Whether a recall ranks each memory without its neighbours in its session.
   package var ignoresNeighbours = false
 
   package init() {}
 
-  /// Whether it has a condition that programs before protocol version 7 do not know.
+  /// Whether any condition needs protocol version 7.
   package var isExtended: Bool {
     key != nil || !metadata.json.isEmpty || author != nil || ignoresValidity || ignoresNeighbours
   }
@@ -45,8 +41,8 @@ package struct MemoryFilter: Hashable, Sendable {
       .compactMap(\.self) + metadata.required + tags.map { Facet(Facet.tag, .text($0)) }
   }
 
-  /// The test of one memory, which happened at a time. Expiry and validity are not part of it.
-  var test: (EntryAttributes, _ time: Int64) -> Bool {
+  /// The predicate on a memory's attributes and event time. It ignores expiry and validity.
+  var predicate: (EntryAttributes, _ time: Int64) -> Bool {
     { [required] entry, time in
       since <= time && time <= until && (forms.isEmpty || forms.contains(entry.form))
         && author ?? entry.author == entry.author
@@ -94,7 +90,7 @@ extension MemoryFilter {
     self.key = key.isEmpty ? nil : key
     let json = try cursor.readBytes(span, limit: MetadataFilter.bytesMax)
     if let first = json.first {
-      // Whatever is wrong with it, the question cannot be answered.
+      // Any parse error makes the query invalid.
       guard let filter = try? MetadataFilter(json: json) else { throw .unknownTag(first) }
       metadata = filter
     }

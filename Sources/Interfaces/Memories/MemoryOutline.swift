@@ -10,20 +10,20 @@ struct MemoryOutline: Sendable {
   let facets: [Facet]
   private let value: JSONValue
 
-  /// The members that say something, in the order in which they are searched.
-  private static let spoken = [
+  /// The fields with searchable content, in indexing order.
+  private static let searchableFields = [
     "name", "description", "task", "text", "input", "output", "critique", "type", "code",
   ]
-  /// Members that an import, or a node before version 0.8, has added.
-  private static let added: Set = ["createdAt", "sequence", "model", "vector"]
+  /// Fields added by an import, or by a node before version 0.8.
+  private static let addedFields: Set = ["createdAt", "sequence", "model", "vector"]
 
-  /// Reads a text; what is no such object says nothing.
+  /// Parses a text. Anything but a JSON object yields an empty outline.
   init(_ text: [UInt8]) {
     var limits = JSONLimits()
     limits.stringBytesMax = max(limits.stringBytesMax, text.count)
     let value = (try? JSONValue.parse(text, limits: limits)) ?? .null
     let tags = (value["tags"]?.array ?? []).compactMap(\.string)
-    words = (Self.spoken.compactMap { value[$0]?.string } + tags).joined(separator: "\n")
+    words = (Self.searchableFields.compactMap { value[$0]?.string } + tags).joined(separator: "\n")
     facets =
       [Facet.session, Facet.key].compactMap { name in
         value[name]?.string.flatMap { $0.isEmpty ? nil : Facet(name, .text($0)) }
@@ -34,12 +34,12 @@ struct MemoryOutline: Sendable {
   var rewardMillionths: Int64? { value["reward"]?.fixedPoint(scale: 6) }
   var isSuccess: Bool? { value["success"]?.bool }
 
-  /// A member that is a time, in milliseconds since 1970.
+  /// Returns a timestamp field in Unix milliseconds.
   func time(_ name: String) -> Int64? {
     value[name]?.string.flatMap(CalendarTime.signedMilliseconds)
   }
 
-  /// When an imported memory was first written, by the hybrid clock.
+  /// The HLC time at which an imported memory was first written.
   var firstWritten: HybridTime? {
     time("createdAt").map {
       HybridTime(
@@ -48,13 +48,13 @@ struct MemoryOutline: Sendable {
     }
   }
 
-  /// The month and year in which it happened, and the months of the dates in its words.
+  /// The month and year of the event time, and the months of the dates in the text.
   var keywords: String {
     guard let at = value["at"]?.string else { return Self.months(in: words) }
     return "\(Self.months(in: words)) \(Self.months(in: at)) \(at.prefix(4))"
   }
 
-  /// The names of the months of all dates like `2026-05-08` in a text.
+  /// Returns the month names of all dates like `2026-05-08` in a text.
   static func months(in text: String) -> String {
     let bytes = Array(text.utf8)
     let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
@@ -67,19 +67,19 @@ struct MemoryOutline: Sendable {
     }.joined(separator: " ")
   }
 
-  /// The bytes that are equal for repetitions of a memory: all of its members, with `text`
-  /// normalized. Other case and punctuation count, as in `mW` and `MW`, or `C++` and `C#`.
+  /// The canonical bytes for duplicate detection: all original fields, with `text` normalized.
+  /// Other differences in case and punctuation count, as in `mW` and `MW`, or `C++` and `C#`.
   var normalized: [UInt8] {
-    let members = (value.object ?? []).filter { !Self.added.contains($0.key) }.map { member in
-      guard member.key == "text", let text = member.value.string else { return member }
+    let fields = (value.object ?? []).filter { !Self.addedFields.contains($0.key) }.map { field in
+      guard field.key == "text", let text = field.value.string else { return field }
       var bytes = Array(text.utf8.split { $0 <= 0x20 }.joined(separator: [0x20]))
       if bytes.last == UInt8(ascii: ".") { bytes.removeLast() }
       let sentence = String(decoding: bytes, as: UTF8.self)
-      // A capital that only begins the sentence.
+      // Ignores a capital letter that only starts the sentence.
       let isPlain = sentence.dropFirst().first?.isUppercase != true
       let start = isPlain ? sentence.prefix(1).lowercased() : String(sentence.prefix(1))
       return JSONMember(key: "text", value: .string(start + sentence.dropFirst()))
     }
-    return JSONValue.object(members).compact
+    return JSONValue.object(fields).compact
   }
 }

@@ -9,9 +9,8 @@ internal import JSONText
 /// As in MongoDB, a stored list matches if one of its elements does. Operators may also be written
 /// without `$`, as mem0 has them.
 package struct MetadataFilter: Hashable, Sendable {
-  /// Why a filter is refused.
+  /// The error for an invalid filter.
   package struct Fault: Error {
-    /// The reason.
     package let detail: String
   }
 
@@ -43,7 +42,6 @@ package struct MetadataFilter: Hashable, Sendable {
     }
   }
 
-  /// Bytes of a filter at most.
   package static let bytesMax = 8_192
   /// Each condition is checked for every memory of a space.
   private static let conditionsMax = 16
@@ -54,7 +52,7 @@ package struct MetadataFilter: Hashable, Sendable {
 
   package init() {}
 
-  /// Reads a filter.
+  /// Parses a filter.
   package init(json: [UInt8]) throws(Fault) {
     guard let value = try? JSONValue.parse(json), value.object != nil else {
       throw Fault(detail: "must be a JSON object")
@@ -79,22 +77,22 @@ package struct MetadataFilter: Hashable, Sendable {
     if let scalar = Facet.Value(value) {
       return conditions.append(Condition(path: path, comparison: .eq, operands: [scalar]))
     }
-    let members = value.object ?? []
-    // Without a condition, a deletion by this filter would take everything.
-    guard path.isEmpty || !members.isEmpty || value.array?.isEmpty == false else {
+    let fields = value.object ?? []
+    // Without a condition, a deletion by this filter would match everything.
+    guard path.isEmpty || !fields.isEmpty || value.array?.isEmpty == false else {
       throw Fault(detail: "has an empty list or object for \(path.dropFirst())")
     }
     for element in value.array ?? [] { try add(element, at: path) }
-    let areOperators = !path.isEmpty && members.allSatisfy { Comparison(key: $0.key) != nil }
-    for member in members {
-      if areOperators, let comparison = Comparison(key: member.key) {
-        try add(comparison, member.value, at: path)
-      } else if member.key.hasPrefix("$") {
+    let areOperators = !path.isEmpty && fields.allSatisfy { Comparison(key: $0.key) != nil }
+    for field in fields {
+      if areOperators, let comparison = Comparison(key: field.key) {
+        try add(comparison, field.value, at: path)
+      } else if field.key.hasPrefix("$") {
         let known = Comparison.allCases.map { "$" + $0.rawValue }.joined(separator: ", ")
         throw Fault(
-          detail: "cannot have \(member.key.prefix(40)) there; a field accepts only \(known)")
+          detail: "cannot have \(field.key.prefix(40)) there; a field accepts only \(known)")
       } else {
-        try add(member.value, at: "\(path).\(member.key)")
+        try add(field.value, at: "\(path).\(field.key)")
       }
     }
   }
@@ -108,8 +106,8 @@ package struct MetadataFilter: Hashable, Sendable {
     let isOrdered = [.gt, .gte, .lt, .lte].contains(comparison)
     guard operands.count == given?.count, !isOrdered || operands[0].precedes(operands[0]) != nil
     else {
-      let wanted = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
-      throw Fault(detail: "requires \(wanted) for $\(comparison.rawValue) of \(path.dropFirst())")
+      let expected = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
+      throw Fault(detail: "requires \(expected) for $\(comparison.rawValue) of \(path.dropFirst())")
     }
     conditions.append(Condition(path: path, comparison: comparison, operands: Set(operands)))
   }

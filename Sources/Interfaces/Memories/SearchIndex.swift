@@ -10,49 +10,49 @@ internal import TextSearch
 final class SearchIndex {
   private struct Entry {
     let attributes: EntryAttributes
-    let place: SessionPlace
+    let key: SessionKey
   }
 
-  /// Where a memory stands among those of its session; the session 0 is none.
-  private struct SessionPlace: Comparable {
+  /// A memory's position within its session; session 0 means none.
+  private struct SessionKey: Comparable {
     let session: Int64
     let position: ListPosition
 
-    static func < (left: SessionPlace, right: SessionPlace) -> Bool {
+    static func < (left: SessionKey, right: SessionKey) -> Bool {
       left.session != right.session ? left.session < right.session : left.position < right.position
     }
   }
 
-  /// Why an entry has to be looked at even without a filter.
-  private struct Caveats: OptionSet {
+  /// The reasons to check an entry even without a filter.
+  private struct EntryFlags: OptionSet {
     let rawValue: UInt8
 
-    static let timed = Caveats(rawValue: 1)
-    /// It has, or had, the content of another.
-    static let repeated = Caveats(rawValue: 2)
+    static let timed = EntryFlags(rawValue: 1)
+    /// The entry has, or had, the same content as another.
+    static let duplicate = EntryFlags(rawValue: 2)
   }
 
-  /// From this similarity on a writer is told of a memory, in millionths.
-  private static let similarFrom: Int32 = 900_000
-  /// Findings of one recall at most; the asking node ranks them again by age.
-  private static let findingsMax = 200
-  /// Bytes of memory that an entry takes beside its words and vectors, about.
+  /// The similarity from which a memory is reported to a writer as a near-duplicate, in millionths.
+  private static let similarityThreshold: Int32 = 900_000
+  /// The limit on hits per recall; the requesting node reranks them by age.
+  private static let hitsMax = 200
+  /// The approximate size of an entry, excluding its terms and vectors.
   private static let entryBytes = 280
 
-  /// The number of the last entry that was loaded; `nil` once all are.
+  /// The ID of the last loaded entry; `nil` once loading is complete.
   var loadedThrough: Int64? = 0
-  /// While it loads: the hashes of some questions that the postings could not answer.
-  var awaited: Set<Int> = []
+  /// While loading, the hashes of some queries that the postings could not serve.
+  var waitingQueries: Set<Int> = []
   var lastUse: UInt64 = 0
 
   private var index: TextIndex
-  /// Both by the slots of `index`.
+  /// Both arrays are indexed by the slots of `index`.
   private var entries: [Entry] = []
-  private var caveats: [Caveats] = []
-  private var caveatCount = 0
+  private var flags: [EntryFlags] = []
+  private var flaggedCount = 0
   private var facetCount = 0
-  private var sessions = ChunkedMap<SessionPlace, TextName>()
-  /// For each content the entry that had it first, and how many have it. For lookup alone.
+  private var sessions = ChunkedMap<SessionKey, TextName>()
+  /// The first entry and the entry count of each content hash. Used only for lookup.
   private var contents: [UInt64: (first: TextName, count: Int)] = [:]
 
   init(capacity: Int) {
@@ -74,16 +74,16 @@ final class SearchIndex {
   {
     remove(memory)
     let (name, attributes) = (TextName(memory), record.attributes)
-    let place = SessionPlace(session: labels.session, position: labels.position)
+    let key = SessionKey(session: labels.session, position: labels.position)
     index.insert(name, record.text, vector: vector)
-    entries.append(Entry(attributes: attributes, place: place))
-    caveats.append([])
+    entries.append(Entry(attributes: attributes, key: key))
+    flags.append([])
     facetCount += attributes.facets.count
-    if attributes.isTimed { add(.timed, to: name) }
-    if place.session != 0 { sessions[place] = name }
+    if attributes.isTimeDependent { add(.timed, to: name) }
+    if key.session != 0 { sessions[key] = name }
     let known = contents[attributes.content] ?? (name, 0)
     contents[attributes.content] = (known.first, known.count + 1)
-    if known.count > 0 { for name in [known.first, name] { add(.repeated, to: name) } }
+    if known.count > 0 { for name in [known.first, name] { add(.duplicate, to: name) } }
   }
 
   func setVector(_ vector: TextVector, of memory: MemoryID) {
@@ -94,97 +94,98 @@ final class SearchIndex {
     guard let slot = index.slot(of: TextName(memory)) else { return }
     index.remove(TextName(memory))
     entries.swapAt(slot, count - 1)
-    caveats.swapAt(slot, count - 1)
+    flags.swapAt(slot, count - 1)
     let entry = entries.removeLast()
-    if !caveats.removeLast().isEmpty { caveatCount -= 1 }
+    if !flags.removeLast().isEmpty { flaggedCount -= 1 }
     facetCount -= entry.attributes.facets.count
-    sessions.removeValue(forKey: entry.place)
+    sessions.removeValue(forKey: entry.key)
     let content = entry.attributes.content
     contents[content] = contents[content].flatMap { $0.count > 1 ? ($0.first, $0.count - 1) : nil }
     entries.shrinkIfSparse()
   }
 
-  private func add(_ caveat: Caveats, to name: TextName) {
+  private func add(_ flag: EntryFlags, to name: TextName) {
     guard let slot = index.slot(of: name) else { return }
-    if caveats[slot].isEmpty { caveatCount += 1 }
-    caveats[slot].insert(caveat)
+    if flags[slot].isEmpty { flaggedCount += 1 }
+    flags[slot].insert(flag)
   }
 
-  // MARK: Questions
+  // MARK: Queries
 
-  /// The memories that answer a question best, the best first, and how many older repetitions of
-  /// them are left out. A memory gains half the relevance of the better of its neighbours in its
-  /// session: the answer in a conversation often lacks the words of the question before it.
+  /// Returns the best matches of a query, best first, and the number of older duplicates omitted. A
+  /// memory gains half the relevance of the better of its neighbours in its session: the answer in
+  /// a conversation often lacks the words of the question before it.
   func recall(
-    _ question: TextQuery, _ filter: MemoryFilter, at time: UInt64
-  ) -> (findings: [SpaceFinding], omitted: UInt32) {
-    let (isAllowed, repetitions) = selection(filter, at: time)
+    _ query: TextQuery, _ filter: MemoryFilter, at time: UInt64
+  ) -> (findings: [SpaceHit], omitted: UInt32) {
+    let (isAllowed, duplicates) = selection(filter, at: time)
     let neighbours = { [self] in filter.ignoresNeighbours ? [] : self.neighbours(of: $0) }
-    let matches = index.search(question, count: 100, related: neighbours, where: isAllowed)
+    let matches = index.search(query, count: 100, related: neighbours, where: isAllowed)
     let own = Dictionary(
       uniqueKeysWithValues: matches.map {
         ($0.name, Ranking.relevance(coverage: $0.lexicalScore, cosine: $0.cosine))
       })
-    let found = matches.compactMap { match -> (slot: Int, finding: SpaceFinding)? in
+    let found = matches.compactMap { match -> (slot: Int, hit: SpaceHit)? in
       guard let slot = index.slot(of: match.name), let relevance = own[match.name] else {
         return nil
       }
       let context = neighbours(slot).compactMap { own[$0] }.max() ?? 0
       let weighted = (relevance + context / 2) * Int64(entries[slot].attributes.weight) / 1_000
-      var finding = SpaceFinding(MemoryID(match.name), at: entries[slot].place.position)
-      finding.number = UInt32(Ranking.score(weighted))
-      return finding.number > 0 ? (slot, finding) : nil
+      var hit = SpaceHit(MemoryID(match.name), at: entries[slot].key.position)
+      hit.number = UInt32(Ranking.score(weighted))
+      return hit.number > 0 ? (slot, hit) : nil
     }
-    let best = found.sorted { $0.finding.isBetter(than: $1.finding) }.prefix(Self.findingsMax)
-    let omitted = best.reduce(0) { $0 + (repetitions[entries[$1.slot].attributes.content] ?? 0) }
-    return (best.map(\.finding), UInt32(omitted))
+    let best = found.sorted { $0.hit.isBetter(than: $1.hit) }.prefix(Self.hitsMax)
+    let omitted = best.reduce(0) { $0 + (duplicates[entries[$1.slot].attributes.content] ?? 0) }
+    return (best.map(\.hit), UInt32(omitted))
   }
 
-  /// Memories that say nearly what a text says, the nearest first.
+  /// Returns the near-duplicates of a text, most similar first.
   func similar(to words: String) -> [(memory: MemoryID, similarity: Int32)] {
     guard count > 0 else { return [] }
-    return index.similar(to: PreparedText(words), from: SearchIndex.similarFrom, count: 3).map {
+    return index.similar(to: PreparedText(words), from: SearchIndex.similarityThreshold, count: 3).map {
       (MemoryID($0.name), $0.similarity)
     }
   }
 
-  /// The test of a slot, `nil` if all pass; and for each content how many older repetitions fail.
+  /// Returns a predicate on slots (`nil` if all pass), and the number of excluded older duplicates
+  /// per content hash.
   private func selection(
     _ filter: MemoryFilter, at time: UInt64
-  ) -> (isAllowed: ((Int) -> Bool)?, repetitions: [UInt64: Int]) {
-    let isOpen = filter == MemoryFilter()
-    if isOpen && caveatCount == 0 { return (nil, [:]) }
-    let (entries, caveats, test) = (entries, caveats, filter.test)
-    func fits(_ slot: Int) -> Bool {
+  ) -> (isAllowed: ((Int) -> Bool)?, duplicates: [UInt64: Int]) {
+    let isUnfiltered = filter == MemoryFilter()
+    if isUnfiltered && flaggedCount == 0 { return (nil, [:]) }
+    let (entries, flags, predicate) = (entries, flags, filter.predicate)
+    func passes(_ slot: Int) -> Bool {
       !entries[slot].attributes.hasExpired(at: time)
         && (filter.ignoresValidity || entries[slot].attributes.isValid(at: time))
-        && (isOpen || test(entries[slot].attributes, entries[slot].place.position.time))
+        && (isUnfiltered || predicate(entries[slot].attributes, entries[slot].key.position.time))
     }
     var newest: [UInt64: Int] = [:]
-    var repetitions: [UInt64: Int] = [:]
-    for slot in caveats.indices where caveats[slot].contains(.repeated) && fits(slot) {
+    var duplicates: [UInt64: Int] = [:]
+    for slot in flags.indices where flags[slot].contains(.duplicate) && passes(slot) {
       let content = entries[slot].attributes.content
       if let other = newest[content] {
-        repetitions[content, default: 0] += 1
-        if entries[slot].place.position < entries[other].place.position { continue }
+        duplicates[content, default: 0] += 1
+        if entries[slot].key.position < entries[other].key.position { continue }
       }
       newest[content] = slot
     }
     let isAllowed = { (slot: Int) in
-      if caveats[slot].contains(.repeated) {
+      if flags[slot].contains(.duplicate) {
         return newest[entries[slot].attributes.content] == slot
       }
-      return isOpen && caveats[slot].isEmpty || fits(slot)
+      return isUnfiltered && flags[slot].isEmpty || passes(slot)
     }
-    return (isAllowed, repetitions)
+    return (isAllowed, duplicates)
   }
 
-  /// The memories before and after one in its session.
+  /// Returns the previous and next memories in the same session.
   private func neighbours(of slot: Int) -> [TextName] {
-    let place = entries[slot].place
-    guard place.session != 0, let own = sessions.position(from: place) else { return [] }
+    let key = entries[slot].key
+    guard key.session != 0, let own = sessions.position(from: key) else { return [] }
     return [sessions.position(before: own), sessions.position(after: own)].compactMap { position in
-      position.flatMap { sessions.key(at: $0).session == place.session ? sessions[$0] : nil }
+      position.flatMap { sessions.key(at: $0).session == key.session ? sessions[$0] : nil }
     }
   }
 }

@@ -1,58 +1,57 @@
 package import Records
 package import Wire
 
-/// What can be asked of whoever holds a space.
+/// A query to a replica of a space.
 package struct SpaceQuery: Equatable, Sendable {
   /// The kind of request. All but `recall`, `page` and `texts` need protocol version 7.
-  package enum Matter: Hashable, Sendable {
+  package enum Kind: Hashable, Sendable {
     /// The best matches of a query, with scores; the query may have a model's embedding.
     case recall(String, Embedding?)
-    /// The next ones of a list, the latest first unless it is ascending.
+    /// The next page of a list, newest first unless ascending.
     case page(beyond: ListPosition?, count: UInt16, isAscending: Bool)
-    /// The texts of some, as many as fit `ReplicaBatch.textBytesMax`.
+    /// The texts of the given memories, as many as fit `ReplicaBatch.textBytesMax`.
     case texts([MemoryID])
-    /// Those whose text or key no member has, among some or among all.
+    /// The memories whose text or key no member has, among the given ones or, if none are given,
+    /// all.
     case lost(among: [MemoryID])
     /// The latest memory of each of the next sessions, with the session's size, and its name as the
     /// text.
     case sessions(beyond: ListPosition?, count: UInt16)
-    /// The current ones that the filter's author wrote under some keys, with the key's place.
+    /// The current memories that the filter's author wrote under the given keys, with each key's
+    /// index.
     case versions(ofKeys: [String])
-    /// Those that are hidden by one of some memories, which has the same key and author.
+    /// The versions hidden by one of the given memories, which has the same key and author.
     case hidden(by: [MemoryID])
   }
 
-  /// Keys of one question at most.
+  /// The limit on keys per query.
   package static let keysMax = 50
 
-  /// The space.
   package var space: SpaceID
-  /// What is wanted.
-  package var matter: Matter
-  /// Which memories are meant; texts are given whatever it says.
+  package var kind: Kind
+  /// Ignored by `texts` queries.
   package var filter = MemoryFilter()
-  /// The time at which they must last, in milliseconds since 1970.
+  /// The time at which expiry and validity are evaluated, in Unix milliseconds.
   package var atMilliseconds: UInt64
-  /// The writes that the answer must reflect.
+  /// The writes that the response must reflect.
   package var position = SwarmPosition()
-  /// Whether question and answer have the form of protocol version 7. The earlier one has no
-  /// position, and its places in a list are a time and the two halves of a memory's id.
+  /// Whether query and response use the format of protocol version 7. The older format has no
+  /// `position`, and its list positions are a time and the two halves of a memory ID.
   package var isExtended = true
 
-  package init(_ space: SpaceID, _ matter: Matter, atMilliseconds: UInt64) {
+  package init(_ space: SpaceID, _ kind: Kind, atMilliseconds: UInt64) {
     self.space = space
-    self.matter = matter
+    self.kind = kind
     self.atMilliseconds = atMilliseconds
   }
 }
 
-// MARK: - Between nodes
+// MARK: - Wire format
 
 extension SpaceQuery: WireCodable {
-  /// The bytes of the longest question.
   package static var encodedBytesMax: Int { 1 << 16 }
-  private static var wordBytesMax: Int { 1 << 13 }
-  /// Precedes the matter's tag in an extended question.
+  private static var queryBytesMax: Int { 1 << 13 }
+  /// Precedes the kind's tag in an extended query.
   private static var extendedTag: UInt8 { 5 }
 
   package func encode(into writer: inout WireWriter) {
@@ -62,17 +61,17 @@ extension SpaceQuery: WireCodable {
       writer.write(Self.extendedTag)
       writer.writeText(position.isOrigin ? "" : position.description)
     }
-    encodeMatter(into: &writer)
+    encodeKind(into: &writer)
     filter.encode(into: &writer, isExtended: isExtended)
   }
 
-  private func encodeMatter(into writer: inout WireWriter) {
+  private func encodeKind(into writer: inout WireWriter) {
     func write(_ tag: UInt8, _ memories: [MemoryID]) {
       writer.write(tag)
       writer.writeVariable(UInt64(memories.count))
       for memory in memories { writer.write(memory) }
     }
-    switch matter {
+    switch kind {
     case .recall(let words, let embedding):
       writer.write(UInt8(1))
       writer.writeText(words)
@@ -96,7 +95,7 @@ extension SpaceQuery: WireCodable {
     }
   }
 
-  /// Stands for the beginning of a list.
+  /// The sentinel for the start of a list.
   private static var start: ListPosition { ListPosition(time: 1 << 48, sequence: 0, tiebreaker: 0) }
 
   package init(
@@ -114,23 +113,23 @@ extension SpaceQuery: WireCodable {
       }
       tag = try cursor.readUInt8(span)
     }
-    matter = try Self.matter(tag, from: span, at: &cursor, isExtended: isExtended)
+    kind = try Self.kind(tag, from: span, at: &cursor, isExtended: isExtended)
     filter = try MemoryFilter(from: span, at: &cursor, isExtended: isExtended)
   }
 
-  private static func matter(
+  private static func kind(
     _ tag: UInt8, from span: borrowing RawSpan, at cursor: inout WireCursor, isExtended: Bool
-  ) throws(WireError) -> Matter {
+  ) throws(WireError) -> Kind {
     switch tag {
     case 1:
-      let words = try cursor.readText(span, limit: wordBytesMax)
+      let words = try cursor.readText(span, limit: queryBytesMax)
       let numbers = try cursor.readBytes(span, limit: 384).map { Int8(bitPattern: $0) }
       let model = isExtended ? try cursor.readSigned(span) : 0
       return .recall(words, numbers.isEmpty ? nil : Embedding(numbers: numbers, model: model))
     case 2, 6, 7:
       let given = try cursor.readPosition(span)
       let position = given == start ? nil : given
-      let count = min(try cursor.readUInt16(span), UInt16(SpaceAnswer.findingsMax))
+      let count = min(try cursor.readUInt16(span), UInt16(SpaceResponse.hitsMax))
       if tag == 7 { return .sessions(beyond: position, count: count) }
       return .page(beyond: position, count: count, isAscending: tag == 6)
     case 3, 4, 8:
@@ -151,7 +150,7 @@ extension SpaceQuery: WireCodable {
 
 extension WireWriter {
   mutating func write(_ position: ListPosition) {
-    // The last two as an id, which they are before protocol version 7.
+    // Sequence and tie-breaker are encoded as an ID, which they are before protocol version 7.
     write(signed: position.time)
     write(position.rank() as MemoryID)
   }

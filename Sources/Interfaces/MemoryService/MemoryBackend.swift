@@ -29,7 +29,7 @@ package protocol MemoryBackend: HandoverBackend {
   /// before the deadline.
   func ask(
     _ questions: [SpaceQuery], until deadline: Instant,
-    completion: @escaping ([SpaceAnswer?]) -> Void)
+    completion: @escaping ([SpaceResponse?]) -> Void)
   /// Whether the disk has no room for more texts.
   var isDiskFull: Bool { get }
   /// Replicates a staged parcel, to a majority of the replicas if `isQuorum`.

@@ -31,7 +31,7 @@ extension MemoryHandler {
   /// `patience` shortens the request's deadline.
   func ask(
     _ questions: [SpaceQuery], patience: TimeSpan? = nil
-  ) throws(APIProblem) -> Deferred<[SpaceAnswer?]> {
+  ) throws(APIProblem) -> Deferred<[SpaceResponse?]> {
     let memories = try memoryBackend()
     var questions = questions
     for index in questions.indices {
@@ -46,7 +46,7 @@ extension MemoryHandler {
   }
 
   /// Has one question answered, or fails.
-  func ask(_ question: SpaceQuery) throws(APIProblem) -> Deferred<SpaceAnswer> {
+  func ask(_ question: SpaceQuery) throws(APIProblem) -> Deferred<SpaceResponse> {
     try ask([question]).map { answers throws(APIProblem) in
       guard let answer = answers[0] else { throw Self.nobodyHolds }
       return answer
@@ -76,7 +76,7 @@ extension MemoryHandler {
 
   /// Shows what replicas have found in some spaces, in that order. Memories are left out that this
   /// node has not heard of yet, or that are in none of the spaces: a replica may name anything.
-  func view(_ findings: [SpaceFinding], in spaces: [SpaceID]) throws(APIProblem) -> Deferred<
+  func view(_ findings: [SpaceHit], in spaces: [SpaceID]) throws(APIProblem) -> Deferred<
     [MemoryView]
   > {
     try summaries(of: findings, in: spaces).then { summaries throws(APIProblem) in
@@ -86,7 +86,7 @@ extension MemoryHandler {
 
   /// The card of each finding; `nil` for one that was forgotten.
   func summaries(
-    of findings: [SpaceFinding], in spaces: [SpaceID]
+    of findings: [SpaceHit], in spaces: [SpaceID]
   ) throws(APIProblem) -> Deferred<[MemorySummary?]> {
     try consult { try $0.summaries(of: findings, in: spaces) }
   }
@@ -144,7 +144,7 @@ extension MemoryHandler {
     }
     return try ask(questions).map { answers in
       var texts: [MemoryID: [UInt8]] = [:]
-      for finding in answers.compactMap(\.self).flatMap(\.findings) {
+      for finding in answers.compactMap(\.self).flatMap(\.hits) {
         texts[finding.memory] = finding.text
       }
       return (texts, answers.allSatisfy { $0 != nil })

@@ -117,7 +117,7 @@ extension MemoryHandler {
     -> Deferred<Forgotten>
   {
     // At the time 0 nothing has expired, so texts that are only retained go too.
-    try scan(space, filter, for: SpaceAnswer.findingsMax, at: 0).then {
+    try scan(space, filter, for: SpaceResponse.hitsMax, at: 0).then {
       findings, end throws(APIProblem) in
       guard end == nil || !findings.isEmpty else {
         throw APIProblem(
@@ -126,7 +126,7 @@ extension MemoryHandler {
       }
       return try deletion(of: findings.map(\.memory), in: space).then { found throws(APIProblem) in
         let hasMore =
-          end != nil || found.count < findings.count || findings.count == SpaceAnswer.findingsMax
+          end != nil || found.count < findings.count || findings.count == SpaceResponse.hitsMax
         let view = ForgottenView(count: found.count, hasMore: hasMore)
         guard !found.operations.isEmpty || context.isKeyed else {
           return try confirmExisting([]).map { MergedResponse(view, $0) }
@@ -153,7 +153,7 @@ extension MemoryHandler {
     let agent = agent.agent
     return try ask(hasKeyRules ? [question] : [], patience: .seconds(1)).then {
       answers throws(APIProblem) in
-      let hidden = answers.compactMap(\.self).flatMap(\.findings).map(\.memory)
+      let hidden = answers.compactMap(\.self).flatMap(\.hits).map(\.memory)
       return try consult { engine in
         let found = try engine.forget(hidden + memories, in: space, by: agent)
         return (found.operations, max(0, found.count - hidden.count))

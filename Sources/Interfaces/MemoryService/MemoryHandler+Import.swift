@@ -86,10 +86,10 @@ extension MemoryHandler {
   /// memory, and is from here on named by its content.
   private func compare(
     _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
-  ) throws(APIProblem) -> Deferred<(ImportBatch, ImportSurvey)> {
+  ) throws(APIProblem) -> Deferred<(ImportBatch, ImportLookup)> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     return try consult { engine in
-      try engine.survey(batch, into: name.space(of: agent, in: engine.directory), by: agent)
+      try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { survey throws(APIProblem) in
       let matches = survey.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
       return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
@@ -122,7 +122,7 @@ extension MemoryHandler {
   /// The log cannot compare ids. So a request claims its exact list of them, and all ids of its
   /// source space in this period and the next: requests that overlap in time share a period.
   private func claimIDs(
-    of batch: ImportBatch, _ survey: ImportSurvey
+    of batch: ImportBatch, _ survey: ImportLookup
   ) throws(APIProblem) -> Deferred<ImportBatch> {
     guard survey.hasFreeID else { return .now(batch) }
     let period = backend.wallMilliseconds / Self.claimPeriodMilliseconds
@@ -173,18 +173,18 @@ extension MemoryHandler {
       let staged = try engine.stage(
         batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,
         renewingKey: isRenewing)
-      return (staged, staged?.kept.parcel ?? ReplicaBatch())
+      return (staged, staged?.memories.batch ?? ReplicaBatch())
     }.then { staged throws(APIProblem) in
       guard let staged else {
         throw writing.admit(room + 1).refusal
           ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
       }
       let view = ImportView(space: space, counts: staged.counts)
-      guard !staged.kept.operations.isEmpty else {
+      guard !staged.memories.operations.isEmpty else {
         return try confirmExisting(staged.existing).map { MergedResponse(view, $0) }
       }
       return try write(
-        staged.kept.operations.map { .memory($0) }, to: [.space(space)], releasesEarly: true,
+        staged.memories.operations.map { .memory($0) }, to: [.space(space)], releasesEarly: true,
         result: view.recorded
       ) { call throws(APIProblem) in
         try call.store(batch, in: space)

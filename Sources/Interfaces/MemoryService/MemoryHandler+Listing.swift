@@ -48,7 +48,7 @@ private struct ListRequest: Request {
 }
 
 private struct SessionView: DescribedObject, Listed {
-  let finding: SpaceFinding
+  let finding: SpaceHit
 
   static var title: String? { "MemorySession" }
   static var listTitle: String? { "MemorySessionList" }
@@ -86,7 +86,7 @@ extension ListPlace {
 
   /// The cursor behind a page of some findings, which are one more than fit if there are more.
   fileprivate func next(
-    behind findings: [SpaceFinding], shown: Int? = nil, or end: ListPosition? = nil
+    behind findings: [SpaceHit], shown: Int? = nil, or end: ListPosition? = nil
   ) -> String? {
     let shown = shown ?? limit
     let last = findings.count > shown ? findings[shown - 1].position : end
@@ -96,7 +96,7 @@ extension ListPlace {
 
 extension MemoryHandler {
   /// Memories that a filter has found, and where its scan goes on if time ran out.
-  typealias Scan = (findings: [SpaceFinding], end: ListPosition?)
+  typealias Scan = (findings: [SpaceHit], end: ListPosition?)
 
   fileprivate func listMemories(
     _ request: ListRequest
@@ -118,7 +118,7 @@ extension MemoryHandler {
 
   /// Shows the findings that fit a page; the texts of the others are not read.
   private func page(
-    of findings: [SpaceFinding], in space: SpaceID, _ place: ListPlace, end: ListPosition?
+    of findings: [SpaceHit], in space: SpaceID, _ place: ListPlace, end: ListPosition?
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
     let wanted = Array(findings.prefix(place.limit))
     return try summaries(of: wanted, in: [space]).then { summaries throws(APIProblem) in
@@ -142,7 +142,7 @@ extension MemoryHandler {
       atMilliseconds: time)
     question.filter = filter
     return try ask(question).then { answer throws(APIProblem) in
-      let found = (found.findings + answer.findings.prefix(Int(wanted)), answer.scannedThrough)
+      let found = (found.findings + answer.hits.prefix(Int(wanted)), answer.scannedThrough)
       guard found.1 != nil, found.0.count < count, backend.now + .seconds(1) < context.deadline
       else {
         return .now(found)
@@ -157,14 +157,14 @@ extension MemoryHandler {
     try requireKeyRules()
     let (name, now) = (try spaceName(), backend.wallMilliseconds)
     let place = try ListPlace(request, of: .sessions, filters: [context.names[0]], now: now)
-    let matter = SpaceQuery.Matter.sessions(
+    let matter = SpaceQuery.Kind.sessions(
       beyond: place.position, count: UInt16(place.limit + 1))
     return try readableSpace(name).then { space throws(APIProblem) in
       try ask(SpaceQuery(space, matter, atMilliseconds: now))
     }.map { answer in
       Page(
-        answer.findings.prefix(place.limit).map(SessionView.init),
-        next: place.next(behind: answer.findings))
+        answer.hits.prefix(place.limit).map(SessionView.init),
+        next: place.next(behind: answer.hits))
     }
   }
 }

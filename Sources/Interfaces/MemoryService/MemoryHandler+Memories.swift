@@ -118,7 +118,7 @@ extension MemoryHandler {
     let (memory, agent) = (try context.memoryID(), agent.agent)
     return try note("support", about: memory) { engine in
       let card = try engine.memory(memory, for: agent).card
-      guard card.form == .insight else { throw MemoryEngineFault.noInsight(memory) }
+      guard card.form == .insight else { throw MemoryEngineFault.notInsight(memory) }
       let support = InsightSupport(
         agent: agent, space: card.space, memory: memory, isSupporting: request.supports)
       return [.support(support)]

@@ -70,15 +70,15 @@ private struct Search: Sendable {
     }
   }
 
-  func best(of answers: [SpaceAnswer]) -> [SpaceFinding] {
-    SpaceFinding.ranked(
+  func best(of answers: [SpaceResponse]) -> [SpaceHit] {
+    SpaceHit.ranked(
       answers, halfLifeMilliseconds: halfLifeMilliseconds, atMilliseconds: atMilliseconds
     ).prefix(limit).filter { $0.number >= minimumScore }
   }
 
   /// Does the whole recall in one visit to the engine; `nil` if it needs a model or another node.
   func runLocally(in spaces: [SpaceID], _ engine: MemoryEngine) throws -> SearchResult? {
-    guard engine.model == nil, let answers = try engine.answerAlone(questions(in: spaces, nil))
+    guard engine.model == nil, let answers = try engine.localResponses(questions(in: spaces, nil))
     else { return nil }
     let best = best(of: answers)
     var views: [MemoryView] = []
@@ -92,8 +92,8 @@ private struct Search: Sendable {
 
 private struct SearchResult: Sendable {
   /// One for each space; `nil` where no replica answered.
-  let answers: [SpaceAnswer?]
-  let best: [SpaceFinding]
+  let answers: [SpaceResponse?]
+  let best: [SpaceHit]
   let views: [MemoryView]
   /// The root of the lanes after the search, if the texts were fetched later.
   var asOf: Digest?

@@ -204,7 +204,7 @@ extension MemoryHandler {
     return try readableSpace(place).then { space throws(APIProblem) in
       let questions = starts.map { start in
         let part = keys[start...].prefix(SpaceQuery.keysMax)
-        let matter = SpaceQuery.Matter.versions(
+        let matter = SpaceQuery.Kind.versions(
           ofKeys: part.map { String(decoding: $0, as: UTF8.self) })
         var question = SpaceQuery(space, matter, atMilliseconds: 0)
         question.filter.author = agent
@@ -215,7 +215,7 @@ extension MemoryHandler {
           let reader = try engine.reader(of: space)
           var current: [[UInt8]: [MemoryID]] = [:]
           for (start, answer) in zip(starts, answers) {
-            for finding in answer?.findings ?? [] where start + Int(finding.number) < keys.count {
+            for finding in answer?.hits ?? [] where start + Int(finding.number) < keys.count {
               let name = try reader.memory(withText: finding.memory)?.card.memory ?? finding.memory
               current[keys[start + Int(finding.number)], default: []].append(name)
             }
@@ -250,11 +250,11 @@ extension MemoryHandler {
       let space = place.space(of: agent, in: engine.directory)
       let reader = try engine.reader(of: space)
       if isLimited, try memories.contains(where: { try reader.memory($0.memory) == nil }) {
-        return ((space: space, kept: KeptMemories?.none), ReplicaBatch())
+        return ((space: space, kept: StagedMemories?.none), ReplicaBatch())
       }
-      let kept = try engine.keep(
+      let kept = try engine.stageMemories(
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
-      return ((space: space, kept: kept), kept.parcel)
+      return ((space: space, kept: kept), kept.batch)
     }
     return try kept.then { found throws(APIProblem) in
       let (space, keeping) = found
@@ -268,9 +268,9 @@ extension MemoryHandler {
             SimilarMemory(memory: $0.memory, similarity: Millionths(Int64($0.similarity)))
           })
       }
-      return try requireReadable(kept.elsewhere).then { _ throws(APIProblem) in
-        if kept.earlier.count == memories.count {
-          return try writing.confirm(kept.earlier.map { OperationID($0) }).map { done(views, $0) }
+      return try requireReadable(kept.remote).then { _ throws(APIProblem) in
+        if kept.existing.count == memories.count {
+          return try writing.confirm(kept.existing.map { OperationID($0) }).map { done(views, $0) }
         }
         return try write(
           kept.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },

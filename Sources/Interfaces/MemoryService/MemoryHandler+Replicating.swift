@@ -73,12 +73,12 @@ extension MemoryHandler {
   /// replica can tell at present.
   func loss(
     in space: SpaceID, among memories: [MemoryID] = []
-  ) throws(APIProblem) -> Deferred<SpaceAnswer?> {
+  ) throws(APIProblem) -> Deferred<SpaceResponse?> {
     let question = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
     // Older programs cannot decode the question, so only this node is asked.
     guard backend.rules >= SpaceKey.protocolVersion else {
       // A node that cannot tell is the result `nil`.
-      return try consult { try? $0.answer(question) }
+      return try consult { try? $0.response(question) }
     }
     return try ask([question]).map { $0[0] }
   }
@@ -88,6 +88,6 @@ extension MemoryHandler {
     among memories: [MemoryID], in space: SpaceID
   ) throws(APIProblem) -> Deferred<Set<MemoryID>> {
     guard !memories.isEmpty else { return .now([]) }
-    return try loss(in: space, among: memories).map { Set(($0?.findings ?? []).map(\.memory)) }
+    return try loss(in: space, among: memories).map { Set(($0?.hits ?? []).map(\.memory)) }
   }
 }

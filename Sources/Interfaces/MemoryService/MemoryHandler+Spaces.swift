@@ -98,7 +98,7 @@ private struct SpaceView: DescribedObject {
   let admissions: [ReaderView]
   let holders: [NodeID]
   /// What a replica reports as lost, if one was asked and could tell.
-  var loss: SpaceAnswer?
+  var loss: SpaceResponse?
 
   var newName: String? { space.description }
 
@@ -129,7 +129,7 @@ private struct SpaceView: DescribedObject {
         + " read a single space and a replica can determine it."
     ) { $0.loss.map { UInt64($0.missing) } },
     Property(optional: "lostMemories", note: "The IDs of the first 1,000 lost memories.") { view in
-      view.loss.flatMap { $0.findings.isEmpty ? nil : $0.findings.map(\.memory) }
+      view.loss.flatMap { $0.hits.isEmpty ? nil : $0.hits.map(\.memory) }
     },
   ]
 
@@ -142,7 +142,7 @@ private struct SpaceView: DescribedObject {
     admissions = directory.admissions(to: space).map {
       ReaderView(reader: $0.reader, right: $0.right)
     }
-    holders = engine.holders(of: space)
+    holders = engine.replicas(of: space)
   }
 }
 

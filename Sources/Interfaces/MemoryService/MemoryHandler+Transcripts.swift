@@ -51,9 +51,9 @@ extension MemoryHandler {
       guard engine.directory.owner(of: panel.space) == panel.owner else {
         return (nil, ReplicaBatch())
       }
-      let kept = try engine.keep(
+      let kept = try engine.stageMemories(
         list, in: panel.space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
-      return (kept.operations, kept.parcel)
+      return (kept.operations, kept.batch)
     }
     return try stored.map { operations throws(APIProblem) in
       guard let operations else {

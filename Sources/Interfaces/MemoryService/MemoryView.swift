@@ -145,7 +145,7 @@ extension APIProblem {
         .notFound, "the agent has not claimed this link; an agent can remove only its own claim")
     case .indexing:
       self.init(.notReady, "this node is still indexing its memories", pauseSeconds: 1)
-    case .noInsight(let memory):
+    case .notInsight(let memory):
       self.init(.notFound, "\(memory) is not an insight; only insights have supporters")
     case .noFreeID(let memory):
       self.init(
@@ -157,7 +157,7 @@ extension APIProblem {
         .forbidden,
         "the agent may not \(right == .write ? "write to" : "read") space \(space); its owner can"
           + " grant access with PUT /v1/spaces/{spaceId}/readers/{agentId}")
-    case .notHeld(let space):
+    case .notReplica(let space):
       self.init(
         .notReady, "no replica of space \(space) is reachable", pauseSeconds: 2)
     case .full(let space):
@@ -170,7 +170,7 @@ extension APIProblem {
       self.init(
         .limitReached,
         "agent \(agent) has the maximum of \(MemoryEngine.spacesMax) spaces; erase one")
-    case .nameTaken(let memory):
+    case .idTaken(let memory):
       self.init(
         .idempotencyMismatch,
         "\(memory) was stored with this Idempotency-Key and different fields; retry the original"

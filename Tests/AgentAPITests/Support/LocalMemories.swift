@@ -60,7 +60,7 @@ final class LocalMemories: MemoryBackend {
       engine.now = now
       completion(
         Result {
-          try engine.follow()
+          try engine.catchUp()
           if engine.replication.view != view {
             var effects = ReplicationEffects()
             let moment = Moment(instant: .origin, wallMilliseconds: now)
@@ -76,12 +76,12 @@ final class LocalMemories: MemoryBackend {
 
   func ask(
     _ queries: [SpaceQuery], until deadline: Instant,
-    completion: @escaping ([SpaceAnswer?]) -> Void
+    completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     guard hasReplica else { return node.later { completion(queries.map { _ in nil }) } }
     consult { engine in
       // This is the only replica, so a query that fails here gets no response.
-      queries.map { try? engine.answer($0) }
+      queries.map { try? engine.response($0) }
     } completion: {
       completion((try? $0.get()) ?? [])
     }

@@ -93,7 +93,7 @@ final class StoredMemories: MemorySource {
   private func forEachFact(
     of table: TableSchema, in space: SpaceID?, _ body: (MemoryFact) throws -> Void
   ) throws {
-    var last: FactReader.Found?
+    var last: FactReader.FactRow?
     while true {
       let limit = StoredMemories.pageRows
       let page =

@@ -26,7 +26,7 @@ extension MemoryReplicator {
 
   func ask(
     _ questions: [SpaceQuery], until deadline: Instant,
-    completion: @escaping ([SpaceAnswer?]) -> Void
+    completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     // A write is visible to every later read at its home node, also without a position.
     let lane = swarm.ask { $0.gossip.ownLane }
@@ -38,12 +38,12 @@ extension MemoryReplicator {
 
   private func ask(
     _ questions: [SpaceQuery], attempt: Int, until deadline: Instant,
-    completion: @escaping ([SpaceAnswer?]) -> Void
+    completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     askOnce(questions, until: deadline) { [weak self] answers in
       let isIncomplete = zip(questions, answers).contains { question, answer in
-        guard case .texts = question.matter else { return answer?.isBehind == true }
-        return answer?.lacking(of: question) ?? 0 > 0
+        guard case .texts = question.kind else { return answer?.isBehind == true }
+        return answer?.shortfall(of: question) ?? 0 > 0
       }
       let awaitsVectors = answers.contains { $0?.awaitsVectors == true }
       let pauses =
@@ -61,7 +61,7 @@ extension MemoryReplicator {
 
   private func askOnce(
     _ questions: [SpaceQuery], until deadline: Instant,
-    completion: @escaping ([SpaceAnswer?]) -> Void
+    completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     guard !questions.isEmpty else {
       loop.schedule(at: loop.now()) { completion([]) }
@@ -69,14 +69,14 @@ extension MemoryReplicator {
     }
     let own = swarm.configuration.node
     let work = { @Sendable (engine: MemoryEngine) in
-      try questions.map { question -> (answer: SpaceAnswer?, holders: [NodeID]) in
-        let others = engine.holders(of: question.space).filter { $0 != own }
+      try questions.map { question -> (answer: SpaceResponse?, holders: [NodeID]) in
+        let others = engine.replicas(of: question.space).filter { $0 != own }
         do {
-          let answer = try engine.answer(question)
+          let answer = try engine.response(question)
           // A node that has lost its disk does not know yet what it lacks.
-          let isDoubtful = answer.findings.isEmpty && !engine.replication.view.isCaughtUp
-          return (answer, answer.lacking(of: question) == 0 && !isDoubtful ? [] : others)
-        } catch MemoryEngineFault.notHeld {
+          let isDoubtful = answer.hits.isEmpty && !engine.replication.view.isCaughtUp
+          return (answer, answer.shortfall(of: question) == 0 && !isDoubtful ? [] : others)
+        } catch MemoryEngineFault.notReplica {
           return (nil, others)
         }
       }
@@ -101,8 +101,8 @@ extension MemoryReplicator {
 
   /// Asks one holder after the other until one lacks nothing, and gives the fullest answer.
   private func askHolder(
-    _ question: SpaceQuery, of holders: [NodeID], best: SpaceAnswer?, until deadline: Instant,
-    completion: @escaping (SpaceAnswer?) -> Void
+    _ question: SpaceQuery, of holders: [NodeID], best: SpaceResponse?, until deadline: Instant,
+    completion: @escaping (SpaceResponse?) -> Void
   ) {
     guard let holder = holders.first, moment.instant < deadline else { return completion(best) }
     let rest = Array(holders.dropFirst())
@@ -114,10 +114,10 @@ extension MemoryReplicator {
     inquire(.recall, question.encoded, of: holder, until: patience) { [weak self] result in
       var best = best
       // What cannot be read is as good as no answer.
-      if case .success(let bytes) = result, let answer = try? SpaceAnswer(decoding: bytes) {
-        let lacking = answer.lacking(of: question)
+      if case .success(let bytes) = result, let answer = try? SpaceResponse(decoding: bytes) {
+        let lacking = answer.shortfall(of: question)
         if lacking == 0 { return completion(answer) }
-        if best.map({ lacking < $0.lacking(of: question) }) ?? true { best = answer }
+        if best.map({ lacking < $0.shortfall(of: question) }) ?? true { best = answer }
       }
       guard let self else { return completion(best) }
       askHolder(question, of: rest, best: best, until: deadline, completion: completion)
@@ -183,7 +183,7 @@ extension MemoryReplicator {
 
   private func answer(_ question: SpaceQuery, _ id: RequestID, isBehind: Bool) {
     consult { engine in
-      var answer = try engine.answer(question)
+      var answer = try engine.response(question)
       if isBehind { answer.isBehind = true }
       return answer.encoded
     } completion: { [weak self] result in
@@ -198,19 +198,19 @@ extension MemoryReplicator {
 
 /// Joins the answers of several holders.
 private final class AnswerCollector {
-  private var answers: [SpaceAnswer?]
+  private var answers: [SpaceResponse?]
   private var missing: Int
-  private let completion: ([SpaceAnswer?]) -> Void
+  private let completion: ([SpaceResponse?]) -> Void
 
   init(
-    _ answers: [SpaceAnswer?], missing: Int, _ completion: @escaping ([SpaceAnswer?]) -> Void
+    _ answers: [SpaceResponse?], missing: Int, _ completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     self.answers = answers
     self.missing = missing
     self.completion = completion
   }
 
-  func take(_ answer: SpaceAnswer?, at place: Int) {
+  func take(_ answer: SpaceResponse?, at place: Int) {
     answers[place] = answer
     missing -= 1
     if missing == 0 { completion(answers) }

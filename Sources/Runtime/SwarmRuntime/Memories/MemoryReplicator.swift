@@ -138,7 +138,7 @@ final class MemoryReplicator: MemoryBackend {
         let result = Result {
           let engine = try engine.get()
           engine.now = now
-          try engine.follow(afterChanges: changeCount)
+          try engine.catchUp(afterChanges: changeCount)
           return try work(engine)
         }.mapError(MemoryFault.init)
         if case .failure(.engine(.indexing)) = result, SuspendingClock.now < expiry { return nil }

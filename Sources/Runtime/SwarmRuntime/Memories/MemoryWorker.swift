@@ -93,7 +93,7 @@ final class MemoryWorker: Sendable {
       waiting = perform(waiting + works, .success(engine))
       let begin = now
       due = restEnd
-      let isDue = begin >= restEnd || engine.followedRow > rowsMax || !engine.store.isUsable
+      let isDue = begin >= restEnd || engine.lastFactRow > rowsMax || !engine.store.isUsable
       guard isDue || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
       let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
@@ -113,7 +113,7 @@ final class MemoryWorker: Sendable {
       let idle = isAwaited ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
       let rest = min(2 * (end - begin), Self.restNanosecondsMax)
       restEnd = isUrgent ? 0 : end + max(rest, min(idle, Self.idleRest.nanoseconds))
-      rowsMax = isAwaited ? .max : engine.followedRow + Self.idleRest.facts
+      rowsMax = isAwaited ? .max : engine.lastFactRow + Self.idleRest.facts
       due =
         isUrgent || progress.hasMore
         ? restEnd

@@ -11,8 +11,8 @@ import Records
 import SwarmState
 import Wire
 
-/// An engine over tables in memory and texts in a directory of its own: a node without a network.
-final class Shelf {
+/// A node without a network: an engine over in-memory tables, with texts in a temporary directory.
+final class EngineNode {
   let node: NodeID
   let directory: String
   private let rows: SQLiteConnection
@@ -25,7 +25,7 @@ final class Shelf {
   var model: EmbeddingModel?
 
   init(_ number: UInt64 = 1, of count: UInt64 = 1) throws {
-    node = Shelf.node(number)
+    node = EngineNode.node(number)
     directory = NSTemporaryDirectory() + "shelf-\(UUID().uuidString)"
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true)
@@ -37,13 +37,13 @@ final class Shelf {
     }
     try rows.execute("CREATE INDEX memory_fact_memory ON memory_fact (memory)")
     view = ReplicaView(
-      members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
-      ownLane: Shelf.lane(number), protocolVersion: ProtocolVersion.latest, isCaughtUp: true)
-    engine = try Shelf.open(rows, directory, node, view)
+      members: (1...count).map { ReplicaMember(node: EngineNode.node($0), lanes: [EngineNode.lane($0)]) },
+      ownLane: EngineNode.lane(number), protocolVersion: ProtocolVersion.latest, isCaughtUp: true)
+    engine = try EngineNode.open(rows, directory, node, view)
   }
 
   deinit {
-    // What is left in a directory for such files hurts nobody.
+    // Leftovers in the temporary directory are harmless.
     try? FileManager.default.removeItem(atPath: directory)
   }
 
@@ -71,10 +71,10 @@ final class Shelf {
       node: node, view: view, model: model)
   }
 
-  /// Opens the engine anew, as after a restart.
+  /// Reopens the engine, as a restart does.
   func reopen() throws {
     try engine.close()
-    engine = try Shelf.open(rows, directory, node, view, model)
+    engine = try EngineNode.open(rows, directory, node, view, model)
   }
 
   /// Stores the same facts under other row numbers, as installing a snapshot does.
@@ -83,7 +83,7 @@ final class Shelf {
     try reopen()
   }
 
-  /// Brings operations to the tables, as lanes do.
+  /// Applies operations to the tables, as lanes do.
   func apply(_ facts: [(operation: MemoryOperation, stamp: OperationStamp)]) throws {
     for fact in facts {
       var changed: [Row] = []
@@ -92,11 +92,11 @@ final class Shelf {
         let name =
           row.table == LiveTables.spaceFactSchema.number
           ? LiveTables.spaceFactSchema.name : LiveTables.memoryFactSchema.name
-        let marks = row.values.map { _ in "?" }.joined(separator: ", ")
-        try rows.cached("INSERT INTO \(name) VALUES (\(marks))").run(row.values)
+        let placeholders = row.values.map { _ in "?" }.joined(separator: ", ")
+        try rows.cached("INSERT INTO \(name) VALUES (\(placeholders))").run(row.values)
       }
     }
-    try engine.follow()
+    try engine.catchUp()
   }
 
   private func handle(_ event: ReplicationEvent) throws -> ReplicationEffects {
@@ -106,23 +106,24 @@ final class Shelf {
     return effects
   }
 
-  /// Receives a parcel from another node.
-  func take(_ parcel: ReplicaBatch) throws {
-    _ = try handle(.request(0, ReplicaRequest(.keep, body: parcel.encoded), from: node))
+  /// Receives a batch from another node.
+  func receive(_ batch: ReplicaBatch) throws {
+    _ = try handle(.request(0, ReplicaRequest(.keep, body: batch.encoded), from: node))
   }
 
-  /// Runs the replication of some nodes for three seconds; returns what they want in their lanes.
+  /// Runs replication among the nodes for three seconds. Returns the operations that they emit for
+  /// their lanes.
   @discardableResult
-  static func settle(_ shelves: [Shelf]) throws -> [MemoryOperation] {
+  static func settle(_ nodes: [EngineNode]) throws -> [MemoryOperation] {
     var operations: [MemoryOperation] = []
-    for shelf in (0..<30).flatMap({ _ in shelves }) {
-      shelf.now = shelf.now + .milliseconds(100)
-      var pending = [(shelf, try shelf.handle(.cluster(shelf.view)))]
+    for engineNode in (0..<30).flatMap({ _ in nodes }) {
+      engineNode.now = engineNode.now + .milliseconds(100)
+      var pending = [(engineNode, try engineNode.handle(.cluster(engineNode.view)))]
       while let (sender, effects) = pending.popLast() {
         operations += effects.operations
         for (id, member, request) in effects.requests {
           var response: [UInt8]?
-          if let receiver = shelves.first(where: { $0.node == member }) {
+          if let receiver = nodes.first(where: { $0.node == member }) {
             let served = try receiver.handle(.request(0, request, from: sender.node))
             response = served.responses.first?.body
             pending.append((receiver, served))
@@ -134,8 +135,8 @@ final class Shelf {
     return operations
   }
 
-  /// Whether some bytes stand in a file of the engine.
-  func hasInFiles(_ bytes: [UInt8]) throws -> Bool {
+  /// Whether any file of the engine contains `bytes`.
+  func filesContain(_ bytes: [UInt8]) throws -> Bool {
     for file in try FileManager.default.contentsOfDirectory(atPath: directory) {
       let content = try Data(contentsOf: URL(fileURLWithPath: "\(directory)/\(file)"))
       if content.range(of: Data(bytes)) != nil { return true }
@@ -144,12 +145,12 @@ final class Shelf {
   }
 }
 
-/// Writes what agents remember, with stamps that rise.
-struct Scribe {
+/// A writer of agents' memory operations, with increasing stamps.
+struct MemoryWriter {
   static let ann = AgentID(high: 1, low: 1)
   static let ben = AgentID(high: 1, low: 2)
   /// A time at which nothing that was written is still in transit.
-  static let longAfter: UInt64 = 10_000
+  static let quiescentTime: UInt64 = 10_000
 
   private var time: UInt64 = 1_000
   private(set) var facts: [(operation: MemoryOperation, stamp: OperationStamp)] = []
@@ -157,7 +158,7 @@ struct Scribe {
   mutating func stamp(lane: UInt64 = 1) -> OperationStamp {
     time += 1
     return OperationStamp(
-      time: HybridTime(milliseconds: time, counter: 0), lane: Shelf.lane(lane), number: time,
+      time: HybridTime(milliseconds: time, counter: 0), lane: EngineNode.lane(lane), number: time,
       index: 0)
   }
 
@@ -167,33 +168,33 @@ struct Scribe {
     return written
   }
 
-  /// Remembers texts, or whole JSON objects, on a shelf and gives what others are to have.
+  /// Stores texts, or complete JSON objects, on a node and returns the data to replicate.
   @discardableResult
   mutating func remember(
-    _ texts: [String], by agent: AgentID = ann, in space: SpaceID? = nil, at shelf: Shelf,
+    _ texts: [String], by agent: AgentID = ann, in space: SpaceID? = nil, at engineNode: EngineNode,
     from first: UInt64 = 1, replacing replaced: [MemoryID] = [], until end: UInt64? = nil,
     renewingKey: Bool = false
-  ) throws -> KeptMemories {
-    let space = space ?? shelf.engine.directory.ownSpace(of: agent)
-    let kept = try shelf.engine.keep(
-      texts.enumerated().map { place, text in
+  ) throws -> StagedMemories {
+    let space = space ?? engineNode.engine.directory.ownSpace(of: agent)
+    let stored = try engineNode.engine.stageMemories(
+      texts.enumerated().map { index, text in
         NewMemory(
-          memory: MemoryID(high: 5, low: first + UInt64(place)), form: .fact,
+          memory: MemoryID(high: 5, low: first + UInt64(index)), form: .fact,
           text: Array((text.hasPrefix("{") ? text : #"{"text":"\#(text)"}"#).utf8),
           expiresMilliseconds: end, replaced: replaced)
       }, in: space, by: agent, atMilliseconds: time, renewingKey: renewingKey)
-    try shelf.apply(write(kept.operations).map { (operation: $0.0, stamp: $0.1) })
-    return kept
+    try engineNode.apply(write(stored.operations).map { (operation: $0.0, stamp: $0.1) })
+    return stored
   }
 }
 
 extension MemoryEngine {
-  /// What a question finds, the best first.
+  /// Returns the memories that match `words`, best first.
   func recall(
     _ words: String, in space: SpaceID, _ filter: MemoryFilter = MemoryFilter()
   ) throws -> [MemoryID] {
-    var question = SpaceQuery(space, .recall(words, nil), atMilliseconds: 2_000)
-    question.filter = filter
-    return try answer(question).findings.map(\.memory)
+    var query = SpaceQuery(space, .recall(words, nil), atMilliseconds: 2_000)
+    query.filter = filter
+    return try response(query).hits.map(\.memory)
   }
 }
