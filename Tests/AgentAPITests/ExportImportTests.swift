@@ -310,7 +310,7 @@ extension MemoryFixture {
     let cards = http.node.calls.submitted.joined().compactMap { operation in
       if case .memory(.remember(let card)) = operation { card.memory } else { nil }
     }.filter { ids?.contains($0.description) ?? true }
-    memories.consult { library in
+    memories.withEngine { library in
       try library.store.drop(cards)
     } completion: {
       #expect((try? $0.get()) != nil)

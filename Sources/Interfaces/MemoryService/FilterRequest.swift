@@ -2,7 +2,7 @@ internal import Memories
 internal import Operations
 internal import ServiceKit
 
-/// The conditions on memories that recall and deletion take in their bodies.
+/// The filter fields in the bodies of recall and delete requests.
 struct FilterRequest: Request {
   var kinds: [String]?
   var session: String?
@@ -31,8 +31,8 @@ struct FilterRequest: Request {
     Field("metadata", .json(0...MetadataFilter.bytesMax), \.metadata, metadataNote),
   ]
 
-  /// The filter; `place` precedes the name of a field in problems.
-  func filter(at place: String = "") throws(APIProblem) -> MemoryFilter {
+  /// Builds the filter. The prefix is prepended to field names in errors.
+  func filter(at prefix: String = "") throws(APIProblem) -> MemoryFilter {
     var filter = MemoryFilter()
     filter.forms = (kinds ?? []).compactMap(MemoryForm.init(named:))
     (filter.session, filter.key, filter.tags) = (session, key, tags ?? [])
@@ -42,7 +42,7 @@ struct FilterRequest: Request {
     do throws(MetadataFilter.Fault) {
       filter.metadata = try MetadataFilter(json: Array(metadata.utf8))
     } catch {
-      throw APIProblem(field: place + "metadata", rule: "format", error.detail)
+      throw APIProblem(field: prefix + "metadata", rule: "format", error.detail)
     }
     return filter
   }

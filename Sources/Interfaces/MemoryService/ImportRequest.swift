@@ -7,9 +7,9 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// Memories, uses, links and observations to be imported, as a client sends them.
+/// The body of an import request: memories, uses, links and observations.
 struct ImportRequest: Request {
-  /// Elements of all four lists together.
+  /// The limit on the elements of all four lists together.
   private static let countMax = 1_000
 
   var memories: [JSONValue] = []
@@ -37,7 +37,7 @@ struct ImportRequest: Request {
       "The ID of the exported space. Concurrent imports of different sources may both keep IDs."),
   ]
 
-  /// Checks every element. The agent and the space of what is returned are still to be set.
+  /// Validates every element. The agent and space of the returned items are set later.
   func batch(for call: MemoryHandler) throws(APIProblem) -> ImportBatch {
     let agent = call.agent.agent
     let count = memories.count + uses.count + links.count + observations.count
@@ -49,34 +49,34 @@ struct ImportRequest: Request {
     var batch = ImportBatch()
     batch.source = source
     batch.memories = try read(memories, "memories", ImportedMemory.rule) {
-      values, place throws(APIProblem) in
+      values, path throws(APIProblem) in
       let imported = ImportedMemory(values)
-      if imported.said.words.isExtended { try call.requireKeyRules() }
-      return try imported.memory(at: place, by: call.context.credentials, as: agent)
+      if imported.body.content.isExtended { try call.requireKeyVersion() }
+      return try imported.memory(at: path, by: call.context.credentials, as: agent)
     }
-    batch.uses = try read(uses, "uses", ImportedUse.rule) { values, place throws(APIProblem) in
-      try ImportedUse(values).use(at: place, by: agent)
+    batch.uses = try read(uses, "uses", ImportedUse.rule) { values, path throws(APIProblem) in
+      try ImportedUse(values).use(at: path, by: agent)
     }
-    batch.links = try read(links, "links", ImportedLink.rule) { values, place throws(APIProblem) in
-      try ImportedLink(values).links(at: place)
+    batch.links = try read(links, "links", ImportedLink.rule) { values, path throws(APIProblem) in
+      try ImportedLink(values).links(at: path)
     }
     batch.observations = try read(observations, "observations", ImportedObservation.rule) {
-      values, place throws(APIProblem) in
-      try ImportedObservation(values).observation(at: place, by: agent)
+      values, path throws(APIProblem) in
+      try ImportedObservation(values).observation(at: path, by: agent)
     }
     return batch
   }
 }
 
-/// Reads the objects of a list; `make` gets the prefix of their fields in problems.
+/// Parses the objects of a list; `make` receives the field name prefix for errors.
 private func read<Element>(
   _ list: [JSONValue], _ name: String, _ rule: ObjectRule,
   _ make: (FieldValues, String) throws(APIProblem) -> Element
 ) throws(APIProblem) -> [Element] {
   var elements: [Element] = []
   for (index, item) in list.enumerated() {
-    let place = "\(name)[\(index)]"
-    elements.append(try make(try rule.read(item, at: place).get(), place + "."))
+    let path = "\(name)[\(index)]"
+    elements.append(try make(try rule.read(item, at: path).get(), path + "."))
   }
   return elements
 }
@@ -84,8 +84,8 @@ private func read<Element>(
 private let noSpace = SpaceID(high: 0, low: 0)
 
 extension Credentials {
-  /// The source id of a memory that has none. The agent's secret keeps those who see the id from
-  /// guessing the text.
+  /// Derives a source ID for a memory that has none. It is salted with the agent's secret, so that
+  /// the text cannot be guessed from the ID.
   func sourceID(of memory: NewMemory) -> MemoryID {
     var hash = Blake2b(.idempotency)
     hash.update([13, memory.form.rawValue])
@@ -97,7 +97,7 @@ extension Credentials {
 
 private struct ImportedMemory: Request {
   var id: MemoryID?
-  var said = MemoryRequest()
+  var body = MemoryRequest()
   var createdAt: Int64?
   var sequence: UInt64 = 0
   var supporters: [String] = []
@@ -111,7 +111,7 @@ private struct ImportedMemory: Request {
         "id", .identifier, \.id,
         "The memory's ID in the export. Derived from its content if omitted.")
     ]
-    + Field.all(MemoryRequest.fields.filter { $0.rule.name != "space" }, in: \.said) + [
+    + Field.all(MemoryRequest.fields.filter { $0.rule.name != "space" }, in: \.body) + [
       Field(
         "createdAt", .date(.down), \.createdAt,
         "The original creation time. If set, a memory without expiresAt never expires."),
@@ -128,11 +128,11 @@ private struct ImportedMemory: Request {
   static let rule = makeRule()
 
   func memory(
-    at place: String, by credentials: Credentials, as agent: AgentID
+    at path: String, by credentials: Credentials, as agent: AgentID
   ) throws(APIProblem) -> ImportBatch.Memory {
-    var said = said
-    (said.words.createdAt, said.words.sequence) = (createdAt.map { UInt64(clamping: $0) }, sequence)
-    var content = try said.memory(named: MemoryID(high: 0, low: 0), at: place, hasText: !erased)
+    var body = body
+    (body.content.createdAt, body.content.sequence) = (createdAt.map { UInt64(clamping: $0) }, sequence)
+    var content = try body.memory(named: MemoryID(high: 0, low: 0), at: path, hasText: !erased)
     if createdAt != nil { content.expiresMilliseconds = content.expiresMilliseconds ?? 0 }
     content.memory = id ?? credentials.sourceID(of: content)
     return ImportBatch.Memory(
@@ -145,7 +145,7 @@ private struct ImportedUse: Request {
   var id: CountRequestID?
   var memory = MemoryID(high: 0, low: 0)
   var ordinal: Int64?
-  var said = UseRequest()
+  var body = UseRequest()
 
   static var title: String? { "ImportedUse" }
   static var takesNull: Bool { true }
@@ -157,19 +157,19 @@ private struct ImportedUse: Request {
       Field(
         "ordinal", .integer(1...(1 << 40)), \.ordinal,
         "The use's number, if only totals are known. Counted if the memory has fewer uses."),
-    ] + Field.all(UseRequest.fields, in: \.said)
+    ] + Field.all(UseRequest.fields, in: \.body)
   static let rule = makeRule()
 
-  func use(at place: String, by agent: AgentID) throws(APIProblem) -> (
+  func use(at path: String, by agent: AgentID) throws(APIProblem) -> (
     use: MemoryUse, ordinal: Int64?
   ) {
     guard
       let request = id
         ?? ordinal.map({ RequestContext.identifier(for: "\($0)", scope: [], kind: 14) })
-    else { throw APIProblem(field: place + "id", rule: "required", "is required") }
+    else { throw APIProblem(field: path + "id", rule: "required", "is required") }
     let use = MemoryUse(
-      agent: agent, space: noSpace, memory: memory, request: request, isSuccess: said.success,
-      reward: SignedFraction(said.reward.number), milliseconds: said.latencyMs, tokens: said.tokensUsed
+      agent: agent, space: noSpace, memory: memory, request: request, isSuccess: body.success,
+      reward: SignedFraction(body.reward.number), milliseconds: body.latencyMs, tokens: body.tokensUsed
     )
     return (use, ordinal)
   }
@@ -177,24 +177,24 @@ private struct ImportedUse: Request {
 
 private struct ImportedClaim: Request {
   var agent = AgentID(high: 0, low: 0)
-  var said = LinkRequest()
+  var body = LinkRequest()
 
   static let names = ["uplift", "confidence", "why"]
   static var title: String? { "ImportedClaim" }
   static var takesNull: Bool { true }
   static let fields: [Field<ImportedClaim>] =
     [Field("agent", .identifier, \.agent, "The ID of the agent that claimed the link.")]
-    + Field.all(LinkRequest.fields.filter { names.contains($0.rule.name) }, in: \.said)
+    + Field.all(LinkRequest.fields.filter { names.contains($0.rule.name) }, in: \.body)
   static let rule = makeRule()
 }
 
 private struct ImportedLink: Request {
-  var said = LinkRequest()
+  var body = LinkRequest()
   var claims: [JSONValue] = []
 
   static var title: String? { "ImportedLink" }
   static let fields: [Field<ImportedLink>] =
-    Field.all(LinkRequest.fields.filter { !ImportedClaim.names.contains($0.rule.name) }, in: \.said)
+    Field.all(LinkRequest.fields.filter { !ImportedClaim.names.contains($0.rule.name) }, in: \.body)
     + [
       Field(
         "claims", .objects(ImportedClaim.rule, count: 1...10_000), \.claims, isRequired: true,
@@ -202,14 +202,14 @@ private struct ImportedLink: Request {
     ]
   static let rule = makeRule()
 
-  func links(at place: String) throws(APIProblem) -> [MemoryLink] {
-    try MemoryHandler.checkEnds(said.source, said.target, at: place)
-    return try read(claims, place + "claims", ImportedClaim.rule) { values, _ throws(APIProblem) in
+  func links(at path: String) throws(APIProblem) -> [MemoryLink] {
+    try MemoryHandler.checkEnds(body.source, body.target, at: path)
+    return try read(claims, path + "claims", ImportedClaim.rule) { values, _ throws(APIProblem) in
       let claim = ImportedClaim(values)
       let link = MemoryLink(
-        agent: claim.agent, space: noSpace, source: said.source, target: said.target,
-        relation: said.relation, uplift: SignedFraction(claim.said.uplift.number),
-        confidenceMillionths: UInt32(claim.said.confidence.number), reason: claim.said.reason)
+        agent: claim.agent, space: noSpace, source: body.source, target: body.target,
+        relation: body.relation, uplift: SignedFraction(claim.body.uplift.number),
+        confidenceMillionths: UInt32(claim.body.confidence.number), reason: claim.body.reason)
       try MemoryHandler.check(.memory(.link(link)))
       return link
     }
@@ -218,18 +218,18 @@ private struct ImportedLink: Request {
 
 private struct ImportedObservation: Request {
   var id = CountRequestID(high: 0, low: 0)
-  var said = ObservationRequest()
+  var body = ObservationRequest()
 
   static var title: String? { "ImportedObservation" }
   static let fields: [Field<ImportedObservation>] =
     [Field("id", .identifier, \.id, isRequired: true, "The observation's ID in the export.")]
-    + Field.all(ObservationRequest.fields, in: \.said)
+    + Field.all(ObservationRequest.fields, in: \.body)
   static let rule = makeRule()
 
-  func observation(at place: String, by agent: AgentID) throws(APIProblem) -> MemoryObservation {
-    try MemoryHandler.checkEnds(said.source, said.target, at: place)
+  func observation(at path: String, by agent: AgentID) throws(APIProblem) -> MemoryObservation {
+    try MemoryHandler.checkEnds(body.source, body.target, at: path)
     return MemoryObservation(
-      agent: agent, space: noSpace, source: said.source, target: said.target, request: id,
-      isSourcePresent: said.isWith, outcome: SignedFraction(said.outcome.number))
+      agent: agent, space: noSpace, source: body.source, target: body.target, request: id,
+      isSourcePresent: body.isWith, outcome: SignedFraction(body.outcome.number))
   }
 }

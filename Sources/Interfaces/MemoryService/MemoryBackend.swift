@@ -5,51 +5,50 @@ package import Records
 package import ServiceKit
 package import SwarmState
 
-/// Why something about memories could not be found out.
+/// An error of the memory backend.
 package enum MemoryFault: Error, Sendable {
-  /// The request asks for what cannot be had.
+  /// The engine rejected the request.
   case engine(MemoryEngineFault)
-  /// Too many requests wait.
+  /// Too many requests are queued.
   case busy
-  /// Something failed; the text says what.
+  /// Any other failure, with its description.
   case failed(String)
 }
 
-/// What a node does about memories, as the service needs it.
+/// The node's memory subsystem, as used by the service.
 ///
-/// Everything is called on the loop thread, and completions are called there too, once each, never
-/// before the call that takes them has returned.
+/// All methods and completions run on the event loop thread. Each completion is called once, and
+/// never before the method has returned.
 package protocol MemoryBackend: HandoverBackend {
-  /// Does something with what this node knows of memories, on their own thread, once it knows what
-  /// is on the disk.
-  func consult<Value: Sendable>(
+  /// Runs `work` on the engine's thread, after the engine has caught up with the database.
+  func withEngine<Value: Sendable>(
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void)
-  /// Has questions answered by whoever holds their spaces; `nil` for those that nobody answers
-  /// before the deadline.
-  func ask(
-    _ questions: [SpaceQuery], until deadline: Instant,
+  /// Sends each query to a replica of its space. A response is `nil` if none arrives before the
+  /// deadline.
+  func queryReplicas(
+    _ queries: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceResponse?]) -> Void)
-  /// Whether the disk has no room for more texts.
+  /// Whether the disk is too full to store more texts.
   var isDiskFull: Bool { get }
-  /// Replicates a staged parcel, to a majority of the replicas if `isQuorum`.
+  /// Replicates a staged batch, to a majority of the replicas if `isQuorum`.
   func replicate(
-    _ parcel: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
+    _ batch: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void)
-  /// Whether the node has an embedding model beside the table that every node has.
+  /// Whether the node has an embedding model in addition to the built-in static embeddings.
   var hasEmbeddingModel: Bool { get }
-  /// Has that model embed a query; completes with `nil` when it does not answer in time.
+  /// Embeds a query with the model; completes with `nil` on timeout.
   func embed(_ query: String, completion: @escaping (Embedding?) -> Void)
-  /// The owner of a space, as far as it has become known.
+  /// Returns the owner of a space, if known.
   func owner(of space: SpaceID) -> AgentID?
-  /// Members that may have held texts, with their lanes; and those of them that were removed.
-  var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] { get }
+  /// Current and removed members that may have stored texts, with their lanes.
+  var possibleReplicas: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] { get }
 }
 
 /// The lanes, which hold the metadata of memories.
 package protocol MemoryLaneBackend: WriteBackend {
-  /// A registered agent.
+  /// Returns a registered agent.
   func agent(_ agent: AgentID) -> AgentSummary?
-  /// The root over all lanes at present: what names the state that a read shows.
+  /// The current root over all lanes, which identifies the state that a read reflects.
   var lanesRoot: Digest { get }
 }

@@ -5,7 +5,7 @@ internal import Primitives
 package import ServiceKit
 
 extension MemoryForm {
-  /// What it is called.
+  /// The kind's name in the API.
   var name: String {
     switch self {
     case .episode: "episode"
@@ -25,8 +25,8 @@ extension MemoryForm {
     self = form
   }
 
-  /// The member of a text that says what matters.
-  fileprivate var subject: String {
+  /// The content field that this kind requires.
+  fileprivate var requiredField: String {
     switch self {
     case .episode: "task"
     case .skill: "name"
@@ -41,7 +41,7 @@ extension MemoryForm: Described {
   package func write(to writer: inout JSONWriter) { writer.string(name) }
 }
 
-/// What a memory says. One list has the members of all kinds; each kind needs one of them.
+/// The content of a memory. It has the fields of all kinds; each kind requires one of them.
 struct MemoryContent: Request {
   var text: String?
   var name: String?
@@ -65,12 +65,12 @@ struct MemoryContent: Request {
   var at: Int64?
   var key: String?
   var metadata: String?
-  /// When an imported memory was first stored, and its place among those of that millisecond; the
-  /// stamp of its card is the time of the import.
+  /// The original creation time of an imported memory, and its order within that millisecond. Its
+  /// card's stamp is the time of the import.
   var createdAt: UInt64?
   var sequence: UInt64 = 0
 
-  private static let large = FieldRule.Kind.json(0...65_536, depth: JSONLimits.schemaDepth)
+  private static let largeJSON = FieldRule.Kind.json(0...65_536, depth: JSONLimits.schemaDepth)
 
   static var takesNull: Bool { true }
   static let fields: [Field<MemoryContent>] = [
@@ -79,7 +79,7 @@ struct MemoryContent: Request {
     Field(
       "description", .output(0...2_000), \.description, "A description of what the skill does."),
     Field("code", .bytes(0...32_000), \.code, "The skill's implementation."),
-    Field("signature", large, \.signature, "The skill's inputs and outputs."),
+    Field("signature", largeJSON, \.signature, "The skill's inputs and outputs."),
     Field("task", .output(0...2_000), \.task, "The episode's task. Required for episodes."),
     Field("input", .output(0...8_000), \.input, "The episode's input."),
     Field("output", .output(0...8_000), \.output, "The agent's output in the episode."),
@@ -94,7 +94,7 @@ struct MemoryContent: Request {
     Field(
       "tokensUsed", .integer(0...(1 << 40)), \.tokensUsed, "The number of LLM tokens consumed."),
     Field("type", .line(0...64), \.type, "The event type. Required for events."),
-    Field("data", large, \.data, "The event's payload, as any JSON value."),
+    Field("data", largeJSON, \.data, "The event's payload, as any JSON value."),
     Field("validFrom", .date(.down), \.validFrom, "The start of the fact's validity period."),
     Field("validUntil", .date(.up), \.validUntil, "The end of the fact's validity period."),
     Field("session", .line(0...200), \.session, "The memory's conversation or run."),
@@ -133,36 +133,36 @@ struct MemoryContent: Request {
     Property(optional: "metadata") { $0.metadata.map { StoredJSON($0) } },
   ]
 
-  /// Whether programs before protocol version 7 would misread it.
+  /// Whether nodes before protocol version 7 would misread it.
   var isExtended: Bool {
     key != nil || metadata != nil || [at, validFrom, validUntil].contains { $0 ?? 0 < 0 }
       || [signature, data].compactMap(\.self).contains { json in
-        // Its rule has read it as JSON.
+        // The field's rule has already validated the JSON.
         json.utf8.count > 4_096
           || (try? JSONValue.parse(Array(json.utf8)))?.depth ?? 0 > JSONLimits.valueDepth
       }
   }
 
-  /// What is kept: an object with the members that say something.
-  /// `place` is where they stand in the request.
-  func stored(as form: MemoryForm, at place: String = "") throws(APIProblem) -> [UInt8] {
-    let isSaid =
+  /// Validates the content and returns its stored form, a JSON object of the fields that are set.
+  /// The prefix is prepended to field names in errors.
+  func stored(as form: MemoryForm, at prefix: String = "") throws(APIProblem) -> [UInt8] {
+    let hasRequiredField =
       switch form {
       case .episode: task?.isEmpty == false
       case .skill: name?.isEmpty == false
       case .fact, .insight, .transcript: text?.isEmpty == false
       case .event: type?.isEmpty == false
       }
-    guard isSaid else {
+    guard hasRequiredField else {
       throw APIProblem(
-        field: place + form.subject, rule: "required",
+        field: prefix + form.requiredField, rule: "required",
         "is required for kind \(form.name) and must not be blank")
     }
-    try checkMetadata(at: place)
+    try checkMetadata(at: prefix)
     let bytes = encoded
     guard bytes.count <= Self.storedBytesMax else {
       throw APIProblem(
-        field: place + form.subject, rule: "length",
+        field: prefix + form.requiredField, rule: "length",
         "the memory has \(bytes.count) bytes; the maximum is \(Self.storedBytesMax)")
     }
     guard let createdAt else { return bytes }
@@ -172,21 +172,21 @@ struct MemoryContent: Request {
     return bytes.dropLast() + added.utf8
   }
 
-  private func checkMetadata(at place: String) throws(APIProblem) {
-    // Its rule has read it as JSON.
+  private func checkMetadata(at prefix: String) throws(APIProblem) {
+    // The field's rule has already validated the JSON.
     guard let metadata, let value = try? JSONValue.parse(Array(metadata.utf8)) else { return }
     guard value.object != nil else {
-      throw APIProblem(field: place + "metadata", rule: "type", "must be a JSON object")
+      throw APIProblem(field: prefix + "metadata", rule: "type", "must be a JSON object")
     }
     let count = Facet.all(ofMetadata: value).count
     guard count <= Facet.metadataMax else {
       throw APIProblem(
-        field: place + "metadata", rule: "count",
+        field: prefix + "metadata", rule: "count",
         "must have at most \(Facet.metadataMax) values, not \(count); use data for arbitrary JSON")
     }
   }
 
-  /// Whether two stored texts say the same, whatever an import or a model added to them.
+  /// Whether two stored texts are equal, ignoring fields added by an import or a model.
   static func areSame(_ left: [UInt8], _ right: [UInt8]) -> Bool {
     left == right || MemoryContent(stored: left).encoded == MemoryContent(stored: right).encoded
   }
@@ -199,24 +199,24 @@ struct MemoryContent: Request {
     return writer.bytes
   }
 
-  /// Room for what sealing and an import add.
+  /// Leaves headroom for encryption overhead and the fields that an import adds.
   private static let storedBytesMax = Int(OperationLimits.memoryBytes.upperBound) - 256
 
-  /// Reads what was kept; members that this program does not know are left out.
+  /// Parses the stored form, ignoring unknown fields.
   init(stored bytes: [UInt8]) {
     var limits = JSONLimits()
     limits.stringBytesMax = max(limits.stringBytesMax, bytes.count)
-    guard case .object(let members)? = try? JSONValue.parse(bytes, limits: limits) else {
+    guard case .object(let storedFields)? = try? JSONValue.parse(bytes, limits: limits) else {
       self.init()
       return
     }
-    let known = members.filter { member in
-      Self.rule.fields.contains { $0.name == member.key }
+    let known = storedFields.filter { field in
+      Self.rule.fields.contains { $0.name == field.key }
     }
-    // What was written by these rules is read by them.
+    // The content passed the same rule when it was written.
     self.init((try? Self.rule.read(.object(known)).get()) ?? FieldValues())
-    createdAt = JSONValue.object(members)["createdAt"]?.string.flatMap(CalendarTime.milliseconds)
-    sequence = UInt64(clamping: JSONValue.object(members)["sequence"]?.integer ?? 0)
+    createdAt = JSONValue.object(storedFields)["createdAt"]?.string.flatMap(CalendarTime.milliseconds)
+    sequence = UInt64(clamping: JSONValue.object(storedFields)["sequence"]?.integer ?? 0)
   }
 
   init() {}

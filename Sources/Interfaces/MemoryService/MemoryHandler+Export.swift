@@ -15,7 +15,7 @@ private struct ExportRequest: Request {
 }
 
 extension MemoryView {
-  /// With what an import needs to keep the order of a batch.
+  /// Adds `sequence`, which an import needs to preserve the order within a batch.
   fileprivate static let exported =
     properties + [
       Property<MemoryView>(
@@ -23,10 +23,10 @@ extension MemoryView {
         note: "The memory's order among those created in the same millisecond."
       ) {
         view in
-        let words = view.words
-        let place =
-          words.createdAt == nil ? UInt64(view.summary.stamp.time.counter) : words.sequence
-        return place > 0 ? place : nil
+        let content = view.content
+        let sequence =
+          content.createdAt == nil ? UInt64(view.summary.stamp.time.counter) : content.sequence
+        return sequence > 0 ? sequence : nil
       }
     ]
 }
@@ -153,16 +153,16 @@ extension MemoryHandler {
     ExportView
   > {
     let (name, agent) = (try spaceName(), agent.agent)
-    let place = try ListPlace(
+    let range = try ListPlace(
       PageRequest(cursor: request.cursor), of: .export, filters: [context.names[0]], now: 0)
-    let earlier = place.cursor.map { cursor in
+    let earlier = range.cursor.map { cursor in
       let memory = MemoryID(high: cursor.identifier.high, low: cursor.identifier.low)
       let offset = Int(UInt32(clamping: cursor.key))
       return (
         asOf: cursor.asOfMilliseconds, cursor: SpaceExport.Cursor(memory: memory, offset: offset)
       )
     }
-    return try consult { engine in
+    return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
       return try engine.export(space, continuing: earlier)
@@ -174,17 +174,17 @@ extension MemoryHandler {
       }
       let summaries = page.entries.flatMap { [$0.memory] + $0.history }.filter { !$0.isForgotten }
       return try texts(of: summaries).map { found throws(APIProblem) in
-        guard found.isAnswered else { throw Self.nobodyHolds }
-        var view = show(page.entries, found.texts)
+        guard found.allResponded else { throw Self.noReachableReplica }
+        var view = exportView(page.entries, found.texts)
         view.next = page.next.map {
-          place.next(Int64($0.offset), $0.memory, asOf: page.asOfMilliseconds)
+          range.next(Int64($0.offset), $0.memory, asOf: page.asOfMilliseconds)
         }
         return view
       }
     }
   }
 
-  private func show(_ entries: [SpaceExport.Entry], _ texts: [MemoryID: [UInt8]]) -> ExportView {
+  private func exportView(_ entries: [SpaceExport.Entry], _ texts: [MemoryID: [UInt8]]) -> ExportView {
     let now = backend.wallMilliseconds
     var view = ExportView()
     func version(_ summary: MemorySummary) -> ExportedVersion {
@@ -194,7 +194,7 @@ extension MemoryHandler {
       }
       return ExportedVersion(
         view: MemoryView(
-          summary: summary, words: text.map(MemoryContent.init(stored:)) ?? MemoryContent()),
+          summary: summary, content: text.map(MemoryContent.init(stored:)) ?? MemoryContent()),
         isErased: text == nil)
     }
     for entry in entries {

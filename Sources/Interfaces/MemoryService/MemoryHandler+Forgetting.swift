@@ -7,7 +7,7 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// `null` is refused here: it would be a condition that was lost, and delete more than was meant.
+/// Rejects `null` fields: an accidentally dropped condition would delete more than intended.
 private struct ForgetRequest: Request {
   var space: String?
   var conditions = FilterRequest()
@@ -58,12 +58,12 @@ extension Endpoint<MemoryHandler> {
 extension MemoryHandler {
   fileprivate typealias Forgotten = MergedResponse<ForgottenView, WriteReceipt>
 
-  fileprivate func forgetMemory() throws(APIProblem) -> Deferred<Noted> {
+  fileprivate func forgetMemory() throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try note(
+    return try writeOnce(
       "forget", about: memory,
-      finding: { call throws(APIProblem) in
-        try call.consult { engine in
+      building: { call throws(APIProblem) in
+        try call.withEngine { engine in
           let summary = try engine.memory(memory, for: agent)
           guard engine.mayRemove(summary.card, agent) else {
             throw MemoryEngineFault.notAuthor(memory)
@@ -83,7 +83,7 @@ extension MemoryHandler {
   fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
     Forgotten
   > {
-    try requireKeyRules()
+    try requireKeyVersion()
     let filter = try request.conditions.filter()
     let isEmpty = request.conditions.kinds == [] || request.conditions.metadata == "{}"
     guard filter != MemoryFilter(), !isEmpty else {
@@ -97,7 +97,7 @@ extension MemoryHandler {
     let body = Blake2b.hash(context.credentials.secret.bytes + context.canonicalBody, .idempotency)
       .bytes
     return try once("forget where", body: body) { call throws(APIProblem) in
-      try call.consult { engine in
+      try call.withEngine { engine in
         let space = name.space(of: agent, in: engine.directory)
         try engine.require(.read, of: agent, in: space)
         return (space, engine.isOwner(agent, of: space))
@@ -116,17 +116,17 @@ extension MemoryHandler {
   private func forget(matching filter: MemoryFilter, in space: SpaceID) throws(APIProblem)
     -> Deferred<Forgotten>
   {
-    // At the time 0 nothing has expired, so texts that are only retained go too.
+    // At time 0 nothing has expired, so expired texts that are still retained are deleted too.
     try scan(space, filter, for: SpaceResponse.hitsMax, at: 0).then {
-      findings, end throws(APIProblem) in
-      guard end == nil || !findings.isEmpty else {
+      hits, end throws(APIProblem) in
+      guard end == nil || !hits.isEmpty else {
         throw APIProblem(
           .notReady, "the search timed out before it covered the whole space; increase timeout",
           pauseSeconds: 1)
       }
-      return try deletion(of: findings.map(\.memory), in: space).then { found throws(APIProblem) in
+      return try deletion(of: hits.map(\.memory), in: space).then { found throws(APIProblem) in
         let hasMore =
-          end != nil || found.count < findings.count || findings.count == SpaceResponse.hitsMax
+          end != nil || found.count < hits.count || hits.count == SpaceResponse.hitsMax
         let view = ForgottenView(count: found.count, hasMore: hasMore)
         guard !found.operations.isEmpty || context.isKeyed else {
           return try confirmExisting([]).map { MergedResponse(view, $0) }
@@ -143,18 +143,18 @@ extension MemoryHandler {
     }
   }
 
-  /// The operations that delete memories, and how many of these they cover. Versions that were
-  /// written under the same key at the same time go first, or they would take their place; a
-  /// deletion does not wait long for a replica to name them.
+  /// Returns the operations that delete memories, and the number of memories covered. Concurrent
+  /// versions under the same key are deleted first, or they would become visible; the query for
+  /// them has a short timeout.
   private func deletion(
     of memories: [MemoryID], in space: SpaceID
   ) throws(APIProblem) -> Deferred<(operations: [MemoryOperation], count: Int)> {
-    let question = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
+    let query = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
     let agent = agent.agent
-    return try ask(hasKeyRules ? [question] : [], patience: .seconds(1)).then {
-      answers throws(APIProblem) in
-      let hidden = answers.compactMap(\.self).flatMap(\.hits).map(\.memory)
-      return try consult { engine in
+    return try queryReplicas(supportsKeys ? [query] : [], timeout: .seconds(1)).then {
+      responses throws(APIProblem) in
+      let hidden = responses.compactMap(\.self).flatMap(\.hits).map(\.memory)
+      return try withEngine { engine in
         let found = try engine.forget(hidden + memories, in: space, by: agent)
         return (found.operations, max(0, found.count - hidden.count))
       }

@@ -62,7 +62,7 @@ extension Endpoint<MemoryHandler> {
     MemoryHandler.importMemories)
 }
 
-/// Importing: find what the space has, compare the texts, claim the ids, write the rest.
+/// An import looks up existing memories, compares their texts, claims the IDs and writes the rest.
 extension MemoryHandler {
   fileprivate typealias Imported = MergedResponse<ImportView, WriteReceipt>
 
@@ -72,9 +72,9 @@ extension MemoryHandler {
     // Salted with the agent's secret, since the body has texts.
     let body = Blake2b.hash(context.credentials.secret.bytes + context.bytes, .idempotency).bytes
     return try once("import", about: name.bytes, body: body) { call throws(APIProblem) in
-      try call.compare(batch, with: name).then { batch, survey throws(APIProblem) in
-        try call.claimIDs(of: batch, survey).then { batch throws(APIProblem) in
-          try call.store(batch, in: survey.space)
+      try call.compare(batch, with: name).then { batch, lookup throws(APIProblem) in
+        try call.claimIDs(of: batch, lookup).then { batch throws(APIProblem) in
+          try call.store(batch, in: lookup.space)
         }
       }
     } replay: { first in
@@ -82,18 +82,18 @@ extension MemoryHandler {
     }
   }
 
-  /// Marks the memories whose texts are lost. One whose id stands for another text is another
-  /// memory, and is from here on named by its content.
+  /// Marks the memories whose texts are lost. A memory whose ID maps to a different text is a
+  /// different memory, and gets an ID derived from its content.
   private func compare(
     _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
   ) throws(APIProblem) -> Deferred<(ImportBatch, ImportLookup)> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    return try consult { engine in
+    return try withEngine { engine in
       try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
-    }.then { survey throws(APIProblem) in
-      let matches = survey.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
+    }.then { lookup throws(APIProblem) in
+      let matches = lookup.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
       return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
-        guard found.isAnswered else { throw Self.nobodyHolds }
+        guard found.allResponded else { throw Self.noReachableReplica }
         var batch = batch
         var firsts: [MemoryID: NewMemory] = [:]
         var isRenamed = false
@@ -111,7 +111,7 @@ extension MemoryHandler {
           batch.memories[index].isOutdated = match?.replacement != nil
           isRenamed = true
         }
-        return isRenamed ? try compare(batch, with: name, isLastRound: true) : .now((batch, survey))
+        return isRenamed ? try compare(batch, with: name, isLastRound: true) : .now((batch, lookup))
       }
     }
   }
@@ -122,31 +122,31 @@ extension MemoryHandler {
   /// The log cannot compare ids. So a request claims its exact list of them, and all ids of its
   /// source space in this period and the next: requests that overlap in time share a period.
   private func claimIDs(
-    of batch: ImportBatch, _ survey: ImportLookup
+    of batch: ImportBatch, _ lookup: ImportLookup
   ) throws(APIProblem) -> Deferred<ImportBatch> {
-    guard survey.hasFreeID else { return .now(batch) }
+    guard lookup.hasFreeID else { return .now(batch) }
     let period = backend.wallMilliseconds / Self.claimPeriodMilliseconds
     let claims =
       [batch.memories.flatMap(\.content.memory.bytes)]
       + [period, period + 1].map { (batch.source?.bytes ?? []) + Array("period \($0)".utf8) }
-    return try claim(claims[...], for: survey.space).map { isAwarded in
+    return try claim(claims[...], for: lookup.space).map { isAwarded in
       var batch = batch
       batch.keepsIDs = isAwarded
       return batch
     }
   }
 
-  /// As long as the longest timeout of a request.
+  /// Equal to the maximum request timeout.
   private static var claimPeriodMilliseconds: UInt64 { 30_000 }
 
-  /// Claims names in turn, until another space has one.
+  /// Submits the claims in order, stopping at the first that another space holds.
   private func claim(
     _ claims: ArraySlice<[UInt8]>, for space: SpaceID
   ) throws(APIProblem) -> Deferred<Bool> {
     guard let first = claims.first else { return .now(true) }
     let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + first, .idempotency))
-    // The log takes a name for one command only. This one changes nothing, since no webhook has the
-    // id of a space, and differs between spaces.
+    // The Raft log accepts an idempotency key for only one command. This command differs between
+    // spaces and is a no-op, since no webhook has the ID of a space.
     let command = ControlOperation.deleteWebhook(
       WebhookID(high: space.high, low: space.low), by: AgentID(high: 0, low: 0))
     return try Deferred.attempt { () throws(APIProblem) in
@@ -168,15 +168,15 @@ extension MemoryHandler {
       throw APIProblem(needingRules: MemoryRestoration.protocolVersion, "lost content can be reimported")
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    let room = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max
+    let allowance = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max
     return try replicating { engine, isRenewing in
       let staged = try engine.stage(
-        batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,
+        batch, into: space, by: agent, atMilliseconds: now, operationsMax: allowance,
         renewingKey: isRenewing)
       return (staged, staged?.memories.batch ?? ReplicaBatch())
     }.then { staged throws(APIProblem) in
       guard let staged else {
-        throw writing.admit(room + 1).refusal
+        throw writing.admit(allowance + 1).refusal
           ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
       }
       let view = ImportView(space: space, counts: staged.counts)
@@ -194,7 +194,7 @@ extension MemoryHandler {
     }
   }
 
-  /// The receipt of a request that had nothing to write.
+  /// Returns the receipt of a request that had nothing to write.
   func confirmExisting(_ stamps: [OperationStamp]) throws(APIProblem) -> Deferred<
     WriteReceipt
   > {

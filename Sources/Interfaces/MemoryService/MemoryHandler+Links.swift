@@ -134,7 +134,7 @@ extension Endpoint<MemoryHandler> {
 }
 
 extension MemoryEngine {
-  /// The space that holds two memories, for an agent that may write there.
+  /// Returns the space that contains both memories, if the agent may write to it.
   fileprivate func space(
     of source: MemoryID, and target: MemoryID, for agent: AgentID
   ) throws -> SpaceID {
@@ -148,18 +148,19 @@ extension MemoryEngine {
 }
 
 extension MemoryHandler {
-  /// Refuses a link from a memory to itself; `place` is where the link stands in the request.
+  /// Rejects a link from a memory to itself. The prefix is prepended to the field name in the
+  /// error.
   static func checkEnds(
-    _ source: MemoryID, _ target: MemoryID, at place: String = ""
+    _ source: MemoryID, _ target: MemoryID, at prefix: String = ""
   ) throws(APIProblem) {
     guard source == target else { return }
-    throw APIProblem(field: place + "to", rule: "repeated", "must differ from the link's source")
+    throw APIProblem(field: prefix + "to", rule: "repeated", "must differ from the link's source")
   }
 
-  fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Deferred<Noted> {
+  fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let agent = agent.agent
     try Self.checkEnds(request.source, request.target)
-    return try note("link", about: request.source) { engine in
+    return try writeOnce("link", about: request.source) { engine in
       let link = MemoryLink(
         agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
         source: request.source, target: request.target, relation: request.relation,
@@ -169,13 +170,13 @@ extension MemoryHandler {
     }
   }
 
-  fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Deferred<Noted> {
-    try requireKeyRules()
+  fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+    try requireKeyVersion()
     let (source, target, relation) = (
       request.link.source, request.link.target, request.link.relation
     )
     let agent = agent.agent
-    return try note("unlink \(target) \(relation)", about: source) { engine in
+    return try writeOnce("unlink \(target) \(relation)", about: source) { engine in
       // Either end may have been deleted since.
       let space = try engine.space(of: source)
       try engine.require(.write, of: agent, in: space)
@@ -194,14 +195,14 @@ extension MemoryHandler {
 
   fileprivate func observeMemories(
     _ request: ObservationRequest
-  ) throws(APIProblem) -> Deferred<Noted> {
+  ) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let agent = agent.agent
-    let count = countRequest(kind: 9)
+    let requestID = countRequestID(kind: 9)
     try Self.checkEnds(request.source, request.target)
-    return try note("observe", about: request.source) { engine in
+    return try writeOnce("observe", about: request.source) { engine in
       let observation = MemoryObservation(
         agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
-        source: request.source, target: request.target, request: count, isSourcePresent: request.isWith,
+        source: request.source, target: request.target, request: requestID, isSourcePresent: request.isWith,
         outcome: SignedFraction(request.outcome.number))
       return [.observe(observation)]
     }
@@ -210,7 +211,7 @@ extension MemoryHandler {
   fileprivate func getMemoryGraph(_ request: GraphRequest) throws(APIProblem) -> Deferred<GraphView>
   {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try consult { engine in
+    return try withEngine { engine in
       let space = try engine.memory(memory, for: agent).card.space
       return try engine.reader(of: space).links(
         around: memory, depth: request.depth, relation: request.relation)

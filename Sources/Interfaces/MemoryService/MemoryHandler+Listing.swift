@@ -37,8 +37,8 @@ private struct ListRequest: Request {
     return try conditions.filter(at: "query.")
   }
 
-  /// The digest that binds a cursor to these filters.
-  var marks: [String] {
+  /// The filter values that a cursor is bound to.
+  var cursorFilters: [String] {
     let times = [conditions.since, conditions.until].map { "\($0 ?? 0)" }
     let texts = [
       space ?? "own", kind, conditions.session, tag, conditions.key, conditions.metadata,
@@ -48,18 +48,18 @@ private struct ListRequest: Request {
 }
 
 private struct SessionView: DescribedObject, Listed {
-  let finding: SpaceHit
+  let hit: SpaceHit
 
   static var title: String? { "MemorySession" }
   static var listTitle: String? { "MemorySessionList" }
   static var plural: String { "sessions" }
   static let properties: [Property<SessionView>] = [
-    Property("session") { String(decoding: $0.finding.text, as: UTF8.self) },
+    Property("session") { String(decoding: $0.hit.text, as: UTF8.self) },
     Property("memories", note: "The number of memories in the session.") {
-      UInt64($0.finding.number)
+      UInt64($0.hit.number)
     },
     Property("lastAt", note: "The time of the session's latest memory.") {
-      SignedTimestamp($0.finding.position.time)
+      SignedTimestamp($0.hit.position.time)
     },
   ]
 }
@@ -84,65 +84,65 @@ extension ListPlace {
     cursor.map { ListPosition(time: $0.key, rank: $0.identifier) }
   }
 
-  /// The cursor behind a page of some findings, which are one more than fit if there are more.
+  /// Returns the cursor of the next page. The hits exceed the page size if there are more.
   fileprivate func next(
-    behind findings: [SpaceHit], shown: Int? = nil, or end: ListPosition? = nil
+    after hits: [SpaceHit], returned: Int? = nil, or end: ListPosition? = nil
   ) -> String? {
-    let shown = shown ?? limit
-    let last = findings.count > shown ? findings[shown - 1].position : end
+    let returned = returned ?? limit
+    let last = hits.count > returned ? hits[returned - 1].position : end
     return last.map { next($0.time, $0.rank() as MemoryID) }
   }
 }
 
 extension MemoryHandler {
-  /// Memories that a filter has found, and where its scan goes on if time ran out.
+  /// The matches of a scan, and the position at which to resume if it timed out.
   typealias Scan = (findings: [SpaceHit], end: ListPosition?)
 
   fileprivate func listMemories(
     _ request: ListRequest
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
-    let place = try ListPlace(
-      request.page, of: .memories, filters: request.marks, now: backend.wallMilliseconds)
+    let range = try ListPlace(
+      request.page, of: .memories, filters: request.cursorFilters, now: backend.wallMilliseconds)
     let (filter, isAscending) = (try request.filter(), request.order == "oldest")
-    if isAscending { try requireKeyRules() }
+    if isAscending { try requireKeyVersion() }
     let name = try SpaceName.read(request.space, field: "query.space") ?? .own
     return try readableSpace(name).then { space throws(APIProblem) in
       try scan(
-        space, filter, for: place.limit + 1, from: ([], place.position), isAscending: isAscending,
-        at: place.asOfMilliseconds
-      ).then { findings, end throws(APIProblem) in
-        try page(of: findings, in: space, place, end: end)
+        space, filter, for: range.limit + 1, from: ([], range.position), isAscending: isAscending,
+        at: range.asOfMilliseconds
+      ).then { hits, end throws(APIProblem) in
+        try page(of: hits, in: space, range, end: end)
       }
     }
   }
 
-  /// Shows the findings that fit a page; the texts of the others are not read.
+  /// Builds a page from the hits that fit, without reading the texts of the others.
   private func page(
-    of findings: [SpaceHit], in space: SpaceID, _ place: ListPlace, end: ListPosition?
+    of hits: [SpaceHit], in space: SpaceID, _ range: ListPlace, end: ListPosition?
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
-    let wanted = Array(findings.prefix(place.limit))
+    let wanted = Array(hits.prefix(range.limit))
     return try summaries(of: wanted, in: [space]).then { summaries throws(APIProblem) in
       let count = summaries.countOnPage { $0?.textByteCount ?? 0 }
-      // One that was forgotten meanwhile is left out, and the list goes on behind it.
-      return try answeredViews(of: summaries.prefix(count).compactMap(\.self)).map {
-        Page($0, next: place.next(behind: findings, shown: count, or: end))
+      // A memory deleted meanwhile is omitted, and the list continues after it.
+      return try requireViews(of: summaries.prefix(count).compactMap(\.self)).map {
+        Page($0, next: range.next(after: hits, returned: count, or: end))
       }
     }
   }
 
-  /// Finds up to `count` memories in list order. A replica passes over only so many at a time, and
-  /// is asked again while the request has time.
+  /// Finds up to `count` memories in list order. A replica skips a bounded number of entries per
+  /// query, so it is queried repeatedly until the deadline nears.
   func scan(
     _ space: SpaceID, _ filter: MemoryFilter, for count: Int, from found: Scan = ([], nil),
     isAscending: Bool = false, at time: UInt64
   ) throws(APIProblem) -> Deferred<Scan> {
     let wanted = UInt16(count - found.findings.count)
-    var question = SpaceQuery(
+    var query = SpaceQuery(
       space, .page(beyond: found.end, count: wanted, isAscending: isAscending),
       atMilliseconds: time)
-    question.filter = filter
-    return try ask(question).then { answer throws(APIProblem) in
-      let found = (found.findings + answer.hits.prefix(Int(wanted)), answer.scannedThrough)
+    query.filter = filter
+    return try queryReplicas(query).then { response throws(APIProblem) in
+      let found = (found.findings + response.hits.prefix(Int(wanted)), response.scannedThrough)
       guard found.1 != nil, found.0.count < count, backend.now + .seconds(1) < context.deadline
       else {
         return .now(found)
@@ -154,17 +154,17 @@ extension MemoryHandler {
   fileprivate func listMemorySessions(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<SessionView>> {
-    try requireKeyRules()
+    try requireKeyVersion()
     let (name, now) = (try spaceName(), backend.wallMilliseconds)
-    let place = try ListPlace(request, of: .sessions, filters: [context.names[0]], now: now)
-    let matter = SpaceQuery.Kind.sessions(
-      beyond: place.position, count: UInt16(place.limit + 1))
+    let range = try ListPlace(request, of: .sessions, filters: [context.names[0]], now: now)
+    let kind = SpaceQuery.Kind.sessions(
+      beyond: range.position, count: UInt16(range.limit + 1))
     return try readableSpace(name).then { space throws(APIProblem) in
-      try ask(SpaceQuery(space, matter, atMilliseconds: now))
-    }.map { answer in
+      try queryReplicas(SpaceQuery(space, kind, atMilliseconds: now))
+    }.map { response in
       Page(
-        answer.hits.prefix(place.limit).map(SessionView.init),
-        next: place.next(behind: answer.hits))
+        response.hits.prefix(range.limit).map(SessionView.init),
+        next: range.next(after: response.hits))
     }
   }
 }

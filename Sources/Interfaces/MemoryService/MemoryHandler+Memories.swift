@@ -38,12 +38,12 @@ private struct SupportRequest: Request {
   ]
 }
 
-/// What was written about a memory.
-struct MemoryNoted: DescribedObject {
+/// The response to a write about a memory.
+struct ChangedMemory: DescribedObject {
   let memory: MemoryID
 
   static var title: String? { "MemoryNoted" }
-  static let properties: [Property<MemoryNoted>] = [Property("id") { $0.memory }]
+  static let properties: [Property<ChangedMemory>] = [Property("id") { $0.memory }]
 }
 
 private struct MemoryHistory: DescribedObject {
@@ -80,18 +80,18 @@ extension Endpoint<MemoryHandler> {
 }
 
 extension MemoryHandler {
-  typealias Noted = MergedResponse<MemoryNoted, WriteReceipt>
+  typealias MemoryWriteResponse = MergedResponse<ChangedMemory, WriteReceipt>
 
   func getMemory() throws(APIProblem) -> Deferred<MemoryView> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try consult { try $0.memory(memory, for: agent) }.then { summary throws(APIProblem) in
+    return try withEngine { try $0.memory(memory, for: agent) }.then { summary throws(APIProblem) in
       try view(summary)
     }
   }
 
   fileprivate func getMemoryHistory() throws(APIProblem) -> Deferred<MemoryHistory> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    let found = try consult { engine in
+    let found = try withEngine { engine in
       let card = try engine.memory(memory, for: agent).card
       return try engine.reader(of: card.space).history(of: card, limit: 100)
     }
@@ -100,23 +100,23 @@ extension MemoryHandler {
     }
   }
 
-  // MARK: What is said of a memory
+  // MARK: Uses and endorsements
 
-  fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<Noted> {
+  fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    let count = countRequest(kind: 8)
-    return try note("use", about: memory) { engine in
+    let requestID = countRequestID(kind: 8)
+    return try writeOnce("use", about: memory) { engine in
       let use = MemoryUse(
         agent: agent, space: try engine.memory(memory, for: agent).card.space, memory: memory,
-        request: count, isSuccess: request.success, reward: SignedFraction(request.reward.number),
+        request: requestID, isSuccess: request.success, reward: SignedFraction(request.reward.number),
         milliseconds: request.latencyMs, tokens: request.tokensUsed)
       return [.use(use)]
     }
   }
 
-  fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<Noted> {
+  fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try note("support", about: memory) { engine in
+    return try writeOnce("support", about: memory) { engine in
       let card = try engine.memory(memory, for: agent).card
       guard card.form == .insight else { throw MemoryEngineFault.notInsight(memory) }
       let support = InsightSupport(
@@ -126,32 +126,32 @@ extension MemoryHandler {
   }
 
   /// Writes the operations about a memory that `make` returns, once for each idempotency key.
-  func note(
+  func writeOnce(
     _ action: String, about memory: MemoryID,
     _ make: @escaping @Sendable (MemoryEngine) throws -> [MemoryOperation]
-  ) throws(APIProblem) -> Deferred<Noted> {
-    try note(action, about: memory, finding: { call throws(APIProblem) in try call.consult(make) })
+  ) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+    try writeOnce(action, about: memory, building: { call throws(APIProblem) in try call.withEngine(make) })
   }
 
-  /// The same for operations that take several steps to find.
-  func note(
+  /// The variant for operations that are built asynchronously.
+  func writeOnce(
     _ action: String, about memory: MemoryID,
-    finding make: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<[MemoryOperation]>
-  ) throws(APIProblem) -> Deferred<Noted> {
-    let noted = MemoryNoted(memory: memory)
+    building make: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<[MemoryOperation]>
+  ) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+    let changed = ChangedMemory(memory: memory)
     return try once(action, about: memory.bytes) { call throws(APIProblem) in
-      try make(call).then { made throws(APIProblem) in
-        let operations = made.map { SwarmOperation.memory($0) }
+      try make(call).then { built throws(APIProblem) in
+        let operations = built.map { SwarmOperation.memory($0) }
         for operation in operations { try Self.check(operation) }
         return try call.write(operations, to: [.memory(memory)], releasesEarly: true) {
           call throws(APIProblem) in
-          try call.note(action, about: memory, finding: make)
+          try call.writeOnce(action, about: memory, building: make)
         } done: {
-          .now(MergedResponse(noted, $0))
+          .now(MergedResponse(changed, $0))
         }
       }
     } replay: {
-      .now(MergedResponse(noted, $0.receipt))
+      .now(MergedResponse(changed, $0.receipt))
     }
   }
 }

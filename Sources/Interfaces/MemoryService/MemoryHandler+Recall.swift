@@ -62,37 +62,38 @@ private struct Search: Sendable {
   let limit: Int
   let minimumScore: Int64
 
-  func questions(in spaces: [SpaceID], _ embedding: Embedding?) -> [SpaceQuery] {
+  func queries(in spaces: [SpaceID], _ embedding: Embedding?) -> [SpaceQuery] {
     spaces.map { space in
-      var question = SpaceQuery(space, .recall(query, embedding), atMilliseconds: atMilliseconds)
-      (question.filter, question.isExtended) = (filter, isExtended)
-      return question
+      var spaceQuery = SpaceQuery(space, .recall(query, embedding), atMilliseconds: atMilliseconds)
+      (spaceQuery.filter, spaceQuery.isExtended) = (filter, isExtended)
+      return spaceQuery
     }
   }
 
-  func best(of answers: [SpaceResponse]) -> [SpaceHit] {
+  func best(of responses: [SpaceResponse]) -> [SpaceHit] {
     SpaceHit.ranked(
-      answers, halfLifeMilliseconds: halfLifeMilliseconds, atMilliseconds: atMilliseconds
+      responses, halfLifeMilliseconds: halfLifeMilliseconds, atMilliseconds: atMilliseconds
     ).prefix(limit).filter { $0.number >= minimumScore }
   }
 
-  /// Does the whole recall in one visit to the engine; `nil` if it needs a model or another node.
+  /// Runs the whole recall in one hop to the engine's thread; `nil` if it needs a model or another
+  /// node.
   func runLocally(in spaces: [SpaceID], _ engine: MemoryEngine) throws -> SearchResult? {
-    guard engine.model == nil, let answers = try engine.localResponses(questions(in: spaces, nil))
+    guard engine.model == nil, let responses = try engine.localResponses(queries(in: spaces, nil))
     else { return nil }
-    let best = best(of: answers)
+    let best = best(of: responses)
     var views: [MemoryView] = []
     for case let summary? in try engine.summaries(of: best, in: spaces) {
       guard let text = try engine.text(of: summary) else { return nil }
-      views.append(MemoryView(summary: summary, words: MemoryContent(stored: text)))
+      views.append(MemoryView(summary: summary, content: MemoryContent(stored: text)))
     }
-    return SearchResult(answers: answers, best: best, views: views)
+    return SearchResult(responses: responses, best: best, views: views)
   }
 }
 
 private struct SearchResult: Sendable {
-  /// One for each space; `nil` where no replica answered.
-  let answers: [SpaceResponse?]
+  /// One for each space; `nil` where no replica responded.
+  let responses: [SpaceResponse?]
   let best: [SpaceHit]
   let views: [MemoryView]
   /// The root of the lanes after the search, if the texts were fetched later.
@@ -172,12 +173,12 @@ extension MemoryHandler {
     var filter = try request.conditions.filter()
     filter.ignoresValidity = request.ignoreValidity
     filter.ignoresNeighbours = request.ignoreContext
-    if filter.isExtended { try requireKeyRules() }
+    if filter.isExtended { try requireKeyVersion() }
     let search = Search(
-      query: request.query, filter: filter, isExtended: hasKeyRules, atMilliseconds: now,
+      query: request.query, filter: filter, isExtended: supportsKeys, atMilliseconds: now,
       halfLifeMilliseconds: request.recencyDays.map { $0 * 86_400_000 }, limit: request.limit,
       minimumScore: request.minimumScore.number)
-    return try consult { [agent = agent.agent, names] engine in
+    return try withEngine { [agent = agent.agent, names] engine in
       let spaces = names.map { $0.space(of: agent, in: engine.directory) }
       for space in spaces { try engine.require(.read, of: agent, in: space) }
       // The general path reports a failure.
@@ -186,84 +187,84 @@ extension MemoryHandler {
       let result: Deferred<SearchResult> =
         if let result = local.result { .now(result) } else { try run(search, in: local.spaces) }
       return try result.map { result throws(APIProblem) in
-        try show(result, of: local.spaces, request, now)
+        try recallView(result, of: local.spaces, request, now)
       }
     }
   }
 
-  /// Searches at whichever replicas have the spaces.
+  /// Runs the search on replicas of the spaces.
   private func run(_ search: Search, in spaces: [SpaceID]) throws(APIProblem) -> Deferred<
     SearchResult
   > {
     try embed(search.query).then { embedding throws(APIProblem) in
-      try ask(search.questions(in: spaces, embedding))
-    }.then { answers throws(APIProblem) in
-      guard answers.contains(where: { $0 != nil }) else { throw Self.nobodyHolds }
-      let (best, asOf) = (search.best(of: answers.compactMap(\.self)), backend.lanesRoot)
+      try queryReplicas(search.queries(in: spaces, embedding))
+    }.then { responses throws(APIProblem) in
+      guard responses.contains(where: { $0 != nil }) else { throw Self.noReachableReplica }
+      let (best, asOf) = (search.best(of: responses.compactMap(\.self)), backend.lanesRoot)
       return try view(best, in: spaces).map {
-        SearchResult(answers: answers, best: best, views: $0, asOf: asOf)
+        SearchResult(responses: responses, best: best, views: $0, asOf: asOf)
       }
     }
   }
 
-  /// The vector of the node's model; `nil` without a model, or when it does not answer in time.
+  /// Embeds a query with the node's model; `nil` without a model or on timeout.
   private func embed(_ query: String) throws(APIProblem) -> Deferred<Embedding?> {
     let memories = try memoryBackend()
     guard memories.hasEmbeddingModel else { return .now(nil) }
     return .later { done in memories.embed(query) { done(.success($0)) } }
   }
 
-  private func show(
+  private func recallView(
     _ result: SearchResult, of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
   ) throws(APIProblem) -> RecallView {
-    let found = result.answers.compactMap(\.self)
+    let found = result.responses.compactMap(\.self)
     let scores = Dictionary(result.best.map { ($0.memory, $0.number) }) { first, _ in first }
     let hasModel = try memoryBackend().hasEmbeddingModel
-    var room = request.maxCharacters
-    var shown: [MemoryView] = []
-    for var view in result.views where room > 0 {
+    var budget = request.maxCharacters
+    var views: [MemoryView] = []
+    for var view in result.views where budget > 0 {
       view.score = Millionths(Int64(scores[view.summary.textID] ?? 0))
-      view.isCut = view.words.cut(toCharacters: &room)
-      shown.append(view)
+      view.isTruncated = view.content.truncate(toCharacters: &budget)
+      views.append(view)
     }
     return RecallView(
-      memories: shown, atMilliseconds: now, asOf: result.asOf ?? backend.lanesRoot,
+      memories: views, atMilliseconds: now, asOf: result.asOf ?? backend.lanesRoot,
       searched: found.reduce(0) { $0 + UInt64($1.searched) },
       missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
       omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
       unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
       isApproximate: found.contains(where: \.isApproximate),
-      unreachable: zip(spaces, result.answers).filter { $0.1 == nil }.map(\.0))
+      unreachable: zip(spaces, result.responses).filter { $0.1 == nil }.map(\.0))
   }
 }
 
 extension MemoryContent {
-  /// The members that can be long, in the order in which they are given up last.
-  private static let long: [any WritableKeyPath<MemoryContent, String?> & Sendable] = [
+  /// The fields that can be long, in descending order of priority.
+  private static let truncatableFields: [any WritableKeyPath<MemoryContent, String?> & Sendable] = [
     \.name, \.task, \.text, \.description, \.critique, \.output, \.input, \.code,
   ]
 
-  /// Characters of a word that is not cut.
-  private static let wordMax = 30
+  /// The length of the longest word that truncation does not split.
+  private static let wordLengthMax = 30
 
-  /// Takes the room that the texts need, and cuts what has none, at the end of a word; whether
-  /// anything was cut.
-  fileprivate mutating func cut(toCharacters room: inout Int) -> Bool {
-    var isCut = false
-    for path in Self.long {
+  /// Deducts the fields' lengths from the budget, and truncates the excess at a word boundary.
+  /// Returns whether anything was truncated.
+  fileprivate mutating func truncate(toCharacters budget: inout Int) -> Bool {
+    var isTruncated = false
+    for path in Self.truncatableFields {
       guard let text = self[keyPath: path] else { continue }
       let count = text.unicodeScalars.count
-      if count <= room {
-        room -= count
+      if count <= budget {
+        budget -= count
         continue
       }
-      isCut = true
-      let start = String(String.UnicodeScalarView(text.unicodeScalars.prefix(room)))
-      // Not all that is written has blanks, so only the last word is given up for one.
-      let end = start.suffix(Self.wordMax).lastIndex { $0 == " " || $0 == "\n" } ?? start.endIndex
-      self[keyPath: path] = room > 0 ? start[..<end] + "…" : nil
-      room = 0
+      isTruncated = true
+      let start = String(String.UnicodeScalarView(text.unicodeScalars.prefix(budget)))
+      // Some scripts have no spaces, so the search for a word boundary is bounded.
+      let end = start.suffix(Self.wordLengthMax).lastIndex { $0 == " " || $0 == "\n" } ?? start.endIndex
+      self[keyPath: path] = budget > 0 ? start[..<end] + "…" : nil
+      budget = 0
     }
-    return isCut
+    return isTruncated
   }
 }

@@ -7,10 +7,10 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// Something to be remembered, as a client says it.
+/// A request to store one memory.
 struct MemoryRequest: Request {
   var kind = "fact"
-  var words = MemoryContent()
+  var content = MemoryContent()
   var space: String?
   var expiresAt: Int64?
   var replaces: [String]?
@@ -20,7 +20,7 @@ struct MemoryRequest: Request {
   static let fields: [Field<MemoryRequest>] =
     [
       Field("kind", .word(MemoryForm.names), \.kind, fallback: "fact", "The kind of memory.")
-    ] + Field.all(MemoryContent.fields, in: \.words) + [
+    ] + Field.all(MemoryContent.fields, in: \.content) + [
       Field(
         "space", .token(3...36), \.space,
         "The space: a space ID, own or common. Defaults to own, or to common for insights."),
@@ -36,32 +36,32 @@ struct MemoryRequest: Request {
 
   fileprivate var form: MemoryForm { MemoryForm(named: kind) ?? .fact }
 
-  fileprivate func place() throws(APIProblem) -> SpaceName {
+  fileprivate func spaceName() throws(APIProblem) -> SpaceName {
     try SpaceName.read(space, field: "space") ?? (form == .insight ? .common : .own)
   }
 
-  /// What is to be kept under a name.
+  /// Validates the request and returns the memory to store under an ID.
   func memory(
-    named name: MemoryID, at position: String = "", hasText: Bool = true
+    named id: MemoryID, at prefix: String = "", hasText: Bool = true
   ) throws(APIProblem) -> NewMemory {
     var replaced: Set<MemoryID> = []
     for text in replaces ?? [] {
       guard let memory = MemoryID(text: text) else {
         throw APIProblem(
-          field: position + "replaces", rule: "format", "must contain memory IDs")
+          field: prefix + "replaces", rule: "format", "must contain memory IDs")
       }
       replaced.insert(memory)
     }
-    // 0 stands for ever, so no time is earlier than 1.
+    // An expiry of 0 means never, so times are clamped to at least 1.
     var memory = NewMemory(
-      memory: name, form: form, text: hasText ? try words.stored(as: form, at: position) : [],
+      memory: id, form: form, text: hasText ? try content.stored(as: form, at: prefix) : [],
       expiresMilliseconds: expiresAt.map { UInt64(max(1, $0)) }, replaced: replaced.sorted())
-    memory.key = words.key
+    memory.key = content.key
     return memory
   }
 }
 
-/// Many things to be remembered in one space.
+/// A request to store several memories in one space.
 private struct MemoriesRequest: Request {
   var memories: [JSONValue] = []
 
@@ -113,18 +113,18 @@ extension Endpoint<MemoryHandler> {
   ]
 }
 
-/// Writing memories: the texts first, then what lanes say of them.
+/// Storing memories: first the texts, then their cards in the lane.
 extension MemoryHandler {
   fileprivate typealias Remembered = MergedResponse<RememberedView, WriteReceipt>
 
   fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<Remembered> {
-    if request.words.isExtended { try requireKeyRules() }
+    if request.content.isExtended { try requireKeyVersion() }
     var creation = writing.creation(scope: agent.agent.bytes, kind: 6)
-    if !creation.isRepeatable { creation = dated(creation) }
+    if !creation.isRepeatable { creation = timeOrdered(creation) }
     var call = self
     call.context.creation = creation
     let memory = try request.memory(named: creation.identifier())
-    return try call.keep([memory], in: try request.place()) { call throws(APIProblem) in
+    return try call.storeUnlessErased([memory], in: try request.spaceName()) { call throws(APIProblem) in
       try call.remember(request)
     } done: { views, receipt in
       MergedResponse(views[0], receipt)
@@ -136,55 +136,55 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<RememberedMany, WriteReceipt>> {
     let creation = writing.creation(scope: agent.agent.bytes, kind: 7)
     var memories: [NewMemory] = []
-    var place: SpaceName?
+    var spaceName: SpaceName?
     for (index, item) in request.memories.enumerated() {
       let values = try MemoryRequest.rule.read(item, at: "memories[\(index)]").get()
       let item = MemoryRequest(values)
-      if item.words.isExtended { try requireKeyRules() }
-      let itsPlace = try item.place()
-      guard place == nil || place == itsPlace else {
+      if item.content.isExtended { try requireKeyVersion() }
+      let itemSpace = try item.spaceName()
+      guard spaceName == nil || spaceName == itemSpace else {
         throw APIProblem(
           field: "memories[\(index)].space", rule: "choice",
           "must be the same for all memories; send one batch per space")
       }
-      place = itsPlace
-      // Names of one request follow from its own, so that a repetition finds them again.
-      let name: Identifier<MemoryKind> = RequestContext.identifier(
+      spaceName = itemSpace
+      // Memory IDs derive from the request's ID, so that a retry finds them again.
+      let id: Identifier<MemoryKind> = RequestContext.identifier(
         for: "\(index)", scope: creation.identifier(IdempotentID.self).bytes, kind: 7)
-      memories.append(try item.memory(named: name, at: "memories[\(index)]."))
+      memories.append(try item.memory(named: id, at: "memories[\(index)]."))
     }
-    return try keep(memories, in: place ?? .own) { call throws(APIProblem) in
+    return try storeUnlessErased(memories, in: spaceName ?? .own) { call throws(APIProblem) in
       try call.rememberMany(request)
     } done: { views, receipt in
       MergedResponse(RememberedMany(memories: views), receipt)
     }
   }
 
-  /// A name that begins with the time (RFC 9562, version 7), so that memories of one time stand
-  /// together on the disk.
-  private func dated(_ creation: IdempotentID) -> IdempotentID {
+  /// Returns a time-ordered ID (UUIDv7, RFC 9562), so that memories written together are adjacent
+  /// on disk.
+  private func timeOrdered(_ creation: IdempotentID) -> IdempotentID {
     IdempotentID(
       high: backend.wallMilliseconds << 16 | 0x7000 | creation.high & 0xfff,
       low: creation.low & ~(3 << 62) | 2 << 62, fingerprint: creation.fingerprint,
       isRepeatable: false)
   }
 
-  /// Keeps texts, unless the request is a retry whose space was erased since.
-  private func keep<Result>(
-    _ memories: [NewMemory], in place: SpaceName,
+  /// Stores memories, unless the request is a retry whose space has since been erased.
+  private func storeUnlessErased<Result>(
+    _ memories: [NewMemory], in spaceName: SpaceName,
     again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
     guard context.options.idempotencyKey != nil else {
-      return try upsert(memories, in: place, again: again, done: done)
+      return try upsert(memories, in: spaceName, again: again, done: done)
     }
     let agent = agent.agent
-    return try consult { engine in
-      let space = place.space(of: agent, in: engine.directory)
+    return try withEngine { engine in
+      let space = spaceName.space(of: agent, in: engine.directory)
       return try engine.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
     }.then { cards throws(APIProblem) in
       guard !cards.isEmpty else {
-        return try upsert(memories, in: place, again: again, done: done)
+        return try upsert(memories, in: spaceName, again: again, done: done)
       }
       let views = cards.map {
         RememberedView(memory: $0.card.memory, space: $0.card.space, similar: [])
@@ -193,31 +193,31 @@ extension MemoryHandler {
     }
   }
 
-  /// Has memories with keys replace the current ones of these keys, also those of this request.
-  /// Without a replica that names these, the newest still hides them.
+  /// Makes each keyed memory replace the current versions of its key, including those earlier in
+  /// this request. If no replica reports them, the newest version still hides them.
   private func resolvingKeys(
-    _ memories: [NewMemory], in place: SpaceName
+    _ memories: [NewMemory], in spaceName: SpaceName
   ) throws(APIProblem) -> Deferred<[NewMemory]> {
     let keys = Set(memories.compactMap { $0.key.map { Array($0.utf8) } }).map { $0 }
     guard !keys.isEmpty else { return .now(memories) }
     let (agent, starts) = (agent.agent, stride(from: 0, to: keys.count, by: SpaceQuery.keysMax))
-    return try readableSpace(place).then { space throws(APIProblem) in
-      let questions = starts.map { start in
+    return try readableSpace(spaceName).then { space throws(APIProblem) in
+      let queries = starts.map { start in
         let part = keys[start...].prefix(SpaceQuery.keysMax)
-        let matter = SpaceQuery.Kind.versions(
+        let kind = SpaceQuery.Kind.versions(
           ofKeys: part.map { String(decoding: $0, as: UTF8.self) })
-        var question = SpaceQuery(space, matter, atMilliseconds: 0)
-        question.filter.author = agent
-        return question
+        var query = SpaceQuery(space, kind, atMilliseconds: 0)
+        query.filter.author = agent
+        return query
       }
-      return try ask(questions, patience: .seconds(2)).then { answers throws(APIProblem) in
-        try consult { engine in
+      return try queryReplicas(queries, timeout: .seconds(2)).then { responses throws(APIProblem) in
+        try withEngine { engine in
           let reader = try engine.reader(of: space)
           var current: [[UInt8]: [MemoryID]] = [:]
-          for (start, answer) in zip(starts, answers) {
-            for finding in answer?.hits ?? [] where start + Int(finding.number) < keys.count {
-              let name = try reader.memory(withText: finding.memory)?.card.memory ?? finding.memory
-              current[keys[start + Int(finding.number)], default: []].append(name)
+          for (start, response) in zip(starts, responses) {
+            for hit in response?.hits ?? [] where start + Int(hit.number) < keys.count {
+              let id = try reader.memory(withText: hit.memory)?.card.memory ?? hit.memory
+              current[keys[start + Int(hit.number)], default: []].append(id)
             }
           }
           return memories.map { $0.replacing(&current) }
@@ -227,53 +227,53 @@ extension MemoryHandler {
   }
 
   private func upsert<Result>(
-    _ memories: [NewMemory], in place: SpaceName,
+    _ memories: [NewMemory], in spaceName: SpaceName,
     again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
-    try resolvingKeys(memories, in: place).then { memories throws(APIProblem) in
-      try store(memories, in: place, again: again, done: done)
+    try resolvingKeys(memories, in: spaceName).then { memories throws(APIProblem) in
+      try store(memories, in: spaceName, again: again, done: done)
     }
   }
 
-  /// Keeps texts and then writes their cards; or finds that both was done before.
+  /// Stores the texts and then writes their cards, unless an earlier attempt has done both.
   private func store<Result>(
-    _ memories: [NewMemory], in place: SpaceName,
+    _ memories: [NewMemory], in spaceName: SpaceName,
     again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    // What may not be written leaves no text behind; what was written before is not limited.
+    // A rate-limited write stores no text; a retry of a completed write is not limited.
     let refusal = writing.admit(memories.count).refusal
     let isLimited = refusal != nil
-    let kept = try replicating { engine, isRenewing in
-      let space = place.space(of: agent, in: engine.directory)
+    let staged = try replicating { engine, isRenewing in
+      let space = spaceName.space(of: agent, in: engine.directory)
       let reader = try engine.reader(of: space)
       if isLimited, try memories.contains(where: { try reader.memory($0.memory) == nil }) {
         return ((space: space, kept: StagedMemories?.none), ReplicaBatch())
       }
-      let kept = try engine.stageMemories(
+      let staged = try engine.stageMemories(
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
-      return ((space: space, kept: kept), kept.batch)
+      return ((space: space, kept: staged), staged.batch)
     }
-    return try kept.then { found throws(APIProblem) in
-      let (space, keeping) = found
-      guard let kept = keeping else {
+    return try staged.then { found throws(APIProblem) in
+      let (space, admitted) = found
+      guard let staged = admitted else {
         throw refusal ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
       }
-      let views = zip(memories, kept.similar).map { memory, similar in
+      let views = zip(memories, staged.similar).map { memory, similar in
         RememberedView(
           memory: memory.memory, space: space,
           similar: similar.map {
             SimilarMemory(memory: $0.memory, similarity: Millionths(Int64($0.similarity)))
           })
       }
-      return try requireReadable(kept.remote).then { _ throws(APIProblem) in
-        if kept.existing.count == memories.count {
-          return try writing.confirm(kept.existing.map { OperationID($0) }).map { done(views, $0) }
+      return try requireReadable(staged.remote).then { _ throws(APIProblem) in
+        if staged.existing.count == memories.count {
+          return try writing.confirm(staged.existing.map { OperationID($0) }).map { done(views, $0) }
         }
         return try write(
-          kept.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
+          staged.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
           releasesEarly: true, again: again
         ) {
           .now(done(views, $0))
@@ -284,10 +284,10 @@ extension MemoryHandler {
 }
 
 extension NewMemory {
-  /// The memory as the successor of the current ones of its key, whose place it takes.
+  /// Returns the memory as the successor of its key's current versions, and updates `current`.
   fileprivate func replacing(_ current: inout [[UInt8]: [MemoryID]]) -> NewMemory {
     guard let key = key.map({ Array($0.utf8) }) else { return self }
-    // A retry finds itself.
+    // On a retry, the memory itself is among the current versions.
     let older = (current[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
     current[key] = [memory]
     var successor = self

@@ -4,20 +4,21 @@ internal import Operations
 internal import Records
 internal import ServiceKit
 
-/// Replicating texts before their cards are written, and asking what has been lost.
+/// Replication of texts before their cards are written, and queries for lost memories.
 extension MemoryHandler {
-  /// Stores texts on this node with `stage` and replicates its parcel at the request's level. If
-  /// no replica has the key, `stage` runs once more with `true`, to use an additional key.
+  /// Stores texts on this node with `stage` and replicates its batch at the request's level. If no
+  /// replica has the key, `stage` runs once more with `true`, to use an additional key.
   func replicating<Value: Sendable>(
     renewing: Bool = false,
     _ stage: @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, parcel: ReplicaBatch)
   ) throws(APIProblem) -> Deferred<Value> {
-    // The lane would refuse the cards, and waiting for room would hold up every read of memories.
+    // The lane would reject the cards, and waiting for free space would block every read of
+    // memories.
     if try memoryBackend().isDiskFull {
       throw APIProblem(
         .storageFailed, "nothing was written: this node's disk is full; try another node")
     }
-    return try consult { try stage($0, renewing) }.then { staged throws(APIProblem) in
+    return try withEngine { try stage($0, renewing) }.then { staged throws(APIProblem) in
       try replicate(staged.parcel).then { outcome throws(APIProblem) in
         switch outcome {
         case .replicated: return .now(staged.value)
@@ -28,23 +29,23 @@ extension MemoryHandler {
     }
   }
 
-  /// Replicates a parcel that has its keys, at the request's level.
-  func spread(_ parcel: ReplicaBatch) throws(APIProblem) -> Deferred<Void> {
-    try replicate(parcel).map { outcome throws(APIProblem) in
+  /// Replicates a batch that includes its keys at the request's consistency level, or fails.
+  func requireReplicated(_ batch: ReplicaBatch) throws(APIProblem) -> Deferred<Void> {
+    try replicate(batch).map { outcome throws(APIProblem) in
       guard outcome == .replicated else { throw Self.tooFewReplicas }
     }
   }
 
-  private func replicate(_ parcel: ReplicaBatch) throws(APIProblem) -> Deferred<ReplicaOutcome> {
+  private func replicate(_ batch: ReplicaBatch) throws(APIProblem) -> Deferred<ReplicaOutcome> {
     let memories = try memoryBackend()
     let isQuorum = context.options.level > .local
-    guard !parcel.isEmpty else { return .now(.replicated) }
-    guard parcel.needsConfirmation(isQuorum: isQuorum) else {
-      memories.replicate(parcel, isQuorum: false, until: context.deadline) { _ in }
+    guard !batch.isEmpty else { return .now(.replicated) }
+    guard batch.needsConfirmation(isQuorum: isQuorum) else {
+      memories.replicate(batch, isQuorum: false, until: context.deadline) { _ in }
       return .now(.replicated)
     }
     return .later { done in
-      memories.replicate(parcel, isQuorum: isQuorum, until: context.deadline) { done(.success($0)) }
+      memories.replicate(batch, isQuorum: isQuorum, until: context.deadline) { done(.success($0)) }
     }
   }
 
@@ -69,25 +70,25 @@ extension MemoryHandler {
     }
   }
 
-  /// What a replica reports as lost of a space, among some memories or among all; `nil` if no
-  /// replica can tell at present.
-  func loss(
+  /// Returns a replica's report of lost memories, among the given ones or all of the space; `nil`
+  /// if no replica can determine them now.
+  func lossReport(
     in space: SpaceID, among memories: [MemoryID] = []
   ) throws(APIProblem) -> Deferred<SpaceResponse?> {
-    let question = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
-    // Older programs cannot decode the question, so only this node is asked.
+    let query = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
+    // Older nodes cannot decode the query, so it runs only locally.
     guard backend.rules >= SpaceKey.protocolVersion else {
-      // A node that cannot tell is the result `nil`.
-      return try consult { try? $0.response(question) }
+      // An error means that the result is unknown, which is `nil`.
+      return try withEngine { try? $0.response(query) }
     }
-    return try ask([question]).map { $0[0] }
+    return try queryReplicas([query]).map { $0[0] }
   }
 
-  /// Which of up to 1,000 memories of a space no member has the text or key of.
+  /// Returns those of up to 1,000 memories whose text or key no member has.
   func lost(
     among memories: [MemoryID], in space: SpaceID
   ) throws(APIProblem) -> Deferred<Set<MemoryID>> {
     guard !memories.isEmpty else { return .now([]) }
-    return try loss(in: space, among: memories).map { Set(($0?.hits ?? []).map(\.memory)) }
+    return try lossReport(in: space, among: memories).map { Set(($0?.hits ?? []).map(\.memory)) }
   }
 }

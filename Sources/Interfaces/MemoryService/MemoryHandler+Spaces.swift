@@ -34,7 +34,7 @@ private struct SpaceRequest: Request {
   var name = ""
   var readers = SpaceReaders.owner.name
   var label = ""
-  var holders: UInt32 = 0
+  var replicaCount: UInt32 = 0
   var lifetimeSeconds: UInt64 = 0
 
   static var title: String? { "SpaceRequest" }
@@ -50,7 +50,7 @@ private struct SpaceRequest: Request {
       "label", .line(OperationLimits.label), \.label, fallback: "\"\"",
       "Restricts replicas to nodes with this label, if any node has it."),
     Field(
-      "holders", .integer(0...15), \.holders, fallback: "0",
+      "holders", .integer(0...15), \.replicaCount, fallback: "0",
       "The number of replicas. 0 means three."),
     Field(
       "lifetimeSeconds", .integer(0...Int64(OperationLimits.lifetimeSeconds.upperBound)),
@@ -64,7 +64,7 @@ private struct SpaceRequest: Request {
     let description = SpaceDescription(
       agent: agent, space: space, name: name,
       readers: SpaceReaders.allCases.first { $0.name == readers } ?? .owner, label: label,
-      replicas: UInt8(holders), lifetimeSeconds: lifetimeSeconds, key: key)
+      replicas: UInt8(replicaCount), lifetimeSeconds: lifetimeSeconds, key: key)
     try MemoryHandler.check(.memory(.describe(description)))
     return description
   }
@@ -96,8 +96,8 @@ private struct SpaceView: DescribedObject {
   let space: SpaceID
   let summary: SpaceSummary
   let admissions: [ReaderView]
-  let holders: [NodeID]
-  /// What a replica reports as lost, if one was asked and could tell.
+  let replicas: [NodeID]
+  /// A replica's report of lost memories, if one was requested and available.
   var loss: SpaceResponse?
 
   var newName: String? { space.description }
@@ -120,7 +120,7 @@ private struct SpaceView: DescribedObject {
     ) { $0.summary.description.lifetimeSeconds },
     Property("createdAt") { Timestamp($0.summary.createdMilliseconds) },
     Property("holders", note: "The replicas: nodes that store the space's content and keys.") {
-      $0.holders
+      $0.replicas
     },
     Property(
       optional: "lost",
@@ -133,7 +133,7 @@ private struct SpaceView: DescribedObject {
     },
   ]
 
-  /// Shows a space as it is, or as an earlier `directory` has it.
+  /// Creates the view of a space's current state, or of its state in an earlier `directory`.
   init?(_ space: SpaceID, in engine: MemoryEngine, directory: SpaceDirectory? = nil) {
     let directory = directory ?? engine.directory
     guard let summary = directory.space(space) else { return nil }
@@ -142,7 +142,7 @@ private struct SpaceView: DescribedObject {
     admissions = directory.admissions(to: space).map {
       ReaderView(reader: $0.reader, right: $0.right)
     }
-    holders = engine.replicas(of: space)
+    replicas = engine.replicas(of: space)
   }
 }
 
@@ -153,11 +153,11 @@ private struct SpacesView: DescribedObject {
   static let properties: [Property<SpacesView>] = [Property("spaces") { $0.spaces }]
 }
 
-private struct SpaceNoted: DescribedObject {
+private struct ChangedSpaces: DescribedObject {
   let spaces: [SpaceID]
 
   static var title: String? { "SpacesNoted" }
-  static let properties: [Property<SpaceNoted>] = [Property("spaces") { $0.spaces }]
+  static let properties: [Property<ChangedSpaces>] = [Property("spaces") { $0.spaces }]
 }
 
 private struct ErasureView: DescribedObject {
@@ -236,14 +236,14 @@ extension Endpoint<MemoryHandler> {
 
 extension MemoryHandler {
   fileprivate typealias DescribedSpace = MergedResponse<SpaceView, WriteReceipt>
-  fileprivate typealias Spaces = MergedResponse<SpaceNoted, WriteReceipt>
+  fileprivate typealias Spaces = MergedResponse<ChangedSpaces, WriteReceipt>
 
   fileprivate func createSpace(
     _ request: SpaceRequest
   ) throws(APIProblem) -> Deferred<DescribedSpace> {
     try once(
       "createSpace", first: { call throws(APIProblem) in try call.makeSpace(request) },
-      replay: described)
+      replay: replayDescription)
   }
 
   private func makeSpace(_ request: SpaceRequest) throws(APIProblem) -> Deferred<DescribedSpace> {
@@ -252,10 +252,10 @@ extension MemoryHandler {
     call.context.creation = creation
     let space = creation.identifier(SpaceKind.self)
     let agent = agent.agent
-    let made = try consult { engine in try engine.makeKey(of: space, for: agent) }
-    return try made.then { key, parcel throws(APIProblem) in
+    let created = try withEngine { engine in try engine.makeKey(of: space, for: agent) }
+    return try created.then { key, batch throws(APIProblem) in
       let description = try request.description(of: space, by: agent, key: key)
-      return try call.spread(parcel).then { _ throws(APIProblem) in
+      return try call.requireReplicated(batch).then { _ throws(APIProblem) in
         try call.describe(description) { call throws(APIProblem) in
           try call.makeSpace(request)
         }
@@ -273,17 +273,17 @@ extension MemoryHandler {
         }
       }
     } replay: { first throws(APIProblem) in
-      try described(first)
+      try replayDescription(first)
     }
   }
 
-  /// Shows a space as the first request left it, whatever has happened to it since.
-  private func described(_ first: FirstResult) throws(APIProblem) -> Deferred<DescribedSpace> {
+  /// Returns the space as the original request left it, regardless of later changes.
+  private func replayDescription(_ first: FirstResult) throws(APIProblem) -> Deferred<DescribedSpace> {
     let space = first.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
-    return try shown(space, asOf: first.stamp).map { MergedResponse($0, first.receipt) }
+    return try spaceView(space, asOf: first.stamp).map { MergedResponse($0, first.receipt) }
   }
 
-  /// Writes what an agent says of a space, and shows what it is then.
+  /// Writes a space's description and returns the resulting space.
   private func describe(
     _ description: SpaceDescription,
     again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<DescribedSpace>
@@ -293,14 +293,14 @@ extension MemoryHandler {
       [.memory(.describe(description))], to: [.space(space)], releasesEarly: true,
       result: [space.description], again: again
     ) { receipt throws(APIProblem) in
-      try shown(space).map { MergedResponse($0, receipt) }
+      try spaceView(space).map { MergedResponse($0, receipt) }
     }
   }
 
-  private func shown(
+  private func spaceView(
     _ space: SpaceID, asOf stamp: OperationStamp? = nil
   ) throws(APIProblem) -> Deferred<SpaceView> {
-    try consult { engine in
+    try withEngine { engine in
       let directory = try stamp.map { try engine.directory(of: space, asOf: $0) }
       guard let view = SpaceView(space, in: engine, directory: directory) else {
         throw MemoryEngineFault.unknownSpace(space)
@@ -309,10 +309,10 @@ extension MemoryHandler {
     }
   }
 
-  /// The space that the request is about, with its key, if it is the agent's.
+  /// Returns the request's space and its key, if the agent owns it.
   private func ownedSpace() throws(APIProblem) -> Deferred<(SpaceID, Digest)> {
     let (name, agent) = (try spaceName(), agent.agent)
-    return try consult { engine in
+    return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
       guard let summary = engine.directory.space(space), summary.owner == agent,
@@ -324,7 +324,7 @@ extension MemoryHandler {
 
   fileprivate func getSpace() throws(APIProblem) -> Deferred<SpaceView> {
     let (name, agent) = (try spaceName(), agent.agent)
-    return try consult { engine in
+    return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
       guard let view = SpaceView(space, in: engine) else {
@@ -332,7 +332,7 @@ extension MemoryHandler {
       }
       return view
     }.then { (view: SpaceView) throws(APIProblem) in
-      try loss(in: view.space).map { loss in
+      try lossReport(in: view.space).map { loss in
         var view = view
         view.loss = loss
         return view
@@ -342,7 +342,7 @@ extension MemoryHandler {
 
   fileprivate func listSpaces() throws(APIProblem) -> Deferred<SpacesView> {
     let agent = agent.agent
-    return try consult { engine in
+    return try withEngine { engine in
       let spaces = engine.directory.spaces(of: agent) + [.common]
       return SpacesView(spaces: spaces.compactMap { SpaceView($0, in: engine) })
     }
@@ -353,7 +353,7 @@ extension MemoryHandler {
       throw APIProblem(.notFound, "agent \"\(context.names[1].prefix(80))\" not found on this node")
     }
     let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing
-    return try say("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
+    return try writeSpaceOperations("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
       try ownedSpace().map { space, _ in
         [.admit(SpaceAdmission(agent: agent.agent, space: space, reader: reader, right: right))]
       }
@@ -363,7 +363,7 @@ extension MemoryHandler {
   // MARK: Erasing
 
   fileprivate func eraseSpace() throws(APIProblem) -> Deferred<Spaces> {
-    try say("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
+    try writeSpaceOperations("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
       try ownedSpace().map { space, _ in
         [.forget(MemoryDeletion(agent: agent.agent, space: space, memory: nil))]
       }
@@ -375,8 +375,8 @@ extension MemoryHandler {
       throw APIProblem(.forbidden, "an agent can erase only its own data")
     }
     let agent = agent.agent
-    return try say("eraseMemories") { () throws(APIProblem) in
-      try consult { engine in
+    return try writeSpaceOperations("eraseMemories") { () throws(APIProblem) in
+      try withEngine { engine in
         engine.directory.spaces(of: agent).filter { engine.directory.owner(of: $0) == agent }
       }.map { spaces in
         spaces.map { .forget(MemoryDeletion(agent: agent, space: $0, memory: nil)) }
@@ -385,28 +385,28 @@ extension MemoryHandler {
   }
 
   /// Writes the operations about spaces that `make` returns, once for each idempotency key.
-  private func say(
+  private func writeSpaceOperations(
     _ action: String, about subject: [UInt8] = [],
     _ make: @escaping () throws(APIProblem) -> Deferred<[MemoryOperation]>
   ) throws(APIProblem) -> Deferred<Spaces> {
     try once(action, about: subject) { call throws(APIProblem) in
       try make().then { operations throws(APIProblem) in
         let spaces = operations.compactMap(\.space)
-        // Recorded all the same: a late retry must not erase what is written after this.
+        // The refusal is recorded too: a late retry must not erase what is written after this.
         guard !spaces.isEmpty else { return try call.writing.recordRefusal(nothingToErase) }
         return try call.write(
           operations.map { .memory($0) }, to: spaces.map { .space($0) }, releasesEarly: true,
           result: spaces.map(\.description)
         ) { call throws(APIProblem) in
-          try call.say(action, about: subject, make)
+          try call.writeSpaceOperations(action, about: subject, make)
         } done: {
-          .now(MergedResponse(SpaceNoted(spaces: spaces), $0))
+          .now(MergedResponse(ChangedSpaces(spaces: spaces), $0))
         }
       }
     } replay: { first throws(APIProblem) in
       let spaces = first.values.compactMap { SpaceID(text: $0) }
       guard !spaces.isEmpty else { throw nothingToErase }
-      return .now(MergedResponse(SpaceNoted(spaces: spaces), first.receipt))
+      return .now(MergedResponse(ChangedSpaces(spaces: spaces), first.receipt))
     }
   }
 
@@ -418,13 +418,13 @@ extension MemoryHandler {
     guard let space = SpaceID(text: context.names[0]) else {
       throw APIProblem(.notFound, "\"\(context.names[0].prefix(80))\" is not an erased space")
     }
-    let witnesses = try memoryBackend().witnesses
-    return try consult { engine in
+    let members = try memoryBackend().possibleReplicas
+    return try withEngine { engine in
       guard engine.directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
       return engine.directory.erasures(of: space)
     }.map { lanes in
       func nodes(_ isWanted: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
-      { witnesses.filter(isWanted).map(\.node) }
+      { members.filter(isWanted).map(\.node) }
       return ErasureView(
         space: space, confirmed: nodes { $0.lanes.contains(where: lanes.contains) },
         waiting: nodes { !$0.isRemoved && !$0.lanes.contains(where: lanes.contains) },
@@ -434,7 +434,7 @@ extension MemoryHandler {
 }
 
 extension FieldValues {
-  /// Whether a space's terms let others than its owner read.
+  /// Whether the settings let agents other than the owner read the space.
   fileprivate var sharesSpace: Bool {
     text("readers").map { $0 != SpaceReaders.owner.name } ?? false
   }

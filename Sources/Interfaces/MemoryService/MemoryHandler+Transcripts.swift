@@ -8,9 +8,8 @@ package import Records
 package import ServiceKit
 internal import SwarmState
 
-/// Private texts as a read found them.
+/// The result of reading private texts.
 package struct Transcripts {
-  /// The texts that were read.
   package var texts: [TextReference: PrivateText] = [:]
   /// Whether some text is neither erased nor expired, but no replica returned it.
   package var isIncomplete = false
@@ -24,15 +23,15 @@ extension MemoryHandler {
   /// Returns a space if it exists and the agent owns it.
   package func owned(_ space: SpaceID?) throws(APIProblem) -> Deferred<SpaceID?> {
     let agent = agent.agent
-    return try consult { space.flatMap($0.directory.space)?.owner == agent ? space : nil }
+    return try withEngine { space.flatMap($0.directory.space)?.owner == agent ? space : nil }
   }
 
   /// Replicates the key of a new private space, and returns its description for the lane.
   package func prepareSpace(named name: String) throws(APIProblem) -> Deferred<SpaceDescription> {
     let (agent, space): (AgentID, SpaceID) = (agent.agent, Entropy.identifier())
-    return try consult { try $0.makeKey(of: space, for: agent) }.then {
-      key, parcel throws(APIProblem) in
-      try spread(parcel).map {
+    return try withEngine { try $0.makeKey(of: space, for: agent) }.then {
+      key, batch throws(APIProblem) in
+      try requireReplicated(batch).map {
         SpaceDescription(agent: agent, space: space, name: name, readers: .owner, key: key)
       }
     }
@@ -51,9 +50,9 @@ extension MemoryHandler {
       guard engine.directory.owner(of: panel.space) == panel.owner else {
         return (nil, ReplicaBatch())
       }
-      let kept = try engine.stageMemories(
+      let staged = try engine.stageMemories(
         list, in: panel.space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
-      return (kept.operations, kept.batch)
+      return (staged.operations, staged.batch)
     }
     return try stored.map { operations throws(APIProblem) in
       guard let operations else {
@@ -94,11 +93,11 @@ extension MemoryHandler {
     }
   }
 
-  /// The cards of the parts that are neither erased nor expired.
+  /// Returns the cards of the parts that are neither erased nor expired.
   private func transcripts(
     _ references: [TextReference], in space: SpaceID
   ) throws(APIProblem) -> Deferred<[MemorySummary]> {
-    try consult { engine in
+    try withEngine { engine in
       guard !engine.directory.isForgotten(space) else { return [] }
       let reader = try engine.reader(of: space)
       return try Set(references.flatMap(\.memories)).sorted().compactMap { try reader.memory($0) }

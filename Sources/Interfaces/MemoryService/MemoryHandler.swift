@@ -27,7 +27,7 @@ package struct MemoryHandler: LaneHandler {
 
   var agent: AgentSummary { context.agent }
 
-  /// The space: by its id, or as `own` or `common`.
+  /// Parses the space in the path: an ID, `own` or `common`.
   func spaceName() throws(APIProblem) -> SpaceName {
     guard let space = SpaceName(context.names[0]) else {
       throw APIProblem(
@@ -38,7 +38,7 @@ package struct MemoryHandler: LaneHandler {
 }
 
 extension Endpoint<MemoryHandler> {
-  /// The endpoints of memories, in the order of the description.
+  /// The memory endpoints, in the order of the API description.
   package static let all: [Endpoint] = Array(
     [remembering, recalling, forgetting, listing, memories, links, spaces, [exporting, importing]]
       .joined())

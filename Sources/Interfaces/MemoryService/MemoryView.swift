@@ -5,41 +5,41 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A memory as it is shown.
+/// The API representation of a memory.
 struct MemoryView: DescribedObject, Listed {
   let summary: MemorySummary
-  var words: MemoryContent
-  /// How well it answers what was asked, if something was.
+  var content: MemoryContent
+  /// The relevance to the query, in a recall.
   var score: Millionths?
-  /// Whether its last text was cut.
-  var isCut = false
+  /// Whether the content was truncated to fit the character budget.
+  var isTruncated = false
 
   private var card: MemoryMetadata { summary.card }
 
   static var title: String? { "Memory" }
   static var listTitle: String? { "MemoryList" }
   static var plural: String { "memories" }
-  static let properties: [Property<MemoryView>] = place + said + standing
-  private static let place: [Property<MemoryView>] = [
+  static let properties: [Property<MemoryView>] = headerProperties + contentProperties + usageProperties
+  private static let headerProperties: [Property<MemoryView>] = [
     Property("id") { $0.card.memory }, Property("space") { $0.card.space },
     Property("agent") { $0.card.agent }, Property("kind") { $0.card.form },
-    Property("createdAt") { Timestamp($0.words.createdAt ?? $0.summary.stamp.time.milliseconds) },
+    Property("createdAt") { Timestamp($0.content.createdAt ?? $0.summary.stamp.time.milliseconds) },
     Property(optional: "score", note: "The relevance to the query, from 0 to 1.") {
       $0.score
     },
     Property(optional: "cut", note: "True if the content was truncated to fit maxCharacters.") {
-      $0.isCut ? true : nil
+      $0.isTruncated ? true : nil
     },
   ]
-  private static let said: [Property<MemoryView>] = [
-    Property(all: MemoryContent.properties) { $0.words },
+  private static let contentProperties: [Property<MemoryView>] = [
+    Property(all: MemoryContent.properties) { $0.content },
     Property(optional: "expiresAt") { view in
       view.card.expiresMilliseconds == 0 ? nil : Timestamp(view.card.expiresMilliseconds)
     },
     Property(optional: "replaces") { $0.card.replaced.isEmpty ? nil : $0.card.replaced },
     Property(optional: "replacedBy") { $0.summary.replacement },
   ]
-  private static let standing: [Property<MemoryView>] = [
+  private static let usageProperties: [Property<MemoryView>] = [
     Property(optional: tally) { $0.summary.tally.uses > 0 ? $0.summary.tally : nil },
     Property(optional: "supporters", note: "The agents that endorse the insight.") {
       $0.card.form == .insight ? $0.summary.supporters : nil
@@ -59,7 +59,7 @@ struct MemoryView: DescribedObject, Listed {
   ]
 }
 
-/// A memory that says nearly the same as one that was written.
+/// A near-duplicate of a newly stored memory.
 struct SimilarMemory: DescribedObject {
   let memory: MemoryID
   let similarity: Millionths
@@ -70,7 +70,7 @@ struct SimilarMemory: DescribedObject {
   ]
 }
 
-/// A space by its id, or one that every agent has.
+/// A space ID, or one of the aliases that every agent has.
 enum SpaceName: Hashable {
   case own
   case common
@@ -86,7 +86,7 @@ enum SpaceName: Hashable {
     }
   }
 
-  /// What tells it from other names.
+  /// A unique encoding of the name.
   var bytes: [UInt8] {
     switch self {
     case .own: SpaceID(high: 0, low: 0).bytes
@@ -95,7 +95,7 @@ enum SpaceName: Hashable {
     }
   }
 
-  /// The space that an agent means by it.
+  /// Resolves the name for an agent.
   func space(of agent: AgentID, in directory: SpaceDirectory) -> SpaceID {
     switch self {
     case .own: directory.ownSpace(of: agent)
@@ -104,7 +104,7 @@ enum SpaceName: Hashable {
     }
   }
 
-  /// Reads the member of a request.
+  /// Parses a request field.
   static func read(_ text: String?, field: String) throws(APIProblem) -> SpaceName? {
     guard let text else { return nil }
     guard let name = SpaceName(text) else {
@@ -115,7 +115,7 @@ enum SpaceName: Hashable {
 }
 
 extension APIProblem {
-  /// Says why nothing came of a request about memories.
+  /// Converts an error of the memory backend.
   init(_ fault: MemoryFault) {
     switch fault {
     case .busy: self = .overloaded(1, "too many memory requests are pending")

@@ -48,7 +48,7 @@ final class LocalMemories: MemoryBackend {
     try? FileManager.default.removeItem(atPath: directory)
   }
 
-  func consult<Value: Sendable>(
+  func withEngine<Value: Sendable>(
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
@@ -74,12 +74,12 @@ final class LocalMemories: MemoryBackend {
     }
   }
 
-  func ask(
+  func queryReplicas(
     _ queries: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceResponse?]) -> Void
   ) {
     guard hasReplica else { return node.later { completion(queries.map { _ in nil }) } }
-    consult { engine in
+    withEngine { engine in
       // This is the only replica, so a query that fails here gets no response.
       queries.map { try? engine.response($0) }
     } completion: {
@@ -108,7 +108,7 @@ final class LocalMemories: MemoryBackend {
 
   func owner(of space: SpaceID) -> AgentID? { engine.directory.space(space)?.owner }
 
-  var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
+  var possibleReplicas: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     [(node.node, [node.lane], false), (NodeID(key: .zero), [], true)]
   }
 }

@@ -62,7 +62,7 @@ extension BackupScheduler {
         return
       }
       let recipients = settings.backupRecipients.map(ArchiveRecipient.init(key:))
-      memories.consult { engine in
+      memories.withEngine { engine in
         try BackupResponse(for: request, from: engine.store, to: recipients).encoded
       } completion: { [weak swarm] result in
         switch result {

@@ -24,7 +24,7 @@ extension MemoryReplicator {
     .milliseconds($0)
   }
 
-  func ask(
+  func queryReplicas(
     _ questions: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceResponse?]) -> Void
   ) {
@@ -182,7 +182,7 @@ extension MemoryReplicator {
   }
 
   private func answer(_ question: SpaceQuery, _ id: RequestID, isBehind: Bool) {
-    consult { engine in
+    withEngine { engine in
       var answer = try engine.response(question)
       if isBehind { answer.isBehind = true }
       return answer.encoded

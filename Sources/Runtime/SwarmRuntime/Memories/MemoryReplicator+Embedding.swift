@@ -91,7 +91,7 @@ extension MemoryReplicator {
     let model = known.having(dimensions: batch.dimensions)
     guard model != known else { return model }
     embedding?.model = model
-    consult {
+    withEngine {
       try $0.use(model)
     } completion: { [weak self] result in
       if case .failure = result { self?.embedding?.model = known }
@@ -111,7 +111,7 @@ extension MemoryReplicator {
     if isRetryDue { change { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
     // Counting costs as much as there is to count.
     let isCountDue = state.countedAt.map { moment.instant >= $0 + .seconds(1) } ?? true
-    consult { engine -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
+    withEngine { engine -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
       guard !engine.store.isDiskFull else { throw MemoryFault.failed("the disk is full") }
       if isRetryDue { try engine.retryDeferred(limit: Self.retriedAtOnce) }
       let texts = try engine.unembeddedTexts(limit: Self.batchSize)
@@ -150,7 +150,7 @@ extension MemoryReplicator {
         swarm.logger.log(.warning, "the embedding server rejected a memory", ["reason": reason])
       }
       guard let model = observe(batch) else { return }
-      consult { engine -> Void in
+      withEngine { engine -> Void in
         try engine.use(model)
         try engine.store(zip(texts, batch.vectors).map { ($0, $1) })
       } completion: { [weak self] result in

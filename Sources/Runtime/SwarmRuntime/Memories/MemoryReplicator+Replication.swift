@@ -120,7 +120,7 @@ extension MemoryReplicator {
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
     // If the step fails, the replicas fetch them.
     let parcels = exchange(&driver.unawaited, with: [])
-    consult { engine -> Step in
+    withEngine { engine -> Step in
       var effects = ReplicationEffects()
       if engine.replication.view != view {
         try engine.handle(.cluster(view), at: now, into: &effects)
@@ -228,7 +228,7 @@ extension MemoryReplicator {
   ) {
     let canAsk = swarm.rules >= SpaceKey.protocolVersion
     let isEdge = node.ask { $0.control.desiredRole(of: member) } == .edge
-    consult { engine in
+    withEngine { engine in
       (
         hasSpaces: engine.directory.count > 0,
         isSole: !canAsk && !isEdge && engine.replication.isSoleReplica(member)

@@ -114,7 +114,7 @@ final class MemoryReplicator: MemoryBackend {
 
   // MARK: The engine
 
-  func consult<Value: Sendable>(
+  func withEngine<Value: Sendable>(
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
@@ -171,7 +171,7 @@ final class MemoryReplicator: MemoryBackend {
 
   // MARK: Members
 
-  var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
+  var possibleReplicas: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     MemoryReplicator.witnesses(of: swarm)
   }
 
