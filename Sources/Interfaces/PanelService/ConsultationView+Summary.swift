@@ -26,7 +26,7 @@ extension ConsultationView {
       case .synthesis: " The reviews approved the synthesis by \(author)."
       case .order: " No ballots separated the drafts; panel order chose that of \(author)."
       }
-    // Different wordings of a long answer are no disagreement.
+    // Differently worded long answers do not count as dissent.
     if winner.kind == .prose, consultation.agreeing <= 1 {
       return
         "\(count) of \(names.count) answered, without a short answer to"

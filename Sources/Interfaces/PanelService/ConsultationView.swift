@@ -15,7 +15,7 @@ package struct ConsultationView: DescribedObject, Listed {
   package let consultation: Consultation
   /// The names of the members, in panel order.
   package let names: [String]
-  /// The start of the paths of its swarm.
+  /// The path prefix of its swarm.
   let root: String
   package var access: Access?
   var texts: [TextReference: JSONValue] = [:]

@@ -5,7 +5,7 @@ internal import ServiceKit
 
 /// A member's reply to a task: a draft, a ballot or a pass.
 struct ContributionRequest: Request {
-  /// Without a value, a draft of up to so many words is its own short answer.
+  /// A draft without a value is its own short answer if it has at most this many words.
   private static let shortWordsMax = 5
   private static let draftBytes = 0...65_536
 
@@ -70,8 +70,8 @@ struct ContributionRequest: Request {
     return found
   }
 
-  /// Checks a draft against its prompt, and returns its stored form. That is compared by its field
-  /// `comparedAs`, or else by `content`.
+  /// Checks a draft against its prompt, and returns its stored form. Drafts are compared by the
+  /// field `comparedAs`, or else by `content`.
   func draft(for prompt: PanelPrompt) throws(APIProblem) -> (Contribution.Kind, JSONValue) {
     let content = content.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : $0 }
     let value = value == "" ? nil : value
@@ -125,7 +125,7 @@ struct ContributionRequest: Request {
       guard let tool = tools.first(where: { $0["name"] == call["name"] }) else {
         throw APIProblem(field: "toolCalls", rule: "choice", "calls a tool that is not offered")
       }
-      // OpenAI's protocol has them as a JSON text, which some servers leave empty.
+      // OpenAI's protocol sends arguments as a JSON string, which some servers leave empty.
       var arguments: JSONValue? = call.nonNull("arguments") ?? [:]
       if let text = arguments?.string { arguments = text.isEmpty ? [:] : JSONValue(parsing: text) }
       let data = try Self.data(arguments, of: tool["parameters"], field: "toolCalls.arguments")

@@ -76,7 +76,7 @@ extension TypedEndpoint<PanelHandler, ConsultRequest, ConsultationView> {
 }
 
 extension PanelHandler {
-  /// The time after its end for which a retry joins a consultation.
+  /// The time after a consultation's end during which a retry still joins it.
   private static let recentMilliseconds: UInt64 = 600_000
 
   fileprivate func consult(_ given: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
@@ -87,18 +87,18 @@ extension PanelHandler {
     var request = ConsultationRequest()
     (request.asker, request.panel, request.space) = (agent.agent, panel.name, panel.space)
     request.procedure = given.procedure.applied(to: panel.procedure)
-    let terms: JSONValue = [
+    let parameters: JSONValue = [
       .string(panel.name), .text(given.procedure.decide), .number(given.procedure.rounds),
       .number(given.procedure.seconds),
     ]
-    request.fingerprint = keyed("request", terms.compact + prompt)
+    request.fingerprint = keyedHash("request", parameters.compact + prompt)
     return try id(for: request.fingerprint, joining: given.join).then { id throws(APIProblem) in
       request.id = id
-      let text = PrivateText(prompt, salt: keyed("prompt", id.bytes))
+      let text = PrivateText(prompt, salt: keyedHash("prompt", id.bytes))
       request.prompt = text.reference
       return try call.open(request, text, panel)
     }.then { consultation throws(APIProblem) in
-      try follow(consultation, milliseconds: given.waitMilliseconds)
+      try waitForProgress(consultation, milliseconds: given.waitMilliseconds)
     }.then { consultation throws(APIProblem) in try view(consultation) }
   }
 
@@ -125,15 +125,15 @@ extension PanelHandler {
   private func id(
     for fingerprint: KeyedHash, joining: String
   ) throws(APIProblem) -> Deferred<ConsultationID> {
-    if let key = context.options.idempotencyKey { return .now(keyed("key", Array(key.utf8))) }
+    if let key = context.options.idempotencyKey { return .now(keyedHash("key", Array(key.utf8))) }
     return try readFinal(.latestConsultation(of: agent.agent, fingerprint)).then(find).map { last in
-      guard let last else { return keyed("id", fingerprint.bytes) }
+      guard let last else { return keyedHash("id", fingerprint.bytes) }
       let joins =
         last.end.map {
           joining == "recent" && backend.wallMilliseconds < $0 + Self.recentMilliseconds
         }
         ?? (joining != "never")
-      return joins ? last.request.id : keyed("id", fingerprint.bytes + last.request.id.bytes)
+      return joins ? last.request.id : keyedHash("id", fingerprint.bytes + last.request.id.bytes)
     }
   }
 

@@ -9,20 +9,20 @@ internal import SwarmState
 
 /// Writes to an existing consultation.
 extension PanelHandler {
-  /// Stores a text and finalizes its operation. `isRecorded` says whether the ledger has the
-  /// operation, and throws if it never will; it judges before and after the write.
+  /// Stores a text and finalizes its operation. `isRecorded`, called before and after the write,
+  /// returns whether the ledger has the operation and throws if it never will.
   func commit(
     _ operation: PanelOperation, _ text: PrivateText?, in id: ConsultationID,
     isRecorded: @escaping (Consultation) throws(APIProblem) -> Bool
   ) throws(APIProblem) -> Deferred<Consultation> {
-    func judge(_ state: Consultation) throws(APIProblem) -> Deferred<Bool> {
+    func checkRecorded(_ state: Consultation) throws(APIProblem) -> Deferred<Bool> {
       do throws(APIProblem) { return .now(try isRecorded(state)) } catch {
         guard error.kind != .notReady else { throw error }
         return try eraseUnlessRecorded(text, in: state).map { () throws(APIProblem) in throw error }
       }
     }
     return try load(id).then { before throws(APIProblem) in
-      try judge(before).then { isKnown throws(APIProblem) in
+      try checkRecorded(before).then { isKnown throws(APIProblem) in
         if isKnown { return .now(before) }
         let cards = try text.map { text throws(APIProblem) in
           try memory.store(text, for: before.panel)
@@ -32,7 +32,7 @@ extension PanelHandler {
         }.then { () throws(APIProblem) in
           try load(id)
         }.then { after throws(APIProblem) in
-          try judge(after).then { isKnown throws(APIProblem) in
+          try checkRecorded(after).then { isKnown throws(APIProblem) in
             guard isKnown else {
               throw APIProblem(.refusedFinally, "the ledger rejected the write; retry")
             }
@@ -51,7 +51,7 @@ extension PanelHandler {
     return try erase([text.reference], in: consultation.panel.space, by: agent.agent)
   }
 
-  /// Deletes texts in the name of their author or of the space's owner.
+  /// Deletes texts on behalf of their author or of the space's owner.
   func erase(
     _ texts: [TextReference], in space: SpaceID, by agent: AgentID
   ) throws(APIProblem) -> Deferred<Void> {

@@ -11,14 +11,14 @@ internal import SwarmQueries
 internal import SwarmState
 
 package struct ConsultationQuery: Request {
-  var hasTranscript = false
+  var includesTranscript = false
   package var after: Int?
   package var waitMilliseconds: UInt64 = 0
 
   package init() {}
 
   package static let fields: [Field<ConsultationQuery>] = [
-    Field("transcript", .flag, \.hasTranscript, "Whether to include the question and all steps."),
+    Field("transcript", .flag, \.includesTranscript, "Whether to include the question and all steps."),
     Field("after", .integer(0...1_000), \.after, "Also ends the wait once version is above this."),
     .wait(\.waitMilliseconds, for: "for the result"),
   ]
@@ -86,18 +86,18 @@ extension TypedEndpoint<PanelHandler, ConsultationQuery, ConsultationView> {
 
 /// Reading, resolving and erasing consultations.
 extension PanelHandler {
-  /// The time after a deadline from which a step that has not ended shows stalled finality.
+  /// The time past its deadline after which an unfinished step indicates stalled finality.
   private static let graceMilliseconds: UInt64 = 10_000
-  /// The largest page whose prompts fit the bytes of a page, at one part each.
+  /// The largest page size at which single-part prompts fit the page's byte limit.
   private static let promptsMax = 20
 
   /// Waits until a consultation has ended, or has changed since a version.
-  func follow(
+  func waitForProgress(
     _ consultation: Consultation, milliseconds: UInt64, after version: Int? = nil
   ) throws(APIProblem) -> Deferred<Consultation> {
     guard consultation.end == nil, milliseconds > 0 else { return .now(consultation) }
     let id = consultation.request.id
-    // The rows can be a moment ahead of the directory.
+    // The rows can be slightly ahead of the directory.
     var wasOpen = false
     let first = directory.version
     return try wait(milliseconds: milliseconds) { directory in
@@ -153,9 +153,9 @@ extension PanelHandler {
     ConsultationView
   > {
     try load().then { consultation throws(APIProblem) in
-      try follow(consultation, milliseconds: query.waitMilliseconds, after: query.after)
+      try waitForProgress(consultation, milliseconds: query.waitMilliseconds, after: query.after)
     }.then { consultation throws(APIProblem) in
-      try view(consultation, withTranscript: query.hasTranscript)
+      try view(consultation, withTranscript: query.includesTranscript)
     }
   }
 
@@ -204,7 +204,7 @@ extension PanelHandler {
     return (-time, id)
   }
 
-  /// The consultation in the path, if it has ended and the caller controls it.
+  /// Returns the consultation in the path, if it has ended and the caller controls it.
   private func controlled() throws(APIProblem) -> Deferred<Consultation> {
     try context.require(.ask)
     return try load().map { consultation throws(APIProblem) in
@@ -229,7 +229,7 @@ extension PanelHandler {
         texts throws(APIProblem) in
         let (shown, canonical) = try PanelPrompt(json: texts[0].json).read(value: request.value)
         let json: JSONValue = ["value": .string(shown), "comparedAs": .string(canonical)]
-        let text = PrivateText(json.compact, salt: keyed("truth", id.bytes))
+        let text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()
         (truth.resolver, truth.value) = (agent.agent, texts[0].value(of: canonical))
         (truth.text, truth.witness) = (text.reference, consultation.encoded)
@@ -242,10 +242,10 @@ extension PanelHandler {
         }
       }
     }.then { resolved throws(APIProblem) in
-      // A concurrent erasure has missed the truth.
+      // If the prompt is gone, a concurrent erasure has missed the ground truth's text.
       try memory.deletions(of: [resolved.request.prompt], in: resolved.panel.space, by: agent.agent)
-        .then { left throws(APIProblem) in
-          try left.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
+        .then { remaining throws(APIProblem) in
+          try remaining.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
         }
     }
   }

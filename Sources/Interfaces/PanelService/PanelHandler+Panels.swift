@@ -114,7 +114,7 @@ extension Endpoint<PanelHandler> {
 extension PanelHandler {
   fileprivate typealias Defined = MergedResponse<PanelView, WriteReceipt>
 
-  /// The definition with a name, deleted or not.
+  /// Returns the named panel's definition, even if the panel is deleted.
   func panel(named name: String) throws(APIProblem) -> PanelDefinition {
     guard let panel = directory.panels[name] else {
       throw APIProblem(.notFound, "panel \"\(name.prefix(80))\" not found; see GET /v1/panels")
@@ -163,7 +163,7 @@ extension PanelHandler {
   }
 
   private func define(
-    _ panel: PanelDefinition, in wanted: SpaceID?
+    _ panel: PanelDefinition, in requestedSpace: SpaceID?
   ) throws(APIProblem) -> Deferred<Defined> {
     let current = try directory.panels[panel.name].map(owned)
     guard current != nil || directory.hasCapacity(forPanelOf: panel.owner) else {
@@ -175,20 +175,20 @@ extension PanelHandler {
     func commit(_ space: SpaceID, after first: [SwarmOperation]) throws(APIProblem) -> Deferred<
       Defined
     > {
-      var placed = panel
-      placed.space = space
+      var definition = panel
+      definition.space = space
       return try write(
-        first + [.panel(.define(placed))], to: [.panel(panel.name)], result: [space.description],
-        again: { call throws(APIProblem) in try call.define(panel, in: wanted) },
-        done: { .now(MergedResponse(view(placed), $0)) })
+        first + [.panel(.define(definition))], to: [.panel(panel.name)], result: [space.description],
+        again: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
+        done: { .now(MergedResponse(view(definition), $0)) })
     }
-    return try memory.owned(wanted ?? current?.space).then { space throws(APIProblem) in
+    return try memory.owned(requestedSpace ?? current?.space).then { space throws(APIProblem) in
       if let space { return try commit(space, after: []) }
-      guard wanted == nil else {
+      guard requestedSpace == nil else {
         throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")
       }
       return try memory.prepareSpace(named: String("panel \(panel.name)".prefix(64))).then {
-        made throws(APIProblem) in try commit(made.space, after: [.memory(.describe(made))])
+        created throws(APIProblem) in try commit(created.space, after: [.memory(.describe(created))])
       }
     }
   }

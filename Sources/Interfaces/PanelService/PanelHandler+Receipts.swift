@@ -67,10 +67,10 @@ extension PanelHandler {
       ledger.ledgerProof(
         ofRowIn: table.number, key: [.bytes(consultation.request.id.bytes)], links: .changes,
         completion: $0)
-    }.then { answer throws(APIProblem) in
-      if case .proof(let proof) = answer, case .row(let path) = proof.subject,
+    }.then { result throws(APIProblem) in
+      if case .proof(let proof) = result, case .row(let path) = proof.subject,
         let values = path.values,
-        // A row that cannot be replayed is as good as none.
+        // A row that cannot be replayed is treated as missing.
         let proven = try? PanelTables.consultation(Row(table, values)),
         proven.resolution != nil || consultation.resolution == nil
       {

@@ -11,24 +11,26 @@ internal import SwarmQueries
 
 extension Field {
   /// The duration of a long poll.
-  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for what: String) -> Field
+  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for purpose: String) -> Field
   {
     Field(
-      "waitMilliseconds", .integer(0...60_000), path, fallback: "0", "The time to wait \(what).")
+      "waitMilliseconds", .integer(0...60_000), path, fallback: "0", "The time to wait \(purpose).")
   }
 }
 
 extension PrivateText {
-  /// The text as JSON; `null` if it is none, as only a Byzantine node stores it.
+  /// The text as JSON; `null` if it is invalid, which only a Byzantine node can cause.
   var json: JSONValue { JSONValue(parsing: String(decoding: bytes, as: UTF8.self)) ?? .null }
 }
 
 /// Lookups, waits and hashes that the endpoints of panels share.
 extension PanelHandler {
-  /// The requests that may wait for events. Members have a reserve, or askers could starve them.
+  /// The limits on requests waiting for events. Members have a reserve, or askers could starve
+  /// them.
   private static let waitsMax = (askers: 512, members: 768)
 
-  /// The handler for a write, which only the ledger can accept.
+  /// Returns a handler that writes at consistency `final`, since only the ledger can accept panel
+  /// operations.
   func finalizing() throws(APIProblem) -> PanelHandler {
     try backend.requireRules(PanelOperation.protocolVersion, "panels are available")
     try requireFinality()
@@ -39,8 +41,9 @@ extension PanelHandler {
     return call
   }
 
-  /// A hash under the caller's key. It is the same on every node, so that a retry writes the same.
-  func keyed<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
+  /// Returns a hash keyed with the caller's secret. It is the same on every node, so a retry writes
+  /// the same operation.
+  func keyedHash<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
     let input = context.credentials.secret.bytes + purpose.utf8 + [0] + bytes
     return Identifier(truncating: Blake2b.hash(input, .panelSecret))
   }
@@ -51,7 +54,7 @@ extension PanelHandler {
     return try readFinal(.consultation(id))
   }
 
-  /// The consultation with an id; by default the one in the path, which may be a completion's.
+  /// Loads a consultation, by default the one in the path, where a completion ID is also accepted.
   func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
     let name =
       id?.description
@@ -66,7 +69,7 @@ extension PanelHandler {
     }
   }
 
-  /// Reads texts that a request cannot do without.
+  /// Reads texts, and fails if any is missing.
   func require(
     _ references: [TextReference], of consultation: Consultation
   ) throws(APIProblem) -> Deferred<[PrivateText]> {
@@ -79,7 +82,7 @@ extension PanelHandler {
     }
   }
 
-  /// Waits until a condition holds or the time is over.
+  /// Waits until a condition holds or the timeout expires.
   func wait(
     milliseconds: UInt64, asMember: Bool = false, until isMet: @escaping (PanelDirectory) -> Bool
   ) throws(APIProblem) -> Deferred<Void> {
@@ -91,7 +94,7 @@ extension PanelHandler {
     var version = directory.version
     return .later { done in
       backend.wait(for: .event, until: backend.now + .milliseconds(milliseconds)) { () -> Bool? in
-        // This runs in every turn of the event loop.
+        // This runs in every event loop iteration.
         guard isServing else { return false }
         let directory = directory
         defer { version = directory.version }

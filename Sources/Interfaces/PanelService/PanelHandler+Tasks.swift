@@ -46,7 +46,7 @@ extension Endpoint<PanelHandler> {
   ]
 }
 
-/// The endpoints of members.
+/// The endpoints for panel members.
 extension PanelHandler {
   fileprivate func listTasks(_ request: TasksRequest) throws(APIProblem) -> Deferred<TaskList> {
     try requireFinality()
@@ -80,7 +80,7 @@ extension PanelHandler {
   fileprivate func getTask() throws(APIProblem) -> Deferred<TaskView> {
     try load().then { consultation throws(APIProblem) in
       let step = try step(of: consultation)
-      try requireTurn(in: consultation, step)
+      try requirePending(in: consultation, step)
       var view = TaskView(
         TaskEntry(consultation: consultation, now: backend.wallMilliseconds), for: agent.agent)
       return try require(view.references, of: consultation).map { texts in
@@ -97,7 +97,7 @@ extension PanelHandler {
     return try load().then { consultation throws(APIProblem) in
       try read(request, for: consultation).then { contribution, json throws(APIProblem) in
         var contribution = contribution
-        let salt: KeyedHash = keyed("step", contribution.consultation.bytes + [contribution.step])
+        let salt: KeyedHash = keyedHash("step", contribution.consultation.bytes + [contribution.step])
         let text = json == [:] ? nil : PrivateText(json.compact, salt: salt)
         contribution.text = text?.reference ?? TextReference()
         try Self.check(.panel(.contribute(contribution)))
@@ -108,7 +108,7 @@ extension PanelHandler {
     }
   }
 
-  /// The step in the path, which must have asked the caller.
+  /// Returns the step in the path, which must include the caller.
   private func step(of consultation: Consultation) throws(APIProblem) -> Int {
     guard let step = UInt8(context.names[1]).map(Int.init), step < consultation.steps.count else {
       throw APIProblem(.notFound, "step \(context.shown(1)) has not begun on this node")
@@ -119,7 +119,7 @@ extension PanelHandler {
     return step
   }
 
-  private func requireTurn(in consultation: Consultation, _ step: Int) throws(APIProblem) {
+  private func requirePending(in consultation: Consultation, _ step: Int) throws(APIProblem) {
     guard consultation.steps[step][agent.agent] == nil else {
       throw APIProblem(.alreadySaid, "the agent has already contributed to step \(step)")
     }
@@ -181,7 +181,7 @@ extension PanelHandler {
         throw APIProblem(.notReady, "this node is rebuilding its ledger", pauseSeconds: 1)
       }
       if consultation.steps[step][contribution.member] == contribution { return true }
-      try requireTurn(in: consultation, step)
+      try requirePending(in: consultation, step)
       return false
     }.map { _ in }
   }

@@ -30,7 +30,7 @@ package struct PanelHandler: TableHandler {
 }
 
 extension Endpoint<PanelHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all =
     panels + [TypedEndpoint.consult.erased] + consultations + [receipt] + tasks
 }

@@ -4,7 +4,7 @@ internal import ServiceKit
 
 /// A validated question to a panel: a chat request in OpenAI's form, and optionally an answer type.
 struct PanelPrompt {
-  /// The bytes of a prompt as JSON.
+  /// The size limit of a prompt as JSON.
   static let bytesMax = 256 << 10
 
   /// The stored form, which members receive.
@@ -36,7 +36,7 @@ struct PanelPrompt {
 
   var requiresTool: Bool { json["tool_choice"] == "required" || json["tool_choice"]?.object != nil }
 
-  /// Returns a short answer as it is shown, and in the form in which it is compared.
+  /// Returns the display form and the canonical form of a short answer.
   func read(value: String) throws(APIProblem) -> (shown: String, canonical: String) {
     guard let form else {
       let data = wantsJSON ? JSONValue(parsing: value)?.normalized.compactText : nil
@@ -60,7 +60,7 @@ struct PanelPrompt {
 // MARK: - Validation
 
 extension PanelPrompt {
-  /// Takes the fields of a chat request that concern the members, and ignores the others.
+  /// Keeps the fields of a chat request that concern the members, and ignores the others.
   init(chat: JSONValue, choices: [String]?, type: String?) throws(APIProblem) {
     guard let list = chat["messages"]?.array, !list.isEmpty else {
       throw APIProblem(field: "messages", rule: "required", "must be a non-empty list")
@@ -100,18 +100,18 @@ extension PanelPrompt {
 
   /// Clients send earlier replies back with fields that some model servers reject, and some of
   /// these servers know neither content parts nor the role `developer`.
-  private static func message(_ given: JSONValue, at place: String) throws(APIProblem) -> JSONValue
+  private static func message(_ given: JSONValue, at path: String) throws(APIProblem) -> JSONValue
   {
     let roles = ["system", "developer", "user", "assistant", "tool"]
     guard let role = given["role"]?.string, roles.contains(role) else {
       throw APIProblem(
-        field: place + ".role", rule: "choice", "must be one of: " + roles.joined(separator: ", "))
+        field: path + ".role", rule: "choice", "must be one of: " + roles.joined(separator: ", "))
     }
     let content = given.nonNull("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
     let texts = try (content.array ?? [content]).map { part throws(APIProblem) in
       guard let text = (part["text"] ?? part["refusal"] ?? part).string else {
         throw APIProblem(
-          field: place + ".content", rule: "type",
+          field: path + ".content", rule: "type",
           "must be text; panels do not accept images, audio or files")
       }
       return text

@@ -16,10 +16,10 @@ struct SchemaCheck {
     _ value: JSONValue, _ schema: JSONValue?, path: String, depth: Int
   ) -> String? {
     guard let schema else { return nil }
-    let (members, required) = (value.object ?? [], schema["required"]?.array ?? [])
+    let (fields, required) = (value.object ?? [], schema["required"]?.array ?? [])
     let width = [schema, schema["properties"], schema["enum"], schema["required"], schema["type"]]
       .reduce(0) { $0 + ($1?.object?.count ?? $1?.array?.count ?? 0) }
-    work -= 1 + width * (1 + members.count) / 32
+    work -= 1 + width * (1 + fields.count) / 32
     guard work > 0, depth < JSONLimits.schemaDepth else { return nil }
     if let reference = schema["$ref"]?.string, reference.first == "#" {
       return visit(value, resolve(reference), path: path, depth: depth + 1)
@@ -35,10 +35,10 @@ struct SchemaCheck {
     }
     let isClosed =
       schema["additionalProperties"]?.bool == false && schema["patternProperties"] == nil
-    for member in members {
-      let (rule, place) = (schema["properties"]?[member.key], "\(path).\(member.key.prefix(80))")
-      if rule == nil, isClosed { return "\(place) is not allowed" }
-      if let fault = visit(member.value, rule, path: place, depth: depth + 1) { return fault }
+    for field in fields {
+      let (rule, fieldPath) = (schema["properties"]?[field.key], "\(path).\(field.key.prefix(80))")
+      if rule == nil, isClosed { return "\(fieldPath) is not allowed" }
+      if let fault = visit(field.value, rule, path: fieldPath, depth: depth + 1) { return fault }
     }
     guard schema["prefixItems"] == nil, let rule = schema["items"] else { return nil }
     for item in value.array ?? [] where work > 0 {
