@@ -5,7 +5,7 @@ import ProofFiles
 import Records
 import Testing
 
-/// An exported ledger, read and checked from its first line on.
+/// Parsing and auditing of an exported ledger from its first line.
 struct LedgerFileTests {
   private static func audit(
     _ lines: [LedgerLine], _ trust: LedgerTrust
@@ -21,7 +21,7 @@ struct LedgerFileTests {
     return audit.report
   }
 
-  @Test func `an export holds, and its file is what it was`() throws {
+  @Test func `an export verifies and matches its golden file`() throws {
     let ledger = try FixedLedger()
     let bytes = ledger.lines.flatMap(LedgerFile.bytes)
     try Golden.expect(bytes, "ledger.jsonl")
@@ -48,7 +48,7 @@ struct LedgerFileTests {
     #expect(report.certifiedHeight == 3)
   }
 
-  @Test func `a line left out, doubled or moved is found`() throws {
+  @Test func `a missing, duplicated or reordered line is detected`() throws {
     let ledger = try FixedLedger()
     for index in 1..<(ledger.lines.count - 1) {
       var fewer = ledger.lines
@@ -69,13 +69,13 @@ struct LedgerFileTests {
     }
   }
 
-  @Test func `every altered place of a line is refused`() throws {
+  @Test func `every mutation of a line is rejected`() throws {
     let ledger = try FixedLedger()
     let lines = ledger.lines
     for index in lines.indices.dropFirst() {
       let value = try ProofFile.parse(LedgerFile.bytes(lines[index]))
-      for altered in Alterations(of: value).all {
-        // A block whose certificate is left out is as valid as before, only less certain.
+      for altered in JSONMutations(of: value).all {
+        // A block without its certificate is still valid, only uncertified.
         if altered.place.hasSuffix("certificate as null") { continue }
         #expect(throws: LedgerProofError.self, "line \(index)\(altered.place)") {
           var copy = lines
@@ -86,7 +86,7 @@ struct LedgerFileTests {
     }
   }
 
-  @Test func `the verifier in Python accepts an export and refuses what is altered`() throws {
+  @Test func `the Python verifier accepts an export and rejects its mutations`() throws {
     let ledger = try FixedLedger()
     let values = try ledger.lines.map { try ProofFile.parse(LedgerFile.bytes($0)) }
     var cases: [(name: String, lines: [JSONValue])] = []
@@ -97,7 +97,7 @@ struct LedgerFileTests {
       copy = values
       copy.insert(values[index], at: index)
       cases.append(("line \(index) twice", copy))
-      for altered in Alterations(of: values[index]).all
+      for altered in JSONMutations(of: values[index]).all
       where !altered.place.hasSuffix("certificate as null") {
         copy = values
         copy[index] = altered.value
@@ -105,11 +105,11 @@ struct LedgerFileTests {
       }
     }
     let texts = ([values] + cases.map(\.lines)).map { Golden.bytes(.array($0)) }
-    let answers = try Golden.python(texts, genesis: ledger.genesis.json)
-    #expect(answers.count == cases.count + 1)
-    #expect(answers.first == "accepted")
-    for (answer, altered) in zip(answers.dropFirst(), cases) {
-      #expect(answer != "accepted", "\(altered.name)")
+    let verdicts = try Golden.python(texts, genesis: ledger.genesis.json)
+    #expect(verdicts.count == cases.count + 1)
+    #expect(verdicts.first == "accepted")
+    for (verdict, altered) in zip(verdicts.dropFirst(), cases) {
+      #expect(verdict != "accepted", "\(altered.name)")
     }
   }
 }

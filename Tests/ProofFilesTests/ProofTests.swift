@@ -9,33 +9,34 @@ import Testing
 
 /// Proofs and receipts of a ledger made from fixed keys.
 struct ProofTests {
-  /// A proof that names every epoch is one of the second form too, if validators change in each.
-  private static let secondForm = ".format as swarmoracle.proof/2"
+  /// The only valid mutation: a proof that lists every epoch is also a version 2 proof if the
+  /// validators change in each.
+  private static let version2Mutation = ".format as swarmoracle.proof/2"
 
   private static func proofs() throws -> [(name: String, proof: LedgerProof)] {
     let ledger = try FixedLedger()
-    let there = ledger.rows[4].values[0]
+    let presentKey = ledger.rows[4].values[0]
     let absent = try (0..<64).map { index in
       try ledger.rowPath([.bytes(Array(repeating: UInt8(200 + index % 50), count: 1 + index / 50))])
     }
-    let other = try present(
+    let other = try unwrap(
       absent.first { if case .other = $0.path.terminal { true } else { false } })
-    let empty = try present(absent.first { $0.path.terminal == .empty })
+    let empty = try unwrap(absent.first { $0.path.terminal == .empty })
     return [
       ("operation.json", ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))),
-      ("row.json", ledger.proof(.row(try ledger.rowPath([there])))),
+      ("row.json", ledger.proof(.row(try ledger.rowPath([presentKey])))),
       ("absent-other.json", ledger.proof(.row(other))),
       ("absent-empty.json", ledger.proof(.row(empty))),
-      ("boundary.json", ledger.boundaryProof(.row(try ledger.rowPath([there])))),
+      ("boundary.json", ledger.boundaryProof(.row(try ledger.rowPath([presentKey])))),
     ]
   }
 
-  @Test func `proofs hold, and their files are what they were`() throws {
+  @Test func `proofs verify and match their golden files`() throws {
     let ledger = try FixedLedger()
     try Golden.expect(ledger.genesis.json, "genesis.json")
-    let leaping = ledger.leapingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
-    #expect(try leaping.verify(ledger.trust, tables: FixedLedger.tables).signers == 3)
-    #expect(try LedgerProof(json: Golden.bytes(leaping)) == leaping)
+    let skipping = ledger.epochSkippingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
+    #expect(try skipping.verify(ledger.trust, tables: FixedLedger.tables).signers == 3)
+    #expect(try LedgerProof(json: Golden.bytes(skipping)) == skipping)
     for (name, proof) in try ProofTests.proofs() {
       let state = try proof.verify(ledger.trust, tables: FixedLedger.tables)
       #expect(state.height == proof.height)
@@ -46,25 +47,25 @@ struct ProofTests {
     }
   }
 
-  @Test func `only the second form leads over epochs, and never back`() throws {
+  @Test func `only a version 2 proof may skip epochs, and only forward`() throws {
     let ledger = try FixedLedger()
-    var proof = ledger.leapingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
+    var proof = ledger.epochSkippingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
     _ = try proof.verify(ledger.trust, tables: FixedLedger.tables)
     proof.links = .epochs
-    let wrongForm = proof
+    let wrongFormat = proof
     proof.links = .changes
     proof.handovers += proof.handovers
-    for refused in [wrongForm, proof] {
+    for invalid in [wrongFormat, proof] {
       #expect(throws: LedgerProofError.self) {
-        try refused.verify(ledger.trust, tables: FixedLedger.tables)
+        try invalid.verify(ledger.trust, tables: FixedLedger.tables)
       }
     }
-    let answers = try Golden.python(
-      [wrongForm, proof].map { Golden.bytes($0) }, genesis: ledger.genesis.json)
-    #expect(answers.count == 2 && !answers.contains("accepted"))
+    let verdicts = try Golden.python(
+      [wrongFormat, proof].map { Golden.bytes($0) }, genesis: ledger.genesis.json)
+    #expect(verdicts.count == 2 && !verdicts.contains("accepted"))
   }
 
-  @Test func `a receipt holds alone and with a proof`() throws {
+  @Test func `a receipt verifies with and without a proof`() throws {
     let ledger = try FixedLedger()
     let proof = ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))
     for (name, file) in [
@@ -79,12 +80,12 @@ struct ProofTests {
     }
   }
 
-  @Test func `every altered place of a proof is refused`() throws {
+  @Test func `every mutation of a proof is rejected`() throws {
     let ledger = try FixedLedger()
     var count = 0
     for (name, proof) in try ProofTests.proofs() {
-      for altered in Alterations(of: try ProofFile.parse(Golden.bytes(proof))).all
-      where altered.place != ProofTests.secondForm {
+      for altered in JSONMutations(of: try ProofFile.parse(Golden.bytes(proof))).all
+      where altered.place != ProofTests.version2Mutation {
         count += 1
         #expect(throws: LedgerProofError.self, "\(name)\(altered.place)") {
           try LedgerProof(json: altered.value).verify(ledger.trust, tables: FixedLedger.tables)
@@ -94,10 +95,10 @@ struct ProofTests {
     #expect(count > 1_000)
   }
 
-  @Test func `every altered place of a receipt is refused`() throws {
+  @Test func `every mutation of a receipt is rejected`() throws {
     let ledger = try FixedLedger()
     let file = ReceiptFile(receipt: ledger.receipt)
-    for altered in Alterations(of: try ProofFile.parse(Golden.bytes(file))).all {
+    for altered in JSONMutations(of: try ProofFile.parse(Golden.bytes(file))).all {
       #expect(throws: LedgerProofError.self, "\(altered.place)") {
         let read = try ReceiptFile(json: altered.value)
         try read.receipt.verify(ledger.chain, with: read.proof)
@@ -105,7 +106,7 @@ struct ProofTests {
     }
   }
 
-  /// Proofs whose every hash fits, under certificates that are not enough.
+  /// Returns proofs with valid Merkle paths but invalid certificates, handovers or headers.
   private static func forgeries(_ ledger: FixedLedger) -> [LedgerProof] {
     let proof = ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))
     let last = ledger.blocks[4].block
@@ -137,17 +138,17 @@ struct ProofTests {
     var uncertified = proof
     uncertified.certificate = nil
     forgeries.append(uncertified)
-    for handovers in otherHandovers(ledger) {
-      var misled = proof
-      misled.handovers = handovers
-      forgeries.append(misled)
+    for handovers in forgedHandovers(ledger) {
+      var forged = proof
+      forged.handovers = handovers
+      forgeries.append(forged)
     }
-    forgeries += otherHeaders(ledger, proof)
+    forgeries += headerForgeries(ledger, proof)
     return forgeries
   }
 
-  /// Ways from the genesis to other validators that nobody entitled has signed.
-  private static func otherHandovers(_ ledger: FixedLedger) -> [[EpochHandover]] {
+  /// Returns invalid handover chains from the genesis validators.
+  private static func forgedHandovers(_ ledger: FixedLedger) -> [[EpochHandover]] {
     guard let handover = ledger.handover else { return [] }
     func signed(
       _ epoch: UInt64, _ next: ValidatorSet, by set: ValidatorSet, _ signers: [UInt16]
@@ -161,7 +162,8 @@ struct ProofTests {
     return [
       [],
       [handover, handover],
-      // By those who come, by too few, by one twice, for another epoch, for other validators.
+      // Signed by the incoming validators, by too few, by one twice, for the wrong epoch, or for
+      // the wrong validator set.
       [signed(1, ledger.second, by: ledger.second, [0, 1, 2])],
       [signed(1, ledger.second, by: ledger.first, [0, 1])],
       [signed(1, ledger.second, by: ledger.first, [0, 1, 1])],
@@ -172,49 +174,49 @@ struct ProofTests {
           boundary: handover.boundary, validators: ledger.second,
           certificate: signed(1, ledger.first, by: ledger.first, [0, 1, 2]).certificate)
       ],
-      // A whole epoch too much: its last header is then of an epoch that is over.
+      // One epoch too many: the proof's last header then belongs to a past epoch.
       [handover, signed(2, ledger.second, by: ledger.second, [0, 1, 2])],
     ]
   }
 
-  /// The proof under headers that vouch for another height, or for nothing.
-  private static func otherHeaders(
+  /// Returns copies of the proof with headers that certify another height, or none.
+  private static func headerForgeries(
     _ ledger: FixedLedger, _ proof: LedgerProof
   ) -> [LedgerProof] {
     let headers = ledger.blocks.map(\.block.header)
     var forgeries: [LedgerProof] = []
-    for some in [
+    for wrongHeaders in [
       [headers[4]], [headers[4], headers[3]], [headers[3], headers[3], headers[4]],
       [headers[2], headers[4]], headers, [],
     ] {
       var forgery = proof
-      forgery.headers = some
+      forgery.headers = wrongHeaders
       forgeries.append(forgery)
     }
-    // The right header of another height: its roots are the same here, its height is not.
+    // Valid headers with a wrong claimed height: the roots match here, but the height does not.
     for height in [0, 2, 4, UInt64.max] {
       var forgery = proof
       forgery.height = height
       forgeries.append(forgery)
     }
-    // The genesis vouches for height 0, which no proof is of.
-    var unborn = proof
-    unborn.height = 0
-    unborn.headers = [headers[0]]
-    unborn.certificate = ledger.blocks[0].certificate
-    unborn.handovers = []
-    forgeries.append(unborn)
+    // The first block certifies height 0, for which no proof exists.
+    var atGenesis = proof
+    atGenesis.height = 0
+    atGenesis.headers = [headers[0]]
+    atGenesis.certificate = ledger.blocks[0].certificate
+    atGenesis.handovers = []
+    forgeries.append(atGenesis)
     // The epoch's last block without a handover that names it.
     var boundary = ledger.boundaryProof(proof.subject)
     boundary.handovers = []
     forgeries.append(boundary)
-    var far = proof
-    far.headers = Array(repeating: headers[4], count: LedgerProof.headersMax + 1)
-    forgeries.append(far)
+    var tooLong = proof
+    tooLong.headers = Array(repeating: headers[4], count: LedgerProof.headersMax + 1)
+    forgeries.append(tooLong)
     return forgeries
   }
 
-  @Test func `a proof or receipt that is cut off anywhere is refused`() throws {
+  @Test func `a proof or receipt truncated at any byte is rejected`() throws {
     let ledger = try FixedLedger()
     let proof = Golden.bytes(ledger.proof(.operation(ledger.path(bundle: 1, index: 2))))
     for count in 0..<proof.count {
@@ -230,31 +232,31 @@ struct ProofTests {
     }
   }
 
-  @Test func `ways that are too long, too short or of another place show nothing`() throws {
+  @Test func `Merkle paths of the wrong length or for another leaf are rejected`() throws {
     let ledger = try FixedLedger()
     let good = ledger.path(bundle: 1, index: 2)
     var bad: [OperationPath] = []
-    func note(_ change: (inout OperationPath) -> Void) {
+    func addMutation(_ change: (inout OperationPath) -> Void) {
       var path = good
       change(&path)
       bad.append(path)
     }
-    for index in [0, 1, 3, -1, 999] { note { $0.index = index } }
+    for index in [0, 1, 3, -1, 999] { addMutation { $0.index = index } }
     for count in [0, good.laneCount - 1, good.laneCount + 1, .max] as [UInt64] {
-      note { $0.laneCount = count }
+      addMutation { $0.laneCount = count }
     }
-    note { $0.lastSequence += 1 }
-    note { $0.lastSequence = .max }
-    note { $0.operationPath.append(.zero) }
-    note { $0.operationPath.removeLast() }
-    note { $0.operationPath = Array(repeating: .zero, count: OperationPath.stepsMax + 1) }
-    note { $0.lanePath.append(.zero) }
-    note { $0.lanePath = [] }
-    note { $0.lanesPath = [] }
-    note { $0.lanesPath.append(PathStep(isLeft: true, hash: .zero)) }
-    note { $0.lanesPath = $0.lanesPath.map { PathStep(isLeft: !$0.isLeft, hash: $0.hash) } }
-    note { $0.operation.append(0) }
-    note { $0.header = ledger.path(bundle: 0, index: 0).header }
+    addMutation { $0.lastSequence += 1 }
+    addMutation { $0.lastSequence = .max }
+    addMutation { $0.operationPath.append(.zero) }
+    addMutation { $0.operationPath.removeLast() }
+    addMutation { $0.operationPath = Array(repeating: .zero, count: OperationPath.stepsMax + 1) }
+    addMutation { $0.lanePath.append(.zero) }
+    addMutation { $0.lanePath = [] }
+    addMutation { $0.lanesPath = [] }
+    addMutation { $0.lanesPath.append(PathStep(isLeft: true, hash: .zero)) }
+    addMutation { $0.lanesPath = $0.lanesPath.map { PathStep(isLeft: !$0.isLeft, hash: $0.hash) } }
+    addMutation { $0.operation.append(0) }
+    addMutation { $0.header = ledger.path(bundle: 0, index: 0).header }
     for (index, path) in bad.enumerated() {
       #expect(throws: LedgerProofError.self, "\(index)") { try path.check(under: ledger.lanesRoot) }
     }
@@ -266,7 +268,7 @@ struct ProofTests {
         try long.check(under: ledger.rowsRoot, tables: FixedLedger.tables)
       }
     }
-    // A row that is there is not shown to be absent, by whatever ending.
+    // No path ending can prove the absence of an existing row.
     for ending in [
       TrieProof.Terminal.empty, .leaf, .other(key: .zero, value: .zero),
       .other(key: Row.trieKey(table: row.table, row.key), value: .zero),
@@ -280,17 +282,17 @@ struct ProofTests {
     }
   }
 
-  @Test func `a proof of another genesis, of too few signers or of a lesser kind is refused`()
+  @Test func `a proof with the wrong genesis, signers or certificate kind is rejected`()
     throws
   {
     let ledger = try FixedLedger()
     let proof = ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))
-    let stranger = LedgerTrust(chain: ChainID(digest: .zero), validators: ledger.first)
+    let wrongChain = LedgerTrust(chain: ChainID(digest: .zero), validators: ledger.first)
     #expect(throws: LedgerProofError.otherChain) {
-      try proof.verify(stranger, tables: FixedLedger.tables)
+      try proof.verify(wrongChain, tables: FixedLedger.tables)
     }
-    let others = LedgerTrust(chain: ledger.chain, validators: ledger.second)
-    #expect(throws: LedgerProofError.self) { try proof.verify(others, tables: FixedLedger.tables) }
+    let wrongValidators = LedgerTrust(chain: ledger.chain, validators: ledger.second)
+    #expect(throws: LedgerProofError.self) { try proof.verify(wrongValidators, tables: FixedLedger.tables) }
     for (index, forgery) in ProofTests.forgeries(ledger).enumerated() {
       #expect(throws: LedgerProofError.self, "\(index)") {
         try forgery.verify(ledger.trust, tables: FixedLedger.tables)
@@ -298,7 +300,7 @@ struct ProofTests {
     }
   }
 
-  @Test func `a receipt beside another operation's proof is refused`() throws {
+  @Test func `a receipt with another operation's proof is rejected`() throws {
     let ledger = try FixedLedger()
     let other = ledger.proof(.operation(ledger.path(bundle: 1, index: 1)))
     #expect(throws: LedgerProofError.self) {
@@ -306,7 +308,7 @@ struct ProofTests {
     }
   }
 
-  /// A proof of a row with `values` and the ending of its path replaced.
+  /// Returns a row proof with `values` set to null and the ending of its path replaced.
   private static func replacing(
     _ proof: JSONValue, with ending: JSONValue
   ) -> JSONValue {
@@ -314,42 +316,42 @@ struct ProofTests {
       switch (name, value) {
       case ("values", _): .null
       case ("ending", _): ending
-      case (_, .object(let members)):
+      case (_, .object(let fields)):
         .object(
-          members.map { JSONMember(key: $0.key, value: replaced($0.value, $0.key)) })
+          fields.map { JSONMember(key: $0.key, value: replaced($0.value, $0.key)) })
       default: value
       }
     }
     return replaced(proof, "")
   }
 
-  @Test func `that no row has a key that no row can have shows nothing`() throws {
+  @Test func `a proof of absence for a malformed key is rejected`() throws {
     let ledger = try FixedLedger()
     let key = ColumnValue.bytes(Array(repeating: 200, count: 16))
-    let misshapen: [(table: UInt16, key: [ColumnValue])] = [
+    let malformed: [(table: UInt16, key: [ColumnValue])] = [
       (33, [.text("question")]), (33, [.integer(7)]), (33, [.null]), (33, []), (33, [key, key]),
       (34, [key]), (36, [key]), (99, [key]),
     ]
-    let forgeries = try misshapen.map { table, key in
+    let forgeries = try malformed.map { table, key in
       ledger.proof(.row(try ledger.rowPath(key, in: table)))
     }
-    for (forgery, (table, key)) in zip(forgeries, misshapen) {
-      // Every hash fits: only what is asked for makes no sense.
+    for (forgery, (table, key)) in zip(forgeries, malformed) {
+      // The Merkle path is valid; only the key does not match the schema.
       guard case .row(let path) = forgery.subject else { return }
       #expect(path.path.proves(nil, of: Row.trieKey(table: table, key), under: ledger.rowsRoot))
       #expect(throws: LedgerProofError.self, "table \(table), \(key)") {
         try forgery.verify(ledger.trust, tables: Ledger.schemas)
       }
     }
-    let well = ledger.proof(.row(try ledger.rowPath([key, key], in: 34)))
-    _ = try well.verify(ledger.trust, tables: Ledger.schemas)
-    let answers = try Golden.python(
-      (forgeries + [well]).map { Golden.bytes($0) }, genesis: ledger.genesis.json)
-    #expect(answers.last == "accepted" && answers.count == misshapen.count + 1)
-    #expect(answers.dropLast().allSatisfy { $0.contains("no key of the table") }, "\(answers)")
+    let valid = ledger.proof(.row(try ledger.rowPath([key, key], in: 34)))
+    _ = try valid.verify(ledger.trust, tables: Ledger.schemas)
+    let verdicts = try Golden.python(
+      (forgeries + [valid]).map { Golden.bytes($0) }, genesis: ledger.genesis.json)
+    #expect(verdicts.last == "accepted" && verdicts.count == malformed.count + 1)
+    #expect(verdicts.dropLast().allSatisfy { $0.contains("no key of the table") }, "\(verdicts)")
   }
 
-  @Test func `the verifier in Python knows every table's key`() throws {
+  @Test func `the Python verifier's key types match every table's schema`() throws {
     let known = try JSONValue.parse(Array(try Golden.pythonKeys().utf8))
     let expected = Ledger.schemas.map { schema in
       JSONMember(
@@ -360,7 +362,7 @@ struct ProofTests {
     #expect(known.object?.sorted { $0.key < $1.key } == expected.sorted { $0.key < $1.key })
   }
 
-  @Test func `no border between hashes can be moved to hide a row from the verifier in Python`()
+  @Test func `shifting bytes between hashes cannot hide a row from the Python verifier`()
     throws
   {
     let ledger = try FixedLedger()
@@ -380,33 +382,33 @@ struct ProofTests {
             ProofTests.replacing(try ProofFile.parse(Golden.bytes(proof)), with: ending)))
       }
     }
-    let answers = try Golden.python(forgeries, genesis: ledger.genesis.json)
-    #expect(answers.count == forgeries.count && forgeries.count > 8)
-    #expect(!answers.contains("accepted"))
+    let verdicts = try Golden.python(forgeries, genesis: ledger.genesis.json)
+    #expect(verdicts.count == forgeries.count && forgeries.count > 8)
+    #expect(!verdicts.contains("accepted"))
   }
 
-  @Test func `the verifier in Python accepts and refuses the same`() throws {
+  @Test func `the Python verifier accepts and rejects the same proofs`() throws {
     let ledger = try FixedLedger()
     let file = Golden.bytes(
       ReceiptFile(
         receipt: ledger.receipt, proof: ledger.proof(.operation(ledger.path(bundle: 1, index: 2)))))
-    let leaping = ledger.leapingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
+    let skipping = ledger.epochSkippingProof(.row(try ledger.rowPath([ledger.rows[4].values[0]])))
     let good =
-      try ProofTests.proofs().map { Golden.bytes($0.proof) } + [file, Golden.bytes(leaping)]
-    let answers = try Golden.python(good, genesis: ledger.genesis.json)
-    #expect(answers == Array(repeating: "accepted", count: good.count))
-    let alterations =
+      try ProofTests.proofs().map { Golden.bytes($0.proof) } + [file, Golden.bytes(skipping)]
+    let verdicts = try Golden.python(good, genesis: ledger.genesis.json)
+    #expect(verdicts == Array(repeating: "accepted", count: good.count))
+    let mutations =
       try (good.prefix(3) + [Golden.bytes(ReceiptFile(receipt: ledger.receipt))])
-      .flatMap { Alterations(of: try ProofFile.parse($0)).all }
-      .filter { $0.place != ProofTests.secondForm }
+      .flatMap { JSONMutations(of: try ProofFile.parse($0)).all }
+      .filter { $0.place != ProofTests.version2Mutation }
       + ProofTests.forgeries(ledger).enumerated().map {
         ("forgery \($0.offset)", try ProofFile.parse(Golden.bytes($0.element)))
       }
-    let refusals = try Golden.python(
-      alterations.map { Golden.bytes($0.value) }, genesis: ledger.genesis.json)
-    #expect(refusals.count == alterations.count)
-    for (refusal, altered) in zip(refusals, alterations) {
-      #expect(refusal != "accepted", "\(altered.place)")
+    let rejections = try Golden.python(
+      mutations.map { Golden.bytes($0.value) }, genesis: ledger.genesis.json)
+    #expect(rejections.count == mutations.count)
+    for (rejection, altered) in zip(rejections, mutations) {
+      #expect(rejection != "accepted", "\(altered.place)")
     }
   }
 }

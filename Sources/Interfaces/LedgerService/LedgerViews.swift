@@ -63,7 +63,7 @@ extension FinalBlock: DescribedObject {
     Property([
       .init("header", .hexadecimal(440)), .init("body", .hexadecimal(nil)),
       .init("certificate", Certificate?.shape),
-    ]) { $1.writeMembers(of: $0.block, $0.certificate) },
+    ]) { $1.writeFields(of: $0.block, $0.certificate) },
   ]
 }
 

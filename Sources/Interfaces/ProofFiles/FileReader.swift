@@ -3,29 +3,29 @@ internal import JSONText
 internal import Primitives
 internal import Records
 
-/// The members of one JSON object, each read once; what is left over is refused.
+/// A reader of one JSON object that consumes each field once and rejects unknown fields.
 struct FileReader {
-  private var members: [JSONMember]
-  /// Where the object stands in the file, for the words of a refusal.
-  private let place: String
+  private var fields: [JSONMember]
+  /// The object's path in the file, for error messages.
+  private let path: String
 
-  init(_ value: JSONValue, _ place: String) throws(LedgerProofError) {
-    guard let members = value.object else { throw .format("\(place) is not a JSON object") }
-    self.members = members
-    self.place = place
+  init(_ value: JSONValue, _ path: String) throws(LedgerProofError) {
+    guard let fields = value.object else { throw .format("\(path) is not a JSON object") }
+    self.fields = fields
+    self.path = path
   }
 
-  private func name(_ key: String) -> String { place.isEmpty ? key : "\(place).\(key)" }
+  private func name(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
-  /// Takes a member out, if it is there.
+  /// Consumes a field, if present.
   mutating func optional(_ key: String) -> JSONValue? {
-    guard let index = members.firstIndex(where: { $0.key.utf8.elementsEqual(key.utf8) }) else {
+    guard let index = fields.firstIndex(where: { $0.key.utf8.elementsEqual(key.utf8) }) else {
       return nil
     }
-    return members.remove(at: index).value
+    return fields.remove(at: index).value
   }
 
-  /// Takes a member out.
+  /// Consumes a required field.
   mutating func value(_ key: String) throws(LedgerProofError) -> JSONValue {
     guard let value = optional(key) else { throw .format("\(name(key)) is missing") }
     return value
@@ -48,7 +48,7 @@ struct FileReader {
     try FileReader(try value(key), name(key))
   }
 
-  /// Takes a list of up to `max` elements, each with its place.
+  /// Consumes an array of up to `max` elements, and returns each with its path.
   mutating func list(
     _ key: String, max: Int
   ) throws(LedgerProofError) -> [(value: JSONValue, place: String)] {
@@ -82,22 +82,22 @@ struct FileReader {
     return signature
   }
 
-  /// Refuses members that nobody asked for.
+  /// Rejects any field that was not consumed.
   func end() throws(LedgerProofError) {
-    if let member = members.first { throw .format("\(name(member.key)) is an unknown field") }
+    if let field = fields.first { throw .format("\(name(field.key)) is an unknown field") }
   }
 
-  /// Bytes have one spelling: lower-case digits.
-  static func bytes(_ value: JSONValue, _ place: String) throws(LedgerProofError) -> [UInt8] {
+  /// Parses bytes in their only valid encoding: lowercase hexadecimal.
+  static func bytes(_ value: JSONValue, _ path: String) throws(LedgerProofError) -> [UInt8] {
     guard let text = value.string, let bytes = Hexadecimal.bytes(text),
       Hexadecimal.text(bytes).utf8.elementsEqual(text.utf8)
-    else { throw .format("\(place) is not a string of lowercase hexadecimal digits") }
+    else { throw .format("\(path) is not a string of lowercase hexadecimal digits") }
     return bytes
   }
 
-  static func digest(_ value: JSONValue, _ place: String) throws(LedgerProofError) -> Digest {
-    guard let digest = Digest(try bytes(value, place)) else {
-      throw .format("\(place) does not have 64 hexadecimal digits")
+  static func digest(_ value: JSONValue, _ path: String) throws(LedgerProofError) -> Digest {
+    guard let digest = Digest(try bytes(value, path)) else {
+      throw .format("\(path) does not have 64 hexadecimal digits")
     }
     return digest
   }

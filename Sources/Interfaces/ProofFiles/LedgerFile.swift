@@ -7,16 +7,16 @@ internal import Wire
 package enum LedgerLine: Hashable, Sendable {
   /// The first line: the chain.
   case chain(ChainID)
-  /// How the next epoch began; before its first block.
+  /// The handover that starts the next epoch; it precedes the epoch's first block.
   case handover(EpochHandover)
-  /// A block, and the certificate that finalized it by itself, if there is one.
+  /// A block, and the certificate that finalized it directly, if there is one.
   case block(Block, Certificate?)
 }
 
 /// An exported ledger: one JSON object per line, the chain first, then handovers and blocks in the
 /// order of their heights.
 package enum LedgerFile {
-  /// Reads one line; every line but the first belongs to `chain`. Refusals name its number.
+  /// Reads one line; every line but the first belongs to `chain`. Errors include the line number.
   package static func line(
     _ bytes: [UInt8], of chain: ChainID?, number: Int = 1
   ) throws(LedgerProofError) -> LedgerLine {
@@ -42,7 +42,7 @@ package enum LedgerFile {
     return .block(parts.block, parts.certificate)
   }
 
-  /// Reads a block as a node's API gives it, with members beside these that are for people.
+  /// Parses a block from a node's API response, ignoring informational fields.
   package static func block(
     fromAPI value: JSONValue, of chain: ChainID
   ) throws(LedgerProofError) -> (block: Block, certificate: Certificate?) {
@@ -50,8 +50,8 @@ package enum LedgerFile {
     return try block(&reader, of: chain)
   }
 
-  /// Reads an epoch as a node's API gives it; no handover comes with the first epoch, nor while no
-  /// quorum has signed one.
+  /// Parses an epoch from a node's API response. There is no handover for the first epoch, or until
+  /// a quorum has signed one.
   package static func epoch(
     fromAPI value: JSONValue, of chain: ChainID
   ) throws(LedgerProofError) -> (epoch: UInt64, handover: EpochHandover?) {
@@ -79,7 +79,7 @@ package enum LedgerFile {
     return (Block(header: header, body: body), certificate)
   }
 
-  /// The bytes of a line, its end included.
+  /// Encodes a line, including its newline.
   package static func bytes(_ line: LedgerLine) -> [UInt8] {
     var writer = JSONWriter()
     writer.beginObject()
@@ -95,7 +95,7 @@ package enum LedgerFile {
     case .block(let block, let certificate):
       writer.key("block")
       writer.beginObject()
-      writer.writeMembers(of: block, certificate)
+      writer.writeFields(of: block, certificate)
       writer.endObject()
     }
     writer.endObject()
@@ -104,8 +104,8 @@ package enum LedgerFile {
 }
 
 extension JSONWriter {
-  /// Writes what a verifier needs of a block, without the braces.
-  package mutating func writeMembers(of block: Block, _ certificate: Certificate?) {
+  /// Writes the fields of a block that a verifier needs, without the braces.
+  package mutating func writeFields(of block: Block, _ certificate: Certificate?) {
     key("header")
     hexadecimal(block.header.encoded)
     key("body")

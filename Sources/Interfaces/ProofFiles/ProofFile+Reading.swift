@@ -11,7 +11,7 @@ extension LedgerProof {
     try self.init(json: try ProofFile.parse(bytes))
   }
 
-  /// Reads a proof from its JSON form, which has exactly the members of one.
+  /// Reads a proof from its JSON form, rejecting missing and unknown fields.
   package init(json value: JSONValue) throws(LedgerProofError) {
     guard value["format"] != nil else {
       throw .format("it has no format field: get finality proofs from /v1/proofs/")
@@ -50,29 +50,29 @@ extension LedgerProof {
 }
 
 extension BlockHeader {
-  init(_ value: JSONValue, _ place: String) throws(LedgerProofError) {
-    let bytes = try FileReader.bytes(value, place)
+  init(_ value: JSONValue, _ path: String) throws(LedgerProofError) {
+    let bytes = try FileReader.bytes(value, path)
     do throws(WireError) {
       try self.init(decoding: bytes)
     } catch {
-      throw .format("\(place) is not a valid block header: \(error)")
+      throw .format("\(path) is not a valid block header: \(error)")
     }
   }
 }
 
 extension EpochHandover {
-  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofError) {
-    var reader = try FileReader(value, place)
+  init(_ value: JSONValue, _ path: String, _ chain: ChainID) throws(LedgerProofError) {
+    var reader = try FileReader(value, path)
     let boundary = try reader.digest("boundary")
     let validators = try ValidatorSet(&reader)
-    let certificate = try Certificate(try reader.value("certificate"), place, chain)
+    let certificate = try Certificate(try reader.value("certificate"), path, chain)
     try reader.end()
     self.init(boundary: boundary, validators: validators, certificate: certificate)
   }
 }
 
 extension ValidatorSet {
-  /// Takes `validators`, which are in ascending order.
+  /// Reads the `validators` field, which must be in ascending order.
   init(_ reader: inout FileReader) throws(LedgerProofError) {
     let keys = try reader.digests("validators", max: ValidatorSet.countMax)
     guard let set = ValidatorSet(keys.map { NodeID(key: $0) }), set.members.map(\.key) == keys
@@ -88,22 +88,22 @@ extension Certificate {
     value.isNull ? nil : try Certificate(value, "certificate", chain)
   }
 
-  init(_ value: JSONValue, _ place: String, _ chain: ChainID) throws(LedgerProofError) {
-    var reader = try FileReader(value, place)
+  init(_ value: JSONValue, _ path: String, _ chain: ChainID) throws(LedgerProofError) {
+    var reader = try FileReader(value, path)
     guard let kind = StatementNames.kind(named: try reader.text("kind")) else {
-      throw .format("\(place).kind is not a known statement")
+      throw .format("\(path).kind is not a known statement")
     }
     let epoch = try reader.number("epoch", max: BlockLimits.numberMax)
     let view = try reader.number("view", max: BlockLimits.numberMax)
     let hash = try reader.digest("hash")
     guard kind != .nullify || hash == .zero else {
-      throw .format("\(place) nullifies a view but refers to a block")
+      throw .format("\(path) nullifies a view but refers to a block")
     }
     var signers: [UInt16] = []
     for entry in try reader.list("signers", max: ValidatorSet.countMax) {
       guard let number = entry.value.integer, let signer = UInt16(exactly: number),
         signers.last.map({ $0 < signer }) ?? true
-      else { throw .format("\(place).signers are not indexes in ascending order") }
+      else { throw .format("\(path).signers are not indexes in ascending order") }
       signers.append(signer)
     }
     var signatures: [Signature] = []
@@ -114,7 +114,7 @@ extension Certificate {
       signatures.append(signature)
     }
     guard signers.count == signatures.count else {
-      throw .format("\(place) has \(signers.count) signers and \(signatures.count) signatures")
+      throw .format("\(path) has \(signers.count) signers and \(signatures.count) signatures")
     }
     try reader.end()
     self.init(
@@ -172,50 +172,50 @@ extension FinalRowPath {
     let values = stored.isNull ? nil : try FinalRowPath.columns(stored, "row.values")
     let siblings = try reader.digests("siblings", max: 256)
     var ending = try reader.object("ending")
-    let shown: TrieProof.Terminal
+    let trieEnding: TrieProof.Terminal
     switch try ending.text("kind") {
-    case "leaf": shown = .leaf
-    case "empty": shown = .empty
+    case "leaf": trieEnding = .leaf
+    case "empty": trieEnding = .empty
     case "other":
-      shown = .other(key: try ending.digest("key"), value: try ending.digest("value"))
+      trieEnding = .other(key: try ending.digest("key"), value: try ending.digest("value"))
     case let kind: throw .format("row.ending.kind \"\(kind.prefix(40))\" is unknown")
     }
     try ending.end()
     try reader.end()
     self.init(
-      table: table, key: key, values: values, path: TrieProof(siblings: siblings, terminal: shown))
+      table: table, key: key, values: values, path: TrieProof(siblings: siblings, terminal: trieEnding))
   }
 
   /// Reads columns with their types.
   package static func columns(
-    _ value: JSONValue, _ place: String
+    _ value: JSONValue, _ path: String
   ) throws(LedgerProofError) -> [ColumnValue] {
     guard let elements = value.array, elements.count <= 64 else {
-      throw .format("\(place) is not an array of at most 64 columns")
+      throw .format("\(path) is not an array of at most 64 columns")
     }
     var columns: [ColumnValue] = []
     for (index, element) in elements.enumerated() {
-      columns.append(try column(element, "\(place)[\(index)]"))
+      columns.append(try column(element, "\(path)[\(index)]"))
     }
     return columns
   }
 
   private static func column(
-    _ value: JSONValue, _ place: String
+    _ value: JSONValue, _ path: String
   ) throws(LedgerProofError) -> ColumnValue {
     if value.isNull { return .null }
-    guard let member = value.object?.first, value.object?.count == 1 else {
-      throw .format("\(place) is neither null nor an object with one field")
+    guard let field = value.object?.first, value.object?.count == 1 else {
+      throw .format("\(path) is neither null nor an object with one field")
     }
-    switch (member.key, member.value.string) {
+    switch (field.key, field.value.string) {
     case ("integer", let text?):
       guard let number = Int64(text), "\(number)".utf8.elementsEqual(text.utf8) else {
-        throw .format("\(place).integer is not a 64-bit integer in its shortest form")
+        throw .format("\(path).integer is not a 64-bit integer in its shortest form")
       }
       return .integer(number)
     case ("text", let text?): return .text(text)
-    case ("bytes", .some): return .bytes(try FileReader.bytes(member.value, place))
-    case (_, _): throw .format("\(place) is not an integer, text or bytes")
+    case ("bytes", .some): return .bytes(try FileReader.bytes(field.value, path))
+    case (_, _): throw .format("\(path) is not an integer, text or bytes")
     }
   }
 }

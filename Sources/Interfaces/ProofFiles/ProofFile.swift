@@ -7,21 +7,18 @@ internal import Wire
 
 /// The file formats of exported proofs, receipts and ledgers.
 package enum ProofFile {
-  /// The form of a proof.
+  /// Returns the format identifier of a proof.
   package static func proofFormat(_ links: HandoverLinks) -> String {
     switch links {
     case .epochs: "swarmoracle.proof/1"
     case .changes: "swarmoracle.proof/2"
     }
   }
-  /// The form of a receipt.
   package static let receiptFormat = "swarmoracle.receipt/1"
-  /// The form of a consultation's receipt.
   package static let consultationFormat = "swarmoracle.consultation/1"
-  /// The form of an exported ledger.
   package static let ledgerFormat = "swarmoracle.ledger/1"
 
-  /// The limits of a file.
+  /// The JSON parser's limits for one file.
   package static let limits: JSONLimits = {
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
@@ -30,7 +27,7 @@ package enum ProofFile {
     return limits
   }()
 
-  /// Reads a JSON text, which may begin behind other lines of its file.
+  /// Parses JSON that starts at the given line of its file.
   package static func parse(
     _ bytes: [UInt8], fromLine line: Int = 1
   ) throws(LedgerProofError) -> JSONValue {
@@ -183,8 +180,8 @@ extension JSONWriter {
     endObject()
   }
 
-  /// Writes columns with their types: `null`, or an object of one member named `integer` (in
-  /// decimal digits, which every reader takes exactly), `text` or `bytes` (hexadecimal).
+  /// Writes columns with their types: `null`, or an object with one field named `integer` (a
+  /// decimal string, so that no parser loses precision), `text` or `bytes` (hexadecimal).
   package mutating func write(_ columns: [ColumnValue]) {
     beginArray()
     for column in columns {

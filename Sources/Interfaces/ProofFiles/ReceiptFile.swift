@@ -5,9 +5,7 @@ package import Records
 
 /// A receipt, alone or with the proof that its operation is final.
 package struct ReceiptFile: Hashable, Sendable {
-  /// The receipt.
   package var receipt: OperationReceipt
-  /// The proof beside it.
   package var proof: LedgerProof?
 
   package init(receipt: OperationReceipt, proof: LedgerProof? = nil) {
@@ -44,7 +42,7 @@ package struct ReceiptFile: Hashable, Sendable {
 }
 
 extension JSONWriter {
-  /// Writes a receipt as one object, with the proof beside it if there is one.
+  /// Writes a receipt as one object, with its proof if there is one.
   package mutating func write(_ receipt: OperationReceipt, proof: LedgerProof? = nil) {
     beginObject()
     key("format")

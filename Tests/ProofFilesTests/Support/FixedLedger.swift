@@ -6,10 +6,10 @@ import ProofFiles
 import Records
 import Wire
 
-/// A ledger of five blocks and two epochs made from fixed keys, the same in every run.
+/// A deterministic ledger of five blocks and two epochs, built from fixed keys.
 ///
-/// Blocks 1 to 3 are epoch 1, whose last block is final by its handover alone; 4 and 5 are epoch 2,
-/// with another validator. Block 4 vouches for height 3, block 5 for height 4.
+/// Blocks 1 to 3 are epoch 1, whose last block is finalized only by its handover; 4 and 5 are epoch
+/// 2, with one validator replaced. Block 4 certifies height 3, block 5 height 4.
 struct FixedLedger {
   let keys: [SigningKey]
   let genesis: Genesis
@@ -35,15 +35,15 @@ struct FixedLedger {
     let voters = try keys[0..<4].enumerated().map { index, key in
       Voter(
         node: NodeID(key: key.publicKey),
-        transport: try present(NetworkAddress("127.0.0.1:\(4_000 + index)")),
-        api: try present(NetworkAddress("[::1]:\(8_000 + index)")))
+        transport: try unwrap(NetworkAddress("127.0.0.1:\(4_000 + index)")),
+        api: try unwrap(NetworkAddress("[::1]:\(8_000 + index)")))
     }
     genesis = try Genesis(
       name: "fixed", createdMilliseconds: 1_900_000_000_000, voters: voters)
     let swarm = SwarmID(named: "main", in: genesis.cluster)
     chain = ChainID(cluster: genesis.cluster, swarm: swarm)
-    first = try present(ValidatorSet(keys[0..<4].map { NodeID(key: $0.publicKey) }))
-    second = try present(ValidatorSet(keys[1..<5].map { NodeID(key: $0.publicKey) }))
+    first = try unwrap(ValidatorSet(keys[0..<4].map { NodeID(key: $0.publicKey) }))
+    second = try unwrap(ValidatorSet(keys[1..<5].map { NodeID(key: $0.publicKey) }))
     bundles = keys[0..<3].enumerated().map { index, key in
       FixedLedger.lane(of: key, swarm, bundles: index + 2)
     }
@@ -102,19 +102,19 @@ struct FixedLedger {
 
   var lanesRoot: Digest { LanesTree.root(of: heads) }
 
-  /// The path of an operation of the first lane.
+  /// Returns the Merkle path of an operation in the lane at index 1.
   func path(bundle: Int, index: Int) -> OperationPath {
     let lane = bundles[1]
     let signed = lane[bundle]
-    let place = heads.firstIndex { $0.lane == signed.signedHeader.header.lane } ?? 0
+    let laneIndex = heads.firstIndex { $0.lane == signed.signedHeader.header.lane } ?? 0
     return OperationPath(
       operation: signed.operations[index], index: index,
       operationPath: FixedLedger.path(
         to: index, in: signed.operations.map(SignedBundle.leaf(of:)), .operationNode),
-      header: signed.signedHeader, laneCount: heads[place].number,
-      lastSequence: heads[place].lastSequence,
+      header: signed.signedHeader, laneCount: heads[laneIndex].number,
+      lastSequence: heads[laneIndex].lastSequence,
       lanePath: FixedLedger.path(to: bundle, in: lane.map(\.signedHeader.digest), .rangeNode),
-      lanesPath: LanesTree.steps(to: place, in: heads))
+      lanesPath: LanesTree.steps(to: laneIndex, in: heads))
   }
 
   private static func path(to index: Int, in leaves: [Digest], _ tag: HashTag) -> [Digest] {
@@ -180,7 +180,7 @@ struct FixedLedger {
     Certificate(
       statement: statement, signers: signers,
       signatures: signers.map { signer in
-        // A place that nobody has gets somebody's signature.
+        // An out-of-range signer index is signed with the first key.
         let member = set.members.indices.contains(Int(signer)) ? set.members[Int(signer)].key : nil
         let key = keys.first { $0.publicKey == member } ?? keys[0]
         return Vote(signing: statement, as: signer, with: key).signature
@@ -191,7 +191,7 @@ struct FixedLedger {
 
   var trust: LedgerTrust { LedgerTrust(chain: chain, validators: first) }
 
-  /// A proof at height 3, by headers of the second epoch.
+  /// Returns a proof at height 3 that uses headers of the second epoch.
   func proof(_ subject: LedgerProofSubject) -> LedgerProof {
     LedgerProof(
       chain: chain, height: 3, rowsRoot: rowsRoot, lanesRoot: lanesRoot,
@@ -199,7 +199,7 @@ struct FixedLedger {
       handovers: handover.map { [$0] } ?? [], subject: subject)
   }
 
-  /// A proof at height 2, by the block that ends the first epoch and its handover alone.
+  /// Returns a proof at height 2 that uses only the first epoch's last block and its handover.
   func boundaryProof(_ subject: LedgerProofSubject) -> LedgerProof {
     LedgerProof(
       chain: chain, height: 2, rowsRoot: rowsRoot, lanesRoot: lanesRoot,
@@ -207,9 +207,9 @@ struct FixedLedger {
       handovers: handover.map { [$0] } ?? [], subject: subject)
   }
 
-  /// A proof of the second form at height 4, by a header of the ninth epoch, in which the
-  /// validators of the second still are.
-  func leapingProof(_ subject: LedgerProofSubject) -> LedgerProof {
+  /// Returns a version 2 proof at height 4 that uses a header of epoch 9, which still has the
+  /// validators of epoch 2.
+  func epochSkippingProof(_ subject: LedgerProofSubject) -> LedgerProof {
     var header = blocks[4].block.header
     header.epoch = 9
     let statement = Statement(
@@ -237,11 +237,10 @@ struct FixedLedger {
   }
 }
 
-/// The value, or an error where there is none.
-func present<Value>(_ value: Value?) throws -> Value {
-  guard let value else { throw Missing() }
+/// Returns the value, or throws if it is nil.
+func unwrap<Value>(_ value: Value?) throws -> Value {
+  guard let value else { throw MissingValueError() }
   return value
 }
 
-/// A value that a test needs is missing.
-struct Missing: Error {}
+struct MissingValueError: Error {}

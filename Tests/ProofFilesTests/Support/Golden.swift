@@ -4,7 +4,7 @@ import ProofFiles
 import Records
 import Testing
 
-/// The files beside the tests, and the verifier in another language.
+/// Helpers for golden files and the independent Python verifier.
 enum Golden {
   static let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().appending(path: "Golden")
@@ -20,8 +20,8 @@ enum Golden {
     #expect(try Data(contentsOf: file) == Data(bytes), "\(name): UPDATE_GOLDEN=1 writes it anew")
   }
 
-  /// What the verifier in Python says of JSON texts under the fixed genesis: `accepted` or the
-  /// refusal, one for each. A list is the lines of an exported ledger.
+  /// Runs the Python verifier on JSON documents and returns `accepted` or the error for each. An
+  /// array is treated as the lines of an exported ledger.
   static func python(_ texts: [[UInt8]], genesis: [UInt8]) throws -> [String] {
     let program = """
       import functools, json, sys
@@ -49,7 +49,7 @@ enum Golden {
       .split(separator: "\n").map(String.init)
   }
 
-  /// The keys of tables as the verifier in Python has them, in JSON.
+  /// Returns the Python verifier's table key types as JSON.
   static func pythonKeys() throws -> String {
     let program = """
       import json, sys
@@ -61,7 +61,7 @@ enum Golden {
     return try run(program, Data())
   }
 
-  /// What a program in Python writes.
+  /// Runs a Python program and returns its stdout.
   private static func run(_ program: String, _ text: Data) throws -> String {
     let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -81,21 +81,18 @@ enum Golden {
     return try String(contentsOf: output, encoding: .utf8)
   }
 
-  /// The bytes of a JSON value.
   static func bytes(_ value: JSONValue) -> [UInt8] {
     var writer = JSONWriter()
     writer.value(value)
     return writer.bytes
   }
 
-  /// The bytes of a proof.
   static func bytes(_ proof: LedgerProof) -> [UInt8] {
     var writer = JSONWriter()
     writer.write(proof)
     return writer.bytes
   }
 
-  /// The bytes of a receipt.
   static func bytes(_ file: ReceiptFile) -> [UInt8] {
     var writer = JSONWriter()
     writer.write(file.receipt, proof: file.proof)
