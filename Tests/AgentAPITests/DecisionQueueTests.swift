@@ -16,7 +16,7 @@ import Testing
   }
 
   /// Starts the next job and returns it with its question numbers.
-  private mutating func begin() -> (work: DecisionQueue.Work, numbers: [UInt64])? {
+  private mutating func begin() -> (work: DecisionQueue.Job, numbers: [UInt64])? {
     queue.begin(at: now).map { ($0, $0.questions.map(\.low)) }
   }
 
@@ -24,7 +24,7 @@ import Testing
     for (number, answers) in [(1, 3_000), (2, 100_000), (3, 2_000), (4, 10), (5, 20)] {
       #expect(add(UInt64(number), answers: UInt32(answers)))
     }
-    queue.leave(question(4))
+    queue.abandon(question(4))
     let first = try #require(begin())
     #expect(first.numbers == [5, 3])
     let second = try #require(begin())
@@ -52,7 +52,7 @@ import Testing
   @Test(arguments: [true, false])
   mutating func `no question starves`(isAwaited: Bool) throws {
     #expect(add(0, answers: 1_000_000))
-    if !isAwaited { queue.leave(question(0)) }
+    if !isAwaited { queue.abandon(question(0)) }
     var (number, hasStarted) = (UInt64(1), false)
     while !hasStarted {
       try #require(number < 20_000)
@@ -71,7 +71,7 @@ import Testing
     for _ in 0..<3 { #expect(add(1, answers: 5)) }
     #expect(queue.waitingCount == 1)
     let work = try #require(begin()).work
-    #expect(queue.isAtWork(question(1)))
+    #expect(queue.isRunning(question(1)))
     #expect(add(1, answers: 5))
     #expect(queue.waitingCount == 0)
     queue.end(work)
@@ -83,8 +83,8 @@ import Testing
   @Test mutating func `a full queue rejects a question unless it can evict an abandoned one`() {
     for number in 0..<UInt64(DecisionQueue.waitingMax) { #expect(add(number, answers: 10_000)) }
     #expect(!add(10_000, answers: 1))
-    #expect(queue.pauseSeconds == 30)
-    queue.leave(question(7))
+    #expect(queue.retryAfterSeconds == 30)
+    queue.abandon(question(7))
     #expect(add(10_000, answers: 1))
     #expect(!add(10_001, answers: 1))
     #expect(queue.waitingCount == DecisionQueue.waitingMax)
@@ -92,7 +92,7 @@ import Testing
     #expect(!add(7, answers: 1))
     #expect(add(8, answers: 1))
     now = now + .seconds(60)
-    for number in 9...10 as ClosedRange<UInt64> { queue.leave(question(number)) }
+    for number in 9...10 as ClosedRange<UInt64> { queue.abandon(question(number)) }
     for number in 20_000...20_001 as ClosedRange<UInt64> { #expect(add(number, answers: 1)) }
     #expect(!add(20_002, answers: 1))
   }
@@ -103,12 +103,12 @@ import Testing
     #expect(work.numbers == [1, 2, 3])
     let start = now
     now = now + .seconds(1)
-    queue.putBack(work.work)
+    queue.requeue(work.work)
     #expect(add(4, answers: 5))
     for number in 1...3 as ClosedRange<UInt64> {
       let next = try #require(begin())
       #expect(next.numbers == [number])
-      #expect(next.work.firstTry == start)
+      #expect(next.work.firstAttempt == start)
       queue.end(next.work)
     }
     #expect(begin()?.numbers == [4])

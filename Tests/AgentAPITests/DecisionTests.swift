@@ -133,14 +133,14 @@ import Testing
     let input = try #require(http.node.tables.reading(of: id))
     let question = try #require(http.node.tables.question(id))
     let outcome = input.explain()
-    var cache = KnownOutcomes()
+    var cache = OutcomeCache()
     func insert(_ id: QuestionID, at milliseconds: UInt64) {
       let question = QuestionSummary(
         question: id, asker: question.asker, askerMayAsk: true, category: question.category,
         deadlineMilliseconds: 0, minimumAnswers: 1, choices: [], terms: nil, answers: 3,
         answersUnrevealed: 0,
         answersCounted: 3, resolution: nil, stamp: question.stamp)
-      cache.keep(
+      cache.insert(
         DecidedQuestion(
           question: question, explained: outcome, lanesRoot: .zero, milliseconds: milliseconds),
         input.version)
@@ -152,10 +152,10 @@ import Testing
     #expect(cache.outcome(of: id, later) == nil)
     #expect(cache[id]?.milliseconds == 2)
     for number in 0..<UInt64(10_000) { insert(QuestionID(high: 0, low: number), at: 3) }
-    #expect(cache.forgottenCount == 0)
+    #expect(cache.evictedCount == 0)
     #expect(cache[id] != nil)
     for number in 10_000..<UInt64(20_000) { insert(QuestionID(high: 0, low: number), at: 3) }
-    #expect(cache.forgottenCount > 10_000)
+    #expect(cache.evictedCount > 10_000)
     #expect(cache[id] == nil)
     #expect(cache[QuestionID(high: 0, low: 19_999)] != nil)
   }

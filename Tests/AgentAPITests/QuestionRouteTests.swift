@@ -233,7 +233,7 @@ struct QuestionRouteTests {
       http.ask(ada, "What do they say of \($0)?", more: #","minimumAnswers":1"#)
     }
     let crowded = try #require(QuestionID(text: questions[2]))
-    for number in 1...UInt64(QuestionHandler.weighedMax) {
+    for number in 1...UInt64(QuestionHandler.weighedAnswersMax) {
       let agent = AgentID(high: 3, low: number)
       let operations: [SwarmOperation] = [
         .register(

@@ -62,7 +62,7 @@ private struct TentativeEvent: DescribedObject {
 
   static let properties: [Property<TentativeEvent>] = [
     Property("question") { $0.report.question.question },
-    Property(all: [QuestionStanding.status]) { $0.report.standing },
+    Property(all: [QuestionProgress.status]) { $0.report.progress },
     Property(all: [ConsensusReport.state] + ConsensusReport.properties) { $0.report },
     Property("share") { event in
       Millionths(

@@ -39,7 +39,7 @@ extension SharedServices {
       return Fact("question:resolved", stamp).event(
         ResolutionEvent(
           resolution: resolution,
-          value: question?.offered.shown(resolution.value.trimmed) ?? resolution.value.trimmed))
+          value: question?.offered.displayText(resolution.value.trimmed) ?? resolution.value.trimmed))
     case .memory(let operation):
       return MemoryEvent(operation).map { Fact($0.type, stamp).event($0) }
     // open set: other operations have no event.

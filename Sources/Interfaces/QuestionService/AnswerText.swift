@@ -5,7 +5,7 @@ package import ServiceKit
 package import SwarmQueries
 internal import SwarmState
 
-/// What an agent says in answer to a question, and how sure it is.
+/// The content of an agent's answer, with its confidence and stake.
 package struct AnswerText: Request {
   package var value = ""
   package var content = ""
@@ -38,21 +38,21 @@ package struct AnswerText: Request {
 
   static let properties = fields.compactMap(\.shown)
 
-  /// The escrow status in the reply to a hidden answer.
+  /// The description of the escrow status in the response to a commit-reveal answer.
   static let escrowNote =
     "For a commit-reveal answer, whether the other validators can reveal it if this node is lost."
     + " Requires consistency quorum or final, and enough reachable validators."
 
-  /// The same for answers in a debate, which stake nothing.
+  /// The fields of an answer in a debate, which has no stake.
   static let unstakedFields = fields.filter { $0.rule.name != "stake" }
 
-  /// The part of a stored answer that is compared with others, without padding.
-  package static func said(in wording: Wording) -> String {
+  /// Returns the part of a stored answer that is compared with others, without padding.
+  package static func comparedText(in wording: Wording) -> String {
     let value = wording.value.trimmed
     return value.isEmpty ? wording.content.trimmed : value
   }
 
-  /// Whether both say the same, to the byte.
+  /// Whether both answers are equal byte for byte.
   func isSame(as other: AnswerText) -> Bool {
     value.isSame(as: other.value) && content.isSame(as: other.content)
       && reasoning.isSame(as: other.reasoning) && confidence == other.confidence
@@ -61,7 +61,7 @@ package struct AnswerText: Request {
 }
 
 extension AnswerText {
-  /// Shows what an operation says.
+  /// Creates the text of an operation's answer.
   package init(_ posting: AnswerPosting) {
     value = posting.value
     content = posting.content.trimmed
@@ -70,15 +70,15 @@ extension AnswerText {
     stake = Millionths(Int64(posting.stakeMillionths))
   }
 
-  /// Shows what a row says: another node may not have trimmed the value.
+  /// Creates the text of a stored answer, whose value another node may not have trimmed.
   package init(stored posting: AnswerPosting) {
     self.init(posting)
     value = value.trimmed
   }
 
-  /// Makes an operation of it, and completes it: a value alone is an answer, but an operation also
-  /// has a sentence and a reason, each of a least length. What somebody wrote stays as it is.
-  /// The value is the exception when it names a choice: that is written down as it was asked.
+  /// Builds the operation. A value alone is a valid answer, but an operation needs content and
+  /// reasoning of a minimum length, so these are defaulted or padded. The agent's text is otherwise
+  /// unchanged, except that a value naming a choice gets the question's spelling.
   func posting(
     to question: QuestionSummary, by agent: AgentID
   ) throws(APIProblem) -> AnswerPosting {
@@ -86,9 +86,9 @@ extension AnswerText {
       throw APIProblem(
         field: "value", rule: "required", "is required unless content is set")
     }
-    // So short a content is no sentence but the answer's short form.
-    let isWord = value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
-    let value = question.offered.named(isWord ? content : value)
+    // Content this short is treated as the value.
+    let isShortAnswer = value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
+    let value = question.offered.resolve(isShortAnswer ? content : value)
     return AnswerPosting(
       question: question.question, agent: agent, form: question.form, value: value,
       content: content.isEmpty
@@ -101,14 +101,14 @@ extension AnswerText {
 
 extension AnswerRow {
   package var agent: AgentID { posting.agent }
-  /// Its text; empty while it is hidden.
+  /// The answer's text; empty until it is revealed.
   package var text: AnswerText { AnswerText(stored: posting) }
   /// The text that is compared with other answers.
-  var said: String { AnswerText.said(in: (posting.value, posting.content)) }
+  var comparedText: String { AnswerText.comparedText(in: (posting.value, posting.content)) }
   /// Whether it is a commitment that is not revealed yet.
   package var isHidden: Bool { posting.comparedText.isEmpty }
 
-  /// Whether it is what an operation says, or hides.
+  /// Whether the row has the operation's answer, or a commitment to it.
   func isSame(as operation: SwarmOperation) -> Bool {
     switch operation {
     case .answer(let posting): text.isSame(as: AnswerText(posting))
@@ -120,16 +120,16 @@ extension AnswerRow {
   }
 }
 
-/// An answer as it is shown.
+/// The API representation of an answer.
 struct AnswerView: DescribedObject, Listed {
   let row: AnswerRow
   let live: AnswerSummary
-  /// Why the ledger refused it.
+  /// The reason why the ledger rejected it.
   var refusal: String?
-  /// Whether it is right, where the ledger has another true answer than the live tables.
+  /// Overrides the live tables' correctness if the ledger has a different ground truth.
   var isCorrect: Bool?
 
-  /// Whether the ledger refused it, and why.
+  /// The fields that report a rejection by the ledger, or an abstention.
   static let refusalProperties: [Property<AnswerView>] = [
     Property(
       optional: "refused", note: "True if the ledger rejected the answer. It does not count."

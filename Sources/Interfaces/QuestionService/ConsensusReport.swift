@@ -7,33 +7,33 @@ package import ServiceKit
 internal import SwarmQueries
 package import SwarmState
 
-/// The outcome of a question as every default read shows it: the ledger's once the question is
-/// settled, and until then what this node's answers amount to.
+/// A question's outcome as default reads return it: the ledger's once the question is settled, and
+/// until then computed from this node's answers.
 package struct ConsensusReport {
-  /// Where the figures come from.
+  /// The origin of the figures.
   enum Source {
     /// The ledger stored them with its decision.
     case stored(StoredDecision)
-    /// This node computed them from the records that agents have now.
+    /// This node computed them from the agents' current track records.
     case computed(ExplainedOutcome)
-    /// The ledger refused the question.
-    case nothing
+    /// The ledger rejected the question.
+    case rejected
   }
 
-  package let standing: QuestionStanding
+  package let progress: QuestionProgress
   let source: Source
   package let figures: OutcomeFigures
-  /// The texts of the groups, as far as they were requested.
+  /// The texts of the requested groups.
   var texts: [String] = []
   let lanesRoot: Digest
   package let nowMilliseconds: UInt64
 
-  package var question: QuestionSummary { standing.question }
+  package var question: QuestionSummary { progress.question }
 
   /// The group of the leading answer.
   package var leader: OutcomeFigures.Group? { figures.groups.first { $0.key == figures.winner } }
 
-  /// The text of a group.
+  /// Returns the text of a group.
   func text(of key: AnswerKey?) -> String? {
     zip(figures.groups, texts).first { $0.0.key == key }?.1
   }
@@ -51,7 +51,7 @@ package struct ConsensusReport {
 
   /// The fields that all views of an outcome share.
   package static let properties: [Property<ConsensusReport>] = [
-    Property(all: QuestionStanding.properties) { $0.standing },
+    Property(all: QuestionProgress.properties) { $0.progress },
     Property(
       "winner",
       note:
@@ -64,7 +64,7 @@ package struct ConsensusReport {
         "True if the question was settled before decisions were stored. phase and winner come from"
         + " the ledger; all figures are recomputed from current track records."
     ) { report in
-      if case .computed = report.source, report.standing.isSettled { true } else { nil as Bool? }
+      if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
     }, Property(all: OutcomeFigures.properties) { $0.figures },
   ]
 }
@@ -94,8 +94,8 @@ extension NumericEstimate: DescribedObject {
 }
 
 extension QuestionHandler {
-  /// Finds the outcome of a question; with `textCount` only that many groups and the winner are put
-  /// into words.
+  /// Returns a question's outcome, with the texts of only the first `textCount` groups and the
+  /// winner.
   package func report(
     on known: QuestionSummary, textCount: Int = .max
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
@@ -120,10 +120,10 @@ extension QuestionHandler {
     try readFinal(.decision(on: known.question)).then { decision throws(APIProblem) in
       guard let decision else { throw .ledgerReplaced }
       let now = backend.wallMilliseconds
-      let standing = standing(of: backend.summary(of: known.question) ?? known, at: now)
-      return try corrected([standing]).map {
+      let progress = progress(of: backend.summary(of: known.question) ?? known, at: now)
+      return try corrected([progress]).map {
         ConsensusReport(
-          standing: $0[0], source: .stored(decision), figures: decision.figures,
+          progress: $0[0], source: .stored(decision), figures: decision.figures,
           lanesRoot: backend.lanesRoot, nowMilliseconds: now)
       }
     }
@@ -133,16 +133,16 @@ extension QuestionHandler {
     ConsensusReport
   > {
     let (question, explained) = (decided.question, decided.explained)
-    let standing = standing(
+    let progress = progress(
       of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
     let leader = backend.finalSummary.leader(
       of: question, computed: explained.outcome.outcome.winner)
     var figures = explained.figures(including: leader)
     figures.winner = leader
-    return try corrected([standing]).map { [figures] standings in
-      let isRefused = standings[0].refusal != nil
+    return try corrected([progress]).map { [figures] states in
+      let isRefused = states[0].refusal != nil
       return ConsensusReport(
-        standing: standings[0], source: isRefused ? .nothing : .computed(explained),
+        progress: states[0], source: isRefused ? .rejected : .computed(explained),
         figures: isRefused ? .empty : figures, lanesRoot: decided.lanesRoot,
         nowMilliseconds: decided.milliseconds)
     }
@@ -150,7 +150,7 @@ extension QuestionHandler {
 }
 
 extension APIProblem {
-  /// The problem of a stored decision that is known to exist and was not found.
+  /// The error for a stored decision that is known to exist but was not found.
   static var ledgerReplaced: APIProblem {
     APIProblem(
       .notReady, "this node's ledger is being replaced; retry, or try another node",

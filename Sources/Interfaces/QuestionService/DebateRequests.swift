@@ -4,7 +4,7 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// What an agent finds wrong with an answer.
+/// A request to criticize an answer.
 struct CritiqueRequest: Request {
   var answerOf = AgentID(high: 0, low: 0)
   var text = ""
@@ -22,7 +22,7 @@ struct CritiqueRequest: Request {
   ]
 }
 
-/// An answer that is given anew.
+/// A request to revise an answer.
 struct RevisionRequest: Request {
   var text = AnswerText()
   var agent: AgentID?
@@ -39,7 +39,7 @@ struct RevisionRequest: Request {
     ]
 }
 
-/// Which answer an agent holds to be right.
+/// A request to vote for an answer.
 struct VoteRequest: Request {
   var answerOf = AgentID(high: 0, low: 0)
   var reasoning = ""
@@ -58,7 +58,7 @@ struct VoteRequest: Request {
 }
 
 extension Field {
-  /// The round that something is said for.
+  /// The field for a message's debate round.
   fileprivate static func round(
     _ path: any WritableKeyPath<Root, UInt32?> & Sendable
   ) -> Field {
@@ -69,26 +69,26 @@ extension Field {
   }
 }
 
-/// Something that was said in a debate.
-struct SpokenWord: DescribedObject {
-  let word: DebateMessage
+/// The response to a posted debate message.
+struct PostedDebateMessage: DescribedObject {
+  let message: DebateMessage
 
-  /// The new answer, if it is one.
-  private var answer: AnswerPosting? { word.kind == .revision ? word.payload : nil }
+  /// The new answer, if the message is a revision.
+  private var answer: AnswerPosting? { message.kind == .revision ? message.payload : nil }
 
   static var title: String? { "DebateWordPosted" }
-  static let properties: [Property<SpokenWord>] = [
-    Property("question") { $0.word.question }, Property("agent") { $0.word.agent },
-    Property("round") { UInt32($0.word.round) },
+  static let properties: [Property<PostedDebateMessage>] = [
+    Property("question") { $0.message.question }, Property("agent") { $0.message.agent },
+    Property("round") { UInt32($0.message.round) },
     Property("answerOf", note: "The agent whose answer is criticized, revised or voted for.") {
-      $0.word.answerOf
+      $0.message.answerOf
     },
-    Property(optional: "comparedAs", note: "The canonical form of a revised answer.") { spoken in
-      spoken.answer.flatMap { $0.form?.text(of: $0.comparedText) }
+    Property(optional: "comparedAs", note: "The canonical form of a revised answer.") { posted in
+      posted.answer.flatMap { $0.form?.text(of: $0.comparedText) }
     },
     Property(optional: "ambiguous", note: "True if a revised answer has several possible readings.")
-    { spoken in
-      spoken.answer.map { $0.form?.isAmbiguous($0.comparedText) ?? false } == true ? true : nil
+    { posted in
+      posted.answer.map { $0.form?.isAmbiguous($0.comparedText) ?? false } == true ? true : nil
     },
   ]
 }

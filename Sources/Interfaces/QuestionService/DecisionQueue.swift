@@ -2,102 +2,101 @@ internal import SwarmBackend
 package import Primitives
 package import Records
 
-/// Questions to be decided on by other threads, in the order in which they should be.
+/// An earliest-deadline-first queue of questions whose outcomes worker threads are to compute.
 ///
-/// What takes little time and what somebody waits for comes first. A question is due when it came,
-/// the later the more answers it has, and later still once nobody waits for it any more. What comes
-/// afterwards does not change that: every question has its turn.
+/// Cheap questions and those that a request waits for come first. A question is due at its arrival
+/// time plus a delay that grows with its answers, and later still once no request waits for it.
+/// Later arrivals do not change that, so no question starves.
 ///
 /// Invariants:
-/// - **D1** A question waits, or is at work, once.
-/// - **D2** Of the works that may be under way at least one is short, so that few answers wait for
-///   few answers alone.
-/// - **D3** No more than `waitingMax` questions wait, besides those that a work gave back.
+/// - **D1** A question is queued or running at most once.
+/// - **D2** At least one job slot is reserved for short jobs, so that small questions wait only for
+///   other small ones.
+/// - **D3** At most `waitingMax` questions are queued, besides those requeued after a failure.
 package struct DecisionQueue {
-  /// Questions that may wait.
+  /// The limit on queued questions.
   package static let waitingMax = 4_096
-  /// What a short work may cost: about the answers it looks at. A question that costs more is a
-  /// long work by itself.
-  package static let shortMax = 4_096
-  /// What a question costs beside its answers.
+  /// The cost limit of a short job, roughly in answers. A costlier question is a long job of its
+  /// own.
+  package static let shortJobCostMax = 4_096
+  /// The fixed cost of a question, in addition to its answers.
   private static let questionCost = 16
-  /// What is done in a second at least.
+  /// A lower bound on throughput.
   private static let costPerSecond = 250_000
 
-  /// Questions that are decided on in one go.
-  package struct Work: Sendable {
+  /// Questions whose outcomes are computed together.
+  package struct Job: Sendable {
     fileprivate var entries: [Entry]
 
     /// The questions, the most urgent first.
     package var questions: [QuestionID] { entries.map(\.question) }
-    /// When the first of them was tried for the first time.
-    package var firstTry: Instant { entries.compactMap(\.firstTry).min() ?? .origin }
+    /// The time of the earliest attempt at any of the questions.
+    package var firstAttempt: Instant { entries.compactMap(\.firstAttempt).min() ?? .origin }
     fileprivate var isLong: Bool { entries.contains(where: \.isLong) }
   }
 
   fileprivate struct Entry {
     let question: QuestionID
     let cost: Int
-    /// When it came.
+    /// The arrival time.
     let start: Instant
     var isAwaited = true
-    /// Whether it is a work by itself.
-    var isAlone = false
-    var firstTry: Instant?
+    /// Whether the question must be a job of its own.
+    var runsAlone = false
+    var firstAttempt: Instant?
 
-    var isLong: Bool { cost > DecisionQueue.shortMax }
+    var isLong: Bool { cost > DecisionQueue.shortJobCostMax }
 
-    /// When it is due: after about sixteen times as long as it takes.
+    /// The scheduling deadline: arrival plus about sixteen times the expected duration.
     var due: Instant {
-      let patience = TimeSpan.microseconds(UInt64(min(16 * cost, 2_000_000)))
-      return start + patience + (isAwaited ? .zero : .seconds(10))
+      let delay = TimeSpan.microseconds(UInt64(min(16 * cost, 2_000_000)))
+      return start + delay + (isAwaited ? .zero : .seconds(10))
     }
   }
 
-  /// The place of a question that waits.
-  private struct Turn: Comparable {
+  /// The sort key of a queued question.
+  private struct QueueKey: Comparable {
     let due: Instant
     let number: UInt64
 
-    static func < (left: Turn, right: Turn) -> Bool {
+    static func < (left: QueueKey, right: QueueKey) -> Bool {
       (left.due, left.number) < (right.due, right.number)
     }
   }
 
-  private var waiting = ChunkedMap<Turn, Entry>()
-  /// Those that nobody waits for.
-  private var forsaken = ChunkedMap<Turn, QuestionID>()
+  private var waiting = ChunkedMap<QueueKey, Entry>()
+  /// The queued questions that no request waits for.
+  private var abandoned = ChunkedMap<QueueKey, QuestionID>()
   private var waitingCost = 0
   private var lastNumber: UInt64 = 0
-  // For lookup alone.
-  private var turns: [QuestionID: Turn] = [:]
-  private var atWork: Set<QuestionID> = []
-  /// Works that are under way.
-  package private(set) var workCount = 0
-  private var isLongUnderWay = false
+  // Used only for lookup.
+  private var keys: [QuestionID: QueueKey] = [:]
+  private var running: Set<QuestionID> = []
+  /// The number of running jobs.
+  package private(set) var jobCount = 0
+  private var isLongJobRunning = false
 
   package init() {}
 
-  /// Whether a question is being decided on.
-  package func isAtWork(_ question: QuestionID) -> Bool { atWork.contains(question) }
+  /// Whether a question's outcome is being computed.
+  package func isRunning(_ question: QuestionID) -> Bool { running.contains(question) }
 
-  /// Questions that wait.
   package var waitingCount: Int { waiting.count }
 
-  /// After how many seconds there should be room again.
-  package var pauseSeconds: Int { min(1 + waitingCost / DecisionQueue.costPerSecond, 30) }
+  /// The estimated time until the queue has capacity again.
+  package var retryAfterSeconds: Int { min(1 + waitingCost / DecisionQueue.costPerSecond, 30) }
 
-  /// Has a question decided on that somebody waits for, unless it waits or is at work already. When
-  /// too many wait, the last one that nobody waits for gives way; false when there is none.
+  /// Enqueues a question that a request waits for, unless it is already queued or running. A full
+  /// queue drops its last abandoned question; returns false if there is none.
   package mutating func add(_ question: QuestionID, answers: UInt32, at now: Instant) -> Bool {
-    if atWork.contains(question) { return true }
+    if running.contains(question) { return true }
     if var entry = remove(question) {
       entry.isAwaited = true
       insert(entry)
       return true
     }
     if waiting.count >= DecisionQueue.waitingMax {
-      guard let last = forsaken.last?.value else { return false }
+      guard let last = abandoned.last?.value else { return false }
       remove(last)
     }
     insert(
@@ -105,78 +104,78 @@ package struct DecisionQueue {
     return true
   }
 
-  /// Takes note that nobody waits for a question any more. It is decided on all the same, for who
-  /// asks again.
-  package mutating func leave(_ question: QuestionID) {
+  /// Deprioritizes a question that no request waits for any more. Its outcome is still computed, so
+  /// that a retry finds it.
+  package mutating func abandon(_ question: QuestionID) {
     guard var entry = remove(question) else { return }
     entry.isAwaited = false
     insert(entry)
   }
 
-  /// Drops the questions that wait.
+  /// Drops all queued questions.
   package mutating func removeWaiting() {
-    for question in Array(turns.keys) { remove(question) }
+    for question in Array(keys.keys) { remove(question) }
   }
 
-  /// Takes out what is to be decided on next; `nil` when nothing is, or enough is under way.
-  package mutating func begin(at now: Instant) -> Work? {
-    guard workCount < ComputeLimits.concurrencyMax else { return nil }
-    var work = Work(entries: [])
-    var room = DecisionQueue.shortMax
+  /// Dequeues the next job; `nil` if none can run or the concurrency limit is reached.
+  package mutating func begin(at now: Instant) -> Job? {
+    guard jobCount < ComputeLimits.concurrencyMax else { return nil }
+    var job = Job(entries: [])
+    var budget = DecisionQueue.shortJobCostMax
     for (_, entry) in waiting {
-      if entry.isLong && (isLongUnderWay || !work.entries.isEmpty) { continue }
-      if !work.entries.isEmpty && (entry.isAlone || entry.cost > room) { break }
-      work.entries.append(entry)
-      room -= entry.cost
-      if entry.isAlone || room <= 0 { break }
+      if entry.isLong && (isLongJobRunning || !job.entries.isEmpty) { continue }
+      if !job.entries.isEmpty && (entry.runsAlone || entry.cost > budget) { break }
+      job.entries.append(entry)
+      budget -= entry.cost
+      if entry.runsAlone || budget <= 0 { break }
     }
-    guard !work.entries.isEmpty else { return nil }
-    for index in work.entries.indices {
-      let question = work.entries[index].question
+    guard !job.entries.isEmpty else { return nil }
+    for index in job.entries.indices {
+      let question = job.entries[index].question
       remove(question)
-      atWork.insert(question)
-      work.entries[index].firstTry = work.entries[index].firstTry ?? now
+      running.insert(question)
+      job.entries[index].firstAttempt = job.entries[index].firstAttempt ?? now
     }
-    workCount += 1
-    isLongUnderWay = isLongUnderWay || work.isLong
-    return work
+    jobCount += 1
+    isLongJobRunning = isLongJobRunning || job.isLong
+    return job
   }
 
-  /// Takes note that a work is over.
-  package mutating func end(_ work: Work) {
-    precondition(workCount > 0, "a work ended that did not begin")
-    workCount -= 1
-    if work.isLong { isLongUnderWay = false }
-    atWork.subtract(work.questions)
+  /// Records the end of a job.
+  package mutating func end(_ job: Job) {
+    precondition(jobCount > 0, "a work ended that did not begin")
+    jobCount -= 1
+    if job.isLong { isLongJobRunning = false }
+    running.subtract(job.questions)
   }
 
-  /// Has a work that failed done again, as if somebody waited for it, each question by itself: then
-  /// each ends as it must.
-  package mutating func putBack(_ work: Work) {
-    end(work)
-    for var entry in work.entries {
-      entry.isAlone = true
+  /// Requeues the questions of a failed job as awaited and separate jobs, so that each succeeds or
+  /// fails independently.
+  package mutating func requeue(_ job: Job) {
+    end(job)
+    for var entry in job.entries {
+      entry.runsAlone = true
       entry.isAwaited = true
       insert(entry)
     }
   }
 
   private mutating func insert(_ entry: Entry) {
-    precondition(turns[entry.question] == nil, "D1: a question waits twice")
+    precondition(keys[entry.question] == nil, "D1: a question waits twice")
     lastNumber += 1
-    let turn = Turn(due: entry.due, number: lastNumber)
-    turns[entry.question] = turn
-    waiting[turn] = entry
-    if !entry.isAwaited { forsaken[turn] = entry.question }
+    let key = QueueKey(due: entry.due, number: lastNumber)
+    keys[entry.question] = key
+    waiting[key] = entry
+    if !entry.isAwaited { abandoned[key] = entry.question }
     waitingCost += entry.cost
   }
 
   @discardableResult
   private mutating func remove(_ question: QuestionID) -> Entry? {
-    guard let turn = turns.removeValue(forKey: question),
-      let entry = waiting.removeValue(forKey: turn)
+    guard let key = keys.removeValue(forKey: question),
+      let entry = waiting.removeValue(forKey: key)
     else { return nil }
-    forsaken[turn] = nil
+    abandoned[key] = nil
     waitingCost -= entry.cost
     return entry
   }

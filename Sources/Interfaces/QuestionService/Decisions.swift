@@ -2,56 +2,56 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// What a node knows and finds out of what answers amount to. Every node does so for itself: equal
-/// lanes have equal outcomes, whichever node is asked.
+/// The state of a node's outcome computation. Each node computes independently; equal lanes yield
+/// equal outcomes on every node.
 package struct Decisions {
   var queue = DecisionQueue()
-  var known = KnownOutcomes()
-  /// Who waits for questions that wait or are at work.
-  var asked: [QuestionID: Asked] = [:]
+  var cache = OutcomeCache()
+  /// The requests waiting for each queued or running question.
+  var waiters: [QuestionID: Waiters] = [:]
 
-  // What became of questions whose outcomes were asked for.
+  // Outcome lookups, by result.
   var decidedCount: UInt64 = 0
-  var knownCount: UInt64 = 0
+  var cacheHitCount: UInt64 = 0
   var refusedCount: UInt64 = 0
   var failedCount: UInt64 = 0
-  /// How long other threads took.
+  /// The time spent by worker threads.
   var nanoseconds: UInt64 = 0
 
   /// The requests that wait for a question.
-  struct Asked {
+  struct Waiters {
     private(set) var requests: [OutcomeRequest] = []
-    /// How many of them have not given up.
+    /// The number of requests that are still waiting.
     var count = 0
-    /// How many were there when the work on it began.
-    private(set) var early = 0
+    /// The number of requests that had arrived when the job began.
+    private(set) var countAtStart = 0
 
     mutating func add(_ request: OutcomeRequest) {
       requests.append(request)
       count += 1
     }
 
-    mutating func begin() { early = requests.count }
+    mutating func begin() { countAtStart = requests.count }
   }
 }
 
 /// A request that waits for the outcomes of some questions.
 final class OutcomeRequest {
   let questions: [QuestionID]
-  /// Whether earlier outcomes do when the present ones take too long.
-  let takesEarlier: Bool
-  /// Questions among them for which it stands in `Decisions.asked`.
+  /// Whether stale outcomes are acceptable if current ones take too long.
+  let acceptsStale: Bool
+  /// The questions for which this request is registered as a waiter.
   var missing: Set<QuestionID> = []
   var decided: [QuestionID: DecidedQuestion] = [:]
   var problem: APIProblem?
   var wait: WaitID<Void>?
 
-  init(_ questions: [QuestionID], takesEarlier: Bool) {
+  init(_ questions: [QuestionID], acceptsStale: Bool) {
     self.questions = questions
-    self.takesEarlier = takesEarlier
+    self.acceptsStale = acceptsStale
   }
 
-  /// What came of it; `nil` while something is missing.
+  /// The result; `nil` while an outcome is missing.
   var result: Result<[DecidedQuestion], APIProblem>? {
     if let problem { return .failure(problem) }
     let found = questions.compactMap { decided[$0] }
@@ -59,18 +59,18 @@ final class OutcomeRequest {
   }
 }
 
-/// How far a node is with what it finds out.
+/// The statistics of a node's outcome computation.
 package struct DecisionStatus: DescribedObject {
   let waiting: Int
   let running: Int
   let decided: UInt64
-  let known: UInt64
+  let cacheHits: UInt64
 
   package init(_ decisions: Decisions) {
     waiting = decisions.queue.waitingCount
-    running = decisions.queue.workCount
+    running = decisions.queue.jobCount
     decided = decisions.decidedCount
-    known = decisions.knownCount
+    cacheHits = decisions.cacheHitCount
   }
 
   static var title: String? { "DecisionStatus" }
@@ -82,7 +82,7 @@ package struct DecisionStatus: DescribedObject {
     Property("decided", note: "The number of outcomes computed since the node started.") {
       $0.decided
     },
-    Property("known", note: "The number of outcomes served from the cache.") { $0.known },
+    Property("known", note: "The number of outcomes served from the cache.") { $0.cacheHits },
   ]
 }
 
@@ -90,15 +90,15 @@ extension Decisions: MetricSource {
   static let metrics: Metrics<Decisions> = [
     "swarmoracle_decisions_total": Metric(
       "Outcome lookups, by result.", by: "outcome",
-      ("decided", \.decidedCount), ("known", \.knownCount), ("refused", \.refusedCount),
+      ("decided", \.decidedCount), ("known", \.cacheHitCount), ("refused", \.refusedCount),
       ("failed", \.failedCount)),
     "swarmoracle_decisions_waiting": Metric(
       "Questions queued for outcome computation.", \.queue.waitingCount),
     "swarmoracle_decisions_running": Metric(
-      "Threads currently computing outcomes.", \.queue.workCount),
+      "Threads currently computing outcomes.", \.queue.jobCount),
     "swarmoracle_decisions_nanoseconds_total": Metric(
       "Time that worker threads spent computing outcomes.", \.nanoseconds),
     "swarmoracle_decisions_forgotten_total": Metric(
-      "Outcomes evicted from the cache.", \.known.forgottenCount),
+      "Outcomes evicted from the cache.", \.cache.evictedCount),
   ]
 }

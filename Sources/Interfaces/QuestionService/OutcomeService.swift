@@ -6,23 +6,23 @@ internal import Records
 package import ServiceKit
 internal import SwarmState
 
-/// The computation of outcomes: at once if cached or cheap, else on worker threads, once for all
+/// The computation of outcomes: inline if cached or cheap, else on worker threads, once for all
 /// concurrent requests.
 ///
-/// Whoever asks sees the answers that were there by then, or later ones. So who comes while a
-/// question is at work gets the same outcome if nothing has changed by its end, and else waits for
-/// the next one.
+/// A request sees at least the answers that were present when it arrived. So one that arrives while
+/// its question's job is running gets that job's outcome only if nothing has changed by its end,
+/// and otherwise waits for the next job.
 package final class OutcomeService {
-  /// Answers that are decided on at once, all questions of a request together.
-  private static let decidedAtOnceMax: UInt32 = 256
-  /// How long it is tried to read answers at rest that go on changing.
+  /// The limit on answers for an inline computation, across all questions of a request.
+  private static let inlineAnswersMax: UInt32 = 256
+  /// The time limit for retrying reads of evicted answers that keep changing.
   private static let retryTimeout = TimeSpan.seconds(5)
 
   private unowned let backend: any TableBackend & ReadBackend & ClockBackend
   private let metrics: CompatibilityMetrics
   package private(set) var decisions = Decisions()
   /// Evicted answers that were loaded for an outcome.
-  private var readAnswers = ReadAnswers()
+  private var answerCache = AnswerCache()
   var estimates = Estimates()
 
   package init(
@@ -36,30 +36,30 @@ package final class OutcomeService {
   package func reset() {
     backend.requestWaits.expire([.outcome])
     decisions.queue.removeWaiting()
-    decisions.known = KnownOutcomes()
-    readAnswers = ReadAnswers()
+    decisions.cache = OutcomeCache()
+    answerCache = AnswerCache()
     estimates.last = nil
   }
 
-  /// What the answers to some questions amount to; `nil` when that takes time.
-  func decideAtOnce(
+  /// Returns the outcomes of questions, or `nil` if they need a worker thread.
+  func decideInline(
     _ questions: [QuestionSummary]
   ) throws(APIProblem) -> [DecidedQuestion]? {
     if questions.isEmpty { return [] }
     var found: [(reading: OutcomeInput, known: ExplainedOutcome?)] = []
     var answers: UInt32 = 0
     for question in questions {
-      guard let reading = reading(of: question.question) else {
+      guard let input = input(of: question.question) else {
         throw backend.unknownQuestion(question.question)
       }
-      let known = decisions.known.outcome(of: question.question, reading.version)
-      if known == nil {
-        guard !reading.isEvicted, question.answers <= Self.decidedAtOnceMax - answers else {
+      let cached = decisions.cache.outcome(of: question.question, input.version)
+      if cached == nil {
+        guard !input.isEvicted, question.answers <= Self.inlineAnswersMax - answers else {
           return nil
         }
         answers += question.answers
       }
-      found.append((reading, known))
+      found.append((input, cached))
     }
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     return zip(questions, found).map { question, found in
@@ -67,96 +67,96 @@ package final class OutcomeService {
         question: backend.summary(of: question.question) ?? question,
         explained: found.known ?? found.reading.explain(), lanesRoot: root, milliseconds: now)
       if found.known == nil {
-        keep(decided, found.reading)
-        // The clock stands still within a turn: what takes longer is not done at once.
+        cache(decided, found.reading)
+        // The clock does not advance within an event loop iteration, and inline work is short.
         metrics.countDecision(on: question, microseconds: 0)
       } else {
-        decisions.knownCount += 1
+        decisions.cacheHitCount += 1
       }
       return decided
     }
   }
 
-  /// The answers to a posted question at present, and those at rest if they were read before.
-  func reading(of question: QuestionID) -> OutcomeInput? {
-    backend.lookUp { $0.reading(of: question) }?.reusing(readAnswers[question])
+  /// Returns a posted question's current answers, including evicted ones if they are cached.
+  func input(of question: QuestionID) -> OutcomeInput? {
+    backend.lookUp { $0.reading(of: question) }?.reusing(answerCache[question])
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 
-  private func keep(_ decided: DecidedQuestion, _ reading: OutcomeInput) {
+  private func cache(_ decided: DecidedQuestion, _ input: OutcomeInput) {
     decisions.decidedCount += 1
-    decisions.known.keep(decided, reading.version)
+    decisions.cache.insert(decided, input.version)
   }
 
-  // MARK: Requests that wait
+  // MARK: Waiting requests
 
-  /// Has other threads find out what the answers to some questions amount to.
+  /// Computes the outcomes of questions on worker threads.
   func decide(
-    _ questions: [QuestionSummary], until deadline: Instant, orEarlier takesEarlier: Bool,
+    _ questions: [QuestionSummary], until deadline: Instant, acceptingStale acceptsStale: Bool,
     completion: @escaping (Result<[DecidedQuestion], APIProblem>) -> Void
   ) {
-    let request = OutcomeRequest(questions.map(\.question), takesEarlier: takesEarlier)
+    let request = OutcomeRequest(questions.map(\.question), acceptsStale: acceptsStale)
     request.wait = backend.requestWaits.begin(.outcome, until: deadline, late: ()) { [self] _ in
-      leave(request)
-      completion(request.result ?? earlier(request))
+      removeWaiter(request)
+      completion(request.result ?? timeoutResult(request))
     }
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     for question in questions where request.problem == nil {
-      if let version = reading(of: question.question)?.version,
-        let known = decisions.known.outcome(of: question.question, version)
+      if let version = input(of: question.question)?.version,
+        let cached = decisions.cache.outcome(of: question.question, version)
       {
-        decisions.knownCount += 1
+        decisions.cacheHitCount += 1
         request.decided[question.question] = DecidedQuestion(
-          question: question, explained: known, lanesRoot: root, milliseconds: now)
+          question: question, explained: cached, lanesRoot: root, milliseconds: now)
       } else {
-        ask(for: question, request)
+        enqueue(for: question, request)
       }
     }
-    startWorks()
+    startJobs()
     if request.result != nil { backend.later { [self] in end([request]) } }
   }
 
-  /// Has a request wait for a question, or refuses it when too many wait.
-  private func ask(for question: QuestionSummary, _ request: OutcomeRequest) {
-    let name = question.question
-    if decisions.asked[name] == nil {
-      guard decisions.queue.add(name, answers: question.answers, at: backend.now) else {
+  /// Registers a request as a waiter for a question, or rejects it if the queue is full.
+  private func enqueue(for question: QuestionSummary, _ request: OutcomeRequest) {
+    let id = question.question
+    if decisions.waiters[id] == nil {
+      guard decisions.queue.add(id, answers: question.answers, at: backend.now) else {
         decisions.refusedCount += 1
         request.problem = .overloaded(
-          decisions.queue.pauseSeconds, "too many outcome computations are queued")
+          decisions.queue.retryAfterSeconds, "too many outcome computations are queued")
         return
       }
     }
-    decisions.asked[name, default: Decisions.Asked()].add(request)
-    request.missing.insert(name)
+    decisions.waiters[id, default: Decisions.Waiters()].add(request)
+    request.missing.insert(id)
   }
 
-  /// Has a request wait no more for what it has not got.
-  private func leave(_ request: OutcomeRequest) {
+  /// Unregisters a request from all questions that it still waits for.
+  private func removeWaiter(_ request: OutcomeRequest) {
     for question in request.missing {
-      decisions.asked[question]?.count -= 1
+      decisions.waiters[question]?.count -= 1
       release(question)
     }
     request.missing = []
   }
 
-  /// Takes note when nobody waits any more for a question that is not at work.
+  /// Marks a question as abandoned if it has no waiters and is not running.
   private func release(_ question: QuestionID) {
-    guard decisions.asked[question]?.count ?? 0 == 0, !decisions.queue.isAtWork(question) else {
+    guard decisions.waiters[question]?.count ?? 0 == 0, !decisions.queue.isRunning(question) else {
       return
     }
-    decisions.asked[question] = nil
-    decisions.queue.leave(question)
+    decisions.waiters[question] = nil
+    decisions.queue.abandon(question)
   }
 
-  /// What is left for a request whose time is over. Answers may come faster than they are decided
-  /// on: then there are only ever earlier outcomes.
-  private func earlier(_ request: OutcomeRequest) -> Result<[DecidedQuestion], APIProblem> {
-    let found = request.questions.compactMap { request.decided[$0] ?? decisions.known[$0] }
-    if request.takesEarlier, found.count == request.questions.count { return .success(found) }
+  /// Returns stale outcomes or an error for a request that has timed out. If answers arrive faster
+  /// than outcomes are computed, only stale outcomes ever exist.
+  private func timeoutResult(_ request: OutcomeRequest) -> Result<[DecidedQuestion], APIProblem> {
+    let found = request.questions.compactMap { request.decided[$0] ?? decisions.cache[$0] }
+    if request.acceptsStale, found.count == request.questions.count { return .success(found) }
     return .failure(
       .overloaded(
-        decisions.queue.pauseSeconds,
+        decisions.queue.retryAfterSeconds,
         "computing the outcome takes longer than this request can wait; it continues, with"
           + " \(decisions.queue.waitingCount) others queued, so a retry will find the result"
       ))
@@ -169,86 +169,86 @@ package final class OutcomeService {
     }
   }
 
-  // MARK: Works
+  // MARK: Jobs
 
-  private func startWorks() {
-    while let work = decisions.queue.begin(at: backend.now) { start(work) }
+  private func startJobs() {
+    while let job = decisions.queue.begin(at: backend.now) { start(job) }
   }
 
-  private func start(_ work: DecisionQueue.Work) {
-    let begun = backend.now
+  private func start(_ job: DecisionQueue.Job) {
+    let startedAt = backend.now
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
-    let tasks = work.questions.compactMap { name in
-      backend.summary(of: name).flatMap { question in
-        reading(of: name).map { (question: question, reading: $0) }
+    let tasks = job.questions.compactMap { id in
+      backend.summary(of: id).flatMap { question in
+        input(of: id).map { (question: question, reading: $0) }
       }
     }
-    guard tasks.count == work.questions.count else {
-      return fail(work, .notHeld("the question expired while its outcome was queued"))
+    guard tasks.count == job.questions.count else {
+      return fail(job, .notHeld("the question expired while its outcome was queued"))
     }
-    for question in work.questions { decisions.asked[question]?.begin() }
+    for question in job.questions { decisions.waiters[question]?.begin() }
     backend.compute { source in
       var read: [CountedAnswers] = []
       let outcomes = try tasks.map { try $0.reading.explain(reading: source, into: &read) }
       return (outcomes: outcomes, read: read)
     } completion: { [self] result in
-      let nanoseconds = backend.now.since(begun).nanoseconds
+      let nanoseconds = backend.now.since(startedAt).nanoseconds
       decisions.nanoseconds += nanoseconds
       switch result {
       case .success(let found):
-        decisions.queue.end(work)
-        for answers in found.read { readAnswers.keep(answers) }
+        decisions.queue.end(job)
+        for answers in found.read { answerCache.insert(answers) }
         for (task, outcome) in zip(tasks, found.outcomes) {
           let decided = DecidedQuestion(
             question: task.question, explained: outcome, lanesRoot: root, milliseconds: now)
-          keep(decided, task.reading)
+          cache(decided, task.reading)
           metrics.countDecision(
             on: task.question, microseconds: nanoseconds / 1_000 / UInt64(tasks.count))
-          give(decided, task.reading.version)
+          deliver(decided, task.reading.version)
         }
-      case .failure(let fault): fail(work, fault)
+      case .failure(let fault): fail(job, fault)
       }
-      startWorks()
+      startJobs()
     }
   }
 
-  /// Gives an outcome to all who wait for it, if it is that of the present answers, else to those
-  /// who came before these were looked at.
-  private func give(_ decided: DecidedQuestion, _ version: OutcomeVersion) {
+  /// Delivers an outcome to all waiters if it is still current, else only to those that arrived
+  /// before its job began.
+  private func deliver(_ decided: DecidedQuestion, _ version: OutcomeVersion) {
     let question = decided.question.question
-    guard let asked = decisions.asked.removeValue(forKey: question) else { return }
-    let isPresent = reading(of: question)?.version == version
+    guard let waiters = decisions.waiters.removeValue(forKey: question) else { return }
+    let isCurrent = input(of: question)?.version == version
     var complete: [OutcomeRequest] = []
-    for (place, request) in asked.requests.enumerated() {
+    for (index, request) in waiters.requests.enumerated() {
       guard request.missing.remove(question) != nil else { continue }
-      if isPresent || place < asked.early {
+      if isCurrent || index < waiters.countAtStart {
         request.decided[question] = decided
       } else {
-        ask(for: backend.summary(of: question) ?? decided.question, request)
+        enqueue(for: backend.summary(of: question) ?? decided.question, request)
       }
       if request.result != nil { complete.append(request) }
     }
     end(complete)
   }
 
-  /// Has a work done again that may end better, and tells all who wait for another one.
-  private func fail(_ work: DecisionQueue.Work, _ fault: ReadFault) {
-    let mayEndBetter =
+  /// Requeues a job if a retry may succeed, and otherwise fails its waiters.
+  private func fail(_ job: DecisionQueue.Job, _ fault: ReadFault) {
+    let isRetryable =
       switch fault {
       case .busy: false
-      case .moved: backend.now.since(work.firstTry) < Self.retryTimeout
-      case .failed, .notHeld: work.questions.count > 1
+      case .moved: backend.now.since(job.firstAttempt) < Self.retryTimeout
+      case .failed, .notHeld: job.questions.count > 1
       }
-    if mayEndBetter {
-      decisions.queue.putBack(work)
-      work.questions.forEach(release)
+    if isRetryable {
+      decisions.queue.requeue(job)
+      job.questions.forEach(release)
       return
     }
-    decisions.queue.end(work)
+    decisions.queue.end(job)
     var failed: [OutcomeRequest] = []
-    for question in work.questions {
+    for question in job.questions {
       decisions.failedCount += 1
-      for request in decisions.asked.removeValue(forKey: question)?.requests ?? []
+      for request in decisions.waiters.removeValue(forKey: question)?.requests ?? []
       where request.missing.remove(question) != nil {
         request.problem = APIProblem(fault)
         failed.append(request)

@@ -7,7 +7,7 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// What a request for a list of questions says.
+/// The parameters of a request to list questions.
 struct QuestionsRequest: Request {
   var page = PageRequest()
   var category: QuestionCategory?
@@ -42,9 +42,9 @@ struct QuestionsRequest: Request {
     ]
 }
 
-/// Which questions a list shows.
+/// The filter of a question list.
 struct QuestionFilter {
-  /// The parameter for which the list takes an agent's token.
+  /// The parameter that requires an agent's token.
   static let unansweredByName = "unansweredBy"
 
   /// The filters that the query applies or narrows.
@@ -53,7 +53,7 @@ struct QuestionFilter {
   let search: String?
   let idPrefix: IdentifierPrefix?
 
-  /// Reads a request; `caller` is the agent that asks, if it has shown its token.
+  /// Parses a request; `caller` is the authenticated agent, if any.
   init(_ request: QuestionsRequest, caller: AgentSummary?) throws(APIProblem) {
     search = request.search?.lowercased()
     idPrefix = try IdentifierPrefix(request.idPrefix)
@@ -76,16 +76,16 @@ struct QuestionFilter {
     ] + later.compactMap(\.self)
   }
 
-  /// Whether rows are tested one by one, so that more must be read than are shown.
+  /// Whether rows are tested one by one, so that more must be read than are returned.
   var testsRows: Bool { conditions.phase != nil || conditions.status != nil || search != nil }
 
-  /// Whether a question's text has what is searched for.
+  /// Whether a question's text contains the search string.
   func matches(_ text: String) -> Bool {
     search.map { text.trimmed.lowercased().utf8.firstRange(of: $0.utf8) != nil } ?? true
   }
 
-  /// Whether a question is in the phase that is asked for, once that is known.
-  func admits(_ standing: QuestionStanding) -> Bool {
-    conditions.phase ?? standing.life.phase == standing.life.phase
+  /// Whether a question is in the requested phase, once its phase is known.
+  func admits(_ progress: QuestionProgress) -> Bool {
+    conditions.phase ?? progress.lifecycle.phase == progress.lifecycle.phase
   }
 }

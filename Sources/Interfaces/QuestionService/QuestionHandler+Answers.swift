@@ -47,16 +47,16 @@ private struct AnswerRequest: Request {
 
 private struct PostedAnswer: DescribedObject {
   let posting: AnswerPosting
-  /// Whether a hidden answer outlives its node; `nil` for others.
+  /// Whether a commit-reveal answer survives the loss of its node; `nil` for other answers.
   let isEscrowed: Bool?
 
-  private var said: String { posting.value.isEmpty ? posting.content : posting.value }
+  private var comparedText: String { posting.value.isEmpty ? posting.content : posting.value }
 
   static var title: String? { "AnswerPosted" }
   static let properties: [Property<PostedAnswer>] = [
     Property("question") { $0.posting.question }, Property("agent") { $0.posting.agent },
     Property("comparedAs", note: "The canonical form in which the answer is compared.") { answer in
-      answer.posting.form?.text(of: answer.said) ?? CanonicalAnswer.text(of: answer.said)
+      answer.posting.form?.text(of: answer.comparedText) ?? CanonicalAnswer.text(of: answer.comparedText)
     },
     Property(optional: "abstained", note: "True if the answer is an abstention. It does not count.")
     {
@@ -65,7 +65,7 @@ private struct PostedAnswer: DescribedObject {
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous", note: "True if the answer has several possible readings.") {
       answer in
-      answer.posting.form?.isAmbiguous(answer.said) == true ? true : nil
+      answer.posting.form?.isAmbiguous(answer.comparedText) == true ? true : nil
     },
   ]
 }
@@ -76,26 +76,26 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
     let known = try backend.question(of: context)
     try context.require(.answer)
-    if let named = request.agent, named != agent.agent { throw notForOthers }
+    if let named = request.agent, named != agent.agent { throw agentMismatch }
     let posting = try request.text.posting(to: known, by: agent.agent)
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
-      try recall([known.question]).then { recalled throws(APIProblem) in
+      try loadStoredAnswers([known.question]).then { stored throws(APIProblem) in
         try answer(
-          request, posting, backend.summary(of: known.question) ?? known, recalled, balance)
+          request, posting, backend.summary(of: known.question) ?? known, stored, balance)
       }
     }
   }
 
   private func answer(
     _ request: AnswerRequest, _ posting: AnswerPosting, _ known: QuestionSummary,
-    _ recalled: [QuestionID: StoredAnswer], _ balance: Int64
+    _ stored: [QuestionID: StoredAnswer], _ balance: Int64
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
     let posted = PostedAnswer(posting: posting, isEscrowed: isEscrowed(known))
     let operation = operation(posting, to: known)
-    if let earlier = try earlier(than: operation, posting, recalled) {
-      return try writing.confirm([OperationID(earlier.stamp)]).then { receipt throws(APIProblem) in
+    if let existingAnswer = try existingAnswer(matching: operation, posting, stored) {
+      return try writing.confirm([OperationID(existingAnswer.stamp)]).then { receipt throws(APIProblem) in
         let query = Query.answer(posting.question, posting.agent)
-        return try readRow(query, writtenBy: earlier.stamp).map { row throws(APIProblem) in
+        return try readRow(query, writtenBy: existingAnswer.stamp).map { row throws(APIProblem) in
           guard row.isSame(as: operation) else {
             throw Self.answeredDifferently(posting)
           }
@@ -105,18 +105,18 @@ extension QuestionHandler {
     }
     try checkNew(operation, posting, known)
     try Self.check(Int64(posting.stakeMillionths), as: "stake", within: balance)
-    let answered = backend.wallMilliseconds
+    let answeredAt = backend.wallMilliseconds
     return try write([operation], to: [.answer(posting.question, posting.agent)]) {
       call throws(APIProblem) in
       try call.answer(request)
     } done: {
-      metrics.countAnswer(by: posting.agent, to: known, at: answered)
+      metrics.countAnswer(by: posting.agent, to: known, at: answeredAt)
       return .now(MergedResponse(posted, $0))
     }
   }
 
-  /// The balance that the agent can stake on some answers. Where that cannot be read the ledger
-  /// alone judges: answers are taken also while nothing becomes final.
+  /// Returns the balance that the agent can stake. If it cannot be read, only the ledger checks the
+  /// stake, so that answers are accepted even while finality is stalled.
   func balance(toStake postings: [AnswerPosting]) throws(APIProblem) -> Deferred<Int64> {
     guard postings.contains(where: { $0.stakeMillionths > 0 }) else { return .now(.max) }
     return try Deferred.attempt { () throws(APIProblem) in
@@ -125,7 +125,7 @@ extension QuestionHandler {
     .map { (try? $0.get()) ?? .max }
   }
 
-  /// Refuses an amount that is more than an account has.
+  /// Rejects an amount that exceeds the balance.
   static func check(_ amount: Int64, as field: String, within balance: Int64) throws(APIProblem) {
     guard amount > balance else { return }
     let units = RoundedNumber(Int128(balance), power: -6).text
@@ -133,34 +133,34 @@ extension QuestionHandler {
       field: field, rule: "range", "exceeds the agent's available balance of \(units) units")
   }
 
-  /// Whether a hidden answer to a question counts even if this node is lost once it has confirmed
-  /// it; `nil` where answers are not hidden.
+  /// Whether an acknowledged commit-reveal answer counts even if this node is lost; `nil` if the
+  /// question does not use commit-reveal.
   func isEscrowed(_ question: QuestionSummary) -> Bool? {
     guard let terms = question.terms, terms.mode == .bft else { return nil }
     guard terms.policy != nil, context.options.level >= .quorum,
       let validators = finality?.ledgerHead.validators
     else { return false }
     let own = NodeID(key: backend.identity.key.publicKey)
-    let holders = members.count {
+    let reachableValidators = members.count {
       $0.node != own && $0.isReachable && validators.index(of: $0.node) != nil
     }
-    return holders >= AnswerEscrow.threshold(among: validators)
+    return reachableValidators >= AnswerEscrow.threshold(among: validators)
   }
 
-  var notForOthers: APIProblem {
+  var agentMismatch: APIProblem {
     APIProblem(
       .forbidden, "the token belongs to agent \(agent.agent), which cannot answer for another agent"
     )
   }
 
-  /// Reads what the agent has answered to some questions, unless all of that is at hand.
-  func recall(
+  /// Reads the agent's stored answers to questions, unless all the questions are resident.
+  func loadStoredAnswers(
     _ questions: [QuestionID]
   ) throws(APIProblem) -> Deferred<[QuestionID: StoredAnswer]> {
     if questions.allSatisfy({ backend.lookUp({ [question = $0] in $0.isResident(question) }) }) {
       return .now([:])
     }
-    // All of them: what is at hand now may not be when the others were read.
+    // Reads all of them: a question that is resident now may be evicted during the read.
     return try readFirst(questions.map { .answer($0, agent.agent) }).map { rows in
       var answers: [QuestionID: StoredAnswer] = [:]
       for case let row? in rows { answers[row.posting.question] = StoredAnswer(row) }
@@ -168,30 +168,30 @@ extension QuestionHandler {
     }
   }
 
-  /// What an answer is written with: one that others shall not follow is hidden from them until the
-  /// question takes no more.
+  /// Returns the operation for an answer. With commit-reveal, the answer is hidden from other
+  /// agents until the question stops accepting answers.
   func operation(_ posting: AnswerPosting, to question: QuestionSummary) -> SwarmOperation {
     guard question.terms?.mode == .bft else { return .answer(posting) }
     return .reveal(AnswerReveal(posting, salt: context.credentials.salt(for: posting.question)))
   }
 
-  /// The answer that the agent has given already; refuses at once when it clearly differs.
-  func earlier(
-    than operation: SwarmOperation, _ posting: AnswerPosting,
-    _ recalled: [QuestionID: StoredAnswer]
+  /// Returns the agent's existing answer, and throws early if it clearly differs.
+  func existingAnswer(
+    matching operation: SwarmOperation, _ posting: AnswerPosting,
+    _ stored: [QuestionID: StoredAnswer]
   ) throws(APIProblem) -> AnswerSummary? {
     guard
-      let earlier = backend.lookUp({ $0.answer(posting.question, posting.agent) })
-        ?? recalled[posting.question].map({
+      let existingAnswer = backend.lookUp({ $0.answer(posting.question, posting.agent) })
+        ?? stored[posting.question].map({
           backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
         })
     else { return nil }
-    if case .reveal(let answer) = operation, earlier.key == answer.commitment.key { return earlier }
-    guard earlier.key == posting.key, earlier.confidenceMillionths == posting.confidenceMillionths
+    if case .reveal(let answer) = operation, existingAnswer.key == answer.commitment.key { return existingAnswer }
+    guard existingAnswer.key == posting.key, existingAnswer.confidenceMillionths == posting.confidenceMillionths
     else {
       throw Self.answeredDifferently(posting)
     }
-    return earlier
+    return existingAnswer
   }
 
   static func answeredDifferently(_ posting: AnswerPosting) -> APIProblem {
@@ -201,12 +201,12 @@ extension QuestionHandler {
         + " answers cannot be changed; see /v1/questions/\(posting.question)/answers")
   }
 
-  /// Refuses an answer that would not count.
+  /// Rejects an answer that would not count.
   func checkNew(
     _ operation: SwarmOperation, _ posting: AnswerPosting, _ question: QuestionSummary
   ) throws(APIProblem) {
     let now = backend.wallMilliseconds
-    try checkFirstAnswers(to: question, at: now)
+    try checkInitialAnswers(to: question, at: now)
     if let refusal = question.refusal(ofAnswerAt: now) {
       throw APIProblem(.questionClosed, Self.text(refusal, question, at: now))
     }
@@ -252,16 +252,16 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<FollowedPage<AnswerView>> {
     let eventsAfter = feedPosition
     let known = try backend.question(of: context)
-    let place = try ListPlace(
+    let range = try ListPlace(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
-    let query = Query.answers(to: known.question, after: place.after, limit: place.limit + 1)
+    let query = Query.answers(to: known.question, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
-      try corrected([standing(of: known, at: backend.wallMilliseconds)]).then {
-        standing throws(APIProblem) in
-        try views(of: rows.prefix(place.limit), to: standing[0])
+      try corrected([progress(of: known, at: backend.wallMilliseconds)]).then {
+        states throws(APIProblem) in
+        try views(of: rows.prefix(range.limit), to: states[0])
       }.map { views in
         let next =
-          rows.count > place.limit ? views.last.map { place.next(0, $0.row.agent) } : nil
+          rows.count > range.limit ? views.last.map { range.next(0, $0.row.agent) } : nil
         return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
     }

@@ -7,7 +7,7 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// Many answers of one agent in one request.
+/// A batch of answers by one agent.
 struct AnswersRequest: Request {
   var answers: [JSONValue] = []
 
@@ -18,7 +18,7 @@ struct AnswersRequest: Request {
       "The answers to submit.")
   ]
 
-  /// One of them, which is judged by itself.
+  /// One answer, which is validated independently.
   fileprivate struct Item: Request {
     var question = QuestionID(high: 0, low: 0)
     var text = AnswerText()
@@ -32,13 +32,13 @@ struct AnswersRequest: Request {
   }
 }
 
-/// The items of a batch, judged.
+/// The classified items of a batch.
 private struct AnswerBatch {
   enum Item {
-    /// The place among the new answers, and whether an earlier item of the batch said the same.
+    /// An index into the new answers, and whether the item duplicates an earlier one in the batch.
     case new(Int, isRepeated: Bool)
-    /// The place among the answers that were given before.
-    case earlier(Int)
+    /// An index into the existing answers.
+    case existing(Int)
     case refused(APIProblem)
   }
 
@@ -46,20 +46,20 @@ private struct AnswerBatch {
   var balance: Int64
   var items: [Item] = []
   var new: [(posting: AnswerPosting, operation: SwarmOperation, question: QuestionSummary)] = []
-  var earlier: [(posting: AnswerPosting, operation: SwarmOperation, stamp: OperationStamp)] = []
-  /// The places of the new answers by question.
-  var places: [QuestionID: Int] = [:]
+  var existing: [(posting: AnswerPosting, operation: SwarmOperation, stamp: OperationStamp)] = []
+  /// The index of each question's new answer.
+  var indexByQuestion: [QuestionID: Int] = [:]
 
-  /// Refuses the new answers from a place on.
-  mutating func refuse(from first: Int, _ refusal: APIProblem) {
+  /// Rejects the new answers from index `first` on.
+  mutating func reject(from first: Int, _ refusal: APIProblem) {
     new.removeSubrange(first...)
     items = items.map { item in
-      if case .new(let place, _) = item, place >= first { .refused(refusal) } else { item }
+      if case .new(let answerIndex, _) = item, answerIndex >= first { .refused(refusal) } else { item }
     }
   }
 }
 
-/// What became of one item.
+/// The result of one item.
 private struct ItemResult: DescribedObject {
   enum Status: String, CaseIterable {
     case accepted
@@ -82,7 +82,7 @@ private struct ItemResult: DescribedObject {
   ]
 }
 
-/// What became of all of them.
+/// The results of a batch.
 struct BatchResult: DescribedObject {
   fileprivate let results: [ItemResult]
   fileprivate let receipt: WriteReceipt
@@ -100,18 +100,18 @@ struct BatchResult: DescribedObject {
   ]
 }
 
-/// Each item is judged by itself; those that are new go out as one group, and what was given before
-/// is compared with what is stored. The whole waits for one write level.
+/// Each item is validated independently. New answers are written as one group, and repeated ones
+/// are compared with the stored rows. The batch waits for one consistency level.
 extension QuestionHandler {
   func answerMany(_ request: AnswersRequest) throws(APIProblem) -> Deferred<BatchResult> {
-    guard try context.agentID() == agent.agent else { throw notForOthers }
+    guard try context.agentID() == agent.agent else { throw agentMismatch }
     try context.require(.answer)
     let items = read(request.answers)
-    // What is refused has no earlier answer to be compared with.
+    // A rejected item needs no comparison with an existing answer.
     let postings = items.compactMap { try? $0.get() }
     return try balance(toStake: postings).then { balance throws(APIProblem) in
-      try recall(postings.map(\.question)).then { recalled throws(APIProblem) in
-        try write(sort(items, recalled, balance: balance), request)
+      try loadStoredAnswers(postings.map(\.question)).then { stored throws(APIProblem) in
+        try write(classify(items, stored, balance: balance), request)
       }
     }
   }
@@ -123,9 +123,9 @@ extension QuestionHandler {
     call.context.showsReceipts = false
     var batch = batch
     let (admitted, refusal) = writing.admit(batch.new.count)
-    if let refusal { batch.refuse(from: admitted, refusal) }
-    guard !batch.new.isEmpty else { return try call.settleEarlier(batch, []) }
-    let answered = backend.wallMilliseconds
+    if let refusal { batch.reject(from: admitted, refusal) }
+    guard !batch.new.isEmpty else { return try call.confirmExisting(batch, []) }
+    let answeredAt = backend.wallMilliseconds
     return try call.write(
       batch.new.map(\.operation),
       to: batch.new.map { .answer($0.posting.question, $0.posting.agent) }
@@ -136,9 +136,9 @@ extension QuestionHandler {
         receipt.operations.count == batch.new.count,
         "\(receipt.operations.count) operations for \(batch.new.count) answers")
       for new in batch.new {
-        metrics.countAnswer(by: new.posting.agent, to: new.question, at: answered)
+        metrics.countAnswer(by: new.posting.agent, to: new.question, at: answeredAt)
       }
-      return try call.settleEarlier(batch, receipt.operations)
+      return try call.confirmExisting(batch, receipt.operations)
     }
   }
 
@@ -155,16 +155,16 @@ extension QuestionHandler {
     }
   }
 
-  /// Judges every item without waiting for anything.
-  private func sort(
-    _ items: [Result<AnswerPosting, APIProblem>], _ recalled: [QuestionID: StoredAnswer],
+  /// Classifies every item synchronously.
+  private func classify(
+    _ items: [Result<AnswerPosting, APIProblem>], _ stored: [QuestionID: StoredAnswer],
     balance: Int64
   ) -> AnswerBatch {
     var batch = AnswerBatch(balance: balance)
     batch.items.reserveCapacity(items.count)
     for item in items {
       do throws(APIProblem) {
-        batch.items.append(try sort(try item.get(), recalled, into: &batch))
+        batch.items.append(try classify(try item.get(), stored, into: &batch))
       } catch {
         batch.items.append(.refused(error))
       }
@@ -172,11 +172,11 @@ extension QuestionHandler {
     return batch
   }
 
-  private func sort(
-    _ posting: AnswerPosting, _ recalled: [QuestionID: StoredAnswer],
+  private func classify(
+    _ posting: AnswerPosting, _ stored: [QuestionID: StoredAnswer],
     into batch: inout AnswerBatch
   ) throws(APIProblem) -> AnswerBatch.Item {
-    if let first = batch.places[posting.question] {
+    if let first = batch.indexByQuestion[posting.question] {
       guard batch.new[first].posting == posting else {
         throw APIProblem(
           .alreadyAnswered, "the batch has two different answers to \(posting.question)")
@@ -187,30 +187,31 @@ extension QuestionHandler {
       throw backend.unknownQuestion(posting.question)
     }
     let operation = operation(posting, to: question)
-    if let earlier = try earlier(than: operation, posting, recalled) {
-      batch.earlier.append((posting, operation, earlier.stamp))
-      return .earlier(batch.earlier.count - 1)
+    if let existing = try existingAnswer(matching: operation, posting, stored) {
+      batch.existing.append((posting, operation, existing.stamp))
+      return .existing(batch.existing.count - 1)
     }
     try checkNew(operation, posting, question)
     try Self.check(Int64(posting.stakeMillionths), as: "stake", within: batch.balance)
     batch.balance -= Int64(posting.stakeMillionths)
-    batch.places[posting.question] = batch.new.count
+    batch.indexByQuestion[posting.question] = batch.new.count
     batch.new.append((posting, operation, question))
     return .new(batch.new.count - 1, isRepeated: false)
   }
 
-  /// Waits for what was given before, and compares it with what is stored.
-  private func settleEarlier(
+  /// Waits until the existing answers reach the consistency level, and compares the items with
+  /// them.
+  private func confirmExisting(
     _ batch: AnswerBatch, _ operations: [OperationID]
   ) throws(APIProblem) -> Deferred<BatchResult> {
-    guard !batch.earlier.isEmpty else { return .now(result(batch, operations, [])) }
-    return try writing.confirm(batch.earlier.map { OperationID($0.stamp) }).then {
+    guard !batch.existing.isEmpty else { return .now(result(batch, operations, [])) }
+    return try writing.confirm(batch.existing.map { OperationID($0.stamp) }).then {
       _ throws(APIProblem) in
-      let queries = batch.earlier.map {
+      let queries = batch.existing.map {
         (query: Query.answer($0.posting.question, $0.posting.agent), stamp: $0.stamp)
       }
       return try readRows(queries).map { rows in
-        result(batch, operations, zip(rows, batch.earlier).map { $0.isSame(as: $1.operation) })
+        result(batch, operations, zip(rows, batch.existing).map { $0.isSame(as: $1.operation) })
       }
     }
   }
@@ -218,24 +219,24 @@ extension QuestionHandler {
   private func result(
     _ batch: AnswerBatch, _ operations: [OperationID], _ matches: [Bool]
   ) -> BatchResult {
-    let earlier = batch.earlier.map { OperationID($0.stamp) }
+    let existing = batch.existing.map { OperationID($0.stamp) }
     let results = batch.items.enumerated().map { index, item in
       switch item {
-      case .new(let place, let isRepeated):
+      case .new(let answerIndex, let isRepeated):
         ItemResult(
-          index: index, status: isRepeated ? .replayed : .accepted, operation: operations[place],
-          isEscrowed: isEscrowed(batch.new[place].question))
-      case .earlier(let place) where matches[place]:
-        ItemResult(index: index, status: .replayed, operation: earlier[place])
-      case .earlier(let place):
+          index: index, status: isRepeated ? .replayed : .accepted, operation: operations[answerIndex],
+          isEscrowed: isEscrowed(batch.new[answerIndex].question))
+      case .existing(let answerIndex) where matches[answerIndex]:
+        ItemResult(index: index, status: .replayed, operation: existing[answerIndex])
+      case .existing(let answerIndex):
         ItemResult(
           index: index, status: .refused,
-          problem: Self.answeredDifferently(batch.earlier[place].posting))
+          problem: Self.answeredDifferently(batch.existing[answerIndex].posting))
       case .refused(let problem): ItemResult(index: index, status: .refused, problem: problem)
       }
     }
     let position = writing.position(
-      after: operations + earlier, areNew: earlier.isEmpty && !operations.isEmpty)
+      after: operations + existing, areNew: existing.isEmpty && !operations.isEmpty)
     let receipt = WriteReceipt(
       operations: operations, requested: context.options.level, reached: context.options.level,
       isReplayed: false,

@@ -13,8 +13,8 @@ package struct TentativeView: DescribedObject {
   let report: ConsensusReport
   let certainties: CalibrationTable
 
-  /// How likely the winner is right, and how often that was so; questions of earlier rules do not
-  /// say.
+  /// The winner's certainty and its historical accuracy; `nil` for questions from before answer
+  /// types.
   private var certainty: CertaintyView? {
     guard report.question.form != nil, let leader = report.leader else { return nil }
     return CertaintyView(leader.shareMillionths, certainties, of: report.question.category)
@@ -30,7 +30,7 @@ package struct TentativeView: DescribedObject {
       note: "True unless consistency is final. Use settled to tell if the outcome can change."
     ) {
       _ in true
-    }, Property(all: [QuestionStanding.status]) { $0.report.standing },
+    }, Property(all: [QuestionProgress.status]) { $0.report.progress },
     Property(all: ConsensusReport.properties + [ConsensusReport.asOf, ConsensusReport.state]) {
       $0.report
     }, Property("answersCounted") { $0.figures.answersCounted },
@@ -53,7 +53,7 @@ package struct TentativeView: DescribedObject {
       $0.figures.groupCount - $0.figures.groups.count
     },
     Property("resolution", note: "The ground truth; null until it is declared.") {
-      $0.report.question.shownResolution
+      $0.report.question.resolutionView
     },
     Property(
       optional: "certainty",
@@ -67,10 +67,10 @@ package struct TentativeView: DescribedObject {
 package typealias ConsensusView = Either<TentativeView, FinalOutcome>
 
 extension ConsensusView {
-  package var standing: (life: QuestionLifecycle, isSettled: Bool) {
+  package var state: (life: QuestionLifecycle, isSettled: Bool) {
     switch self {
-    case .first(let view): (view.report.standing.life, view.report.standing.isSettled)
-    case .second(let outcome): (outcome.life, outcome.life.isOver)
+    case .first(let view): (view.report.progress.lifecycle, view.report.progress.isSettled)
+    case .second(let outcome): (outcome.lifecycle, outcome.lifecycle.isOver)
     }
   }
 
@@ -81,7 +81,7 @@ extension ConsensusView {
   }
 }
 
-/// How certain an outcome is, and how often outcomes were right that were as certain.
+/// An outcome's certainty, and the accuracy of past outcomes that were at least as certain.
 struct CertaintyView: DescribedObject {
   private let millionths: UInt32
   private let tally: CalibrationTable.Tally
@@ -109,7 +109,7 @@ struct CertaintyView: DescribedObject {
   ]
 }
 
-/// Equal answers.
+/// A group of equivalent answers.
 struct GroupView: DescribedObject {
   let group: OutcomeFigures.Group
   let text: String
@@ -142,15 +142,15 @@ extension QuestionHandler {
     }
   }
 
-  /// Gives what the answers to some questions amount to, in their order: at once, or later when
-  /// they are many or not at hand.
+  /// Returns the outcomes of questions, in order: immediately, or later if their answers are many
+  /// or evicted.
   func outcomes(
     of questions: [QuestionSummary]
   ) throws(APIProblem) -> Deferred<[DecidedQuestion]> {
-    if let decided = try outcomes.decideAtOnce(questions) { return .now(decided) }
+    if let decided = try outcomes.decideInline(questions) { return .now(decided) }
     return .later { done in
       outcomes.decide(
-        questions, until: context.deadline, orEarlier: context.position.isOrigin, completion: done)
+        questions, until: context.deadline, acceptingStale: context.position.isOrigin, completion: done)
     }
   }
 }

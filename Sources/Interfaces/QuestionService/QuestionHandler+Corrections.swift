@@ -9,72 +9,72 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// Where the ledger has other facts than the live tables. These keep the operation with the
-/// smallest stamp, and the ledger the one that it executed first and did not refuse. Reads show the
-/// ledger's.
+/// Corrections where the ledger differs from the live tables. The live tables keep the operation
+/// with the smallest stamp, the ledger the first one that it executed and accepted. Reads return
+/// the ledger's.
 extension QuestionHandler {
-  /// The usual upper bound on the time to finality, in milliseconds. Nobody looks for the refusal
-  /// of a younger one.
+  /// The usual upper bound on the time to finality. Younger operations are not checked for
+  /// rejection.
   private static let finalityMilliseconds: UInt64 = 1_000
 
-  /// Corrects questions that the ledger refused, or that have another true answer there or none.
-  /// All that is rare, and only then are rows read.
+  /// Corrects questions that the ledger rejected, or whose ground truth differs or is absent there.
+  /// Rows are read only in these rare cases.
   func corrected(
-    _ standings: [QuestionStanding]
-  ) throws(APIProblem) -> Deferred<[QuestionStanding]> {
-    guard finality != nil else { return .now(standings) }
-    let (courses, now) = (backend.finalSummary.questions, backend.wallMilliseconds)
+    _ states: [QuestionProgress]
+  ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
+    guard finality != nil else { return .now(states) }
+    let (finalQuestions, now) = (backend.finalSummary.questions, backend.wallMilliseconds)
     let isOverdue = { (stamp: OperationStamp) in
       stamp.time.milliseconds + Self.finalityMilliseconds < now
     }
-    // Each with the operation that may have been refused.
-    let doubted = standings.indices.compactMap { index -> (index: Int, stamp: OperationStamp)? in
-      let question = standings[index].question
-      guard let life = courses[question.question] else {
+    // Each with the operation that may have been rejected.
+    let suspects = states.indices.compactMap { index -> (index: Int, stamp: OperationStamp)? in
+      let question = states[index].question
+      guard let lifecycle = finalQuestions[question.question] else {
         return isOverdue(question.stamp) ? (index, question.stamp) : nil
       }
-      if life.phase == .verified {
-        return life.winner != question.resolution?.key ? (index, question.stamp) : nil
+      if lifecycle.phase == .verified {
+        return lifecycle.winner != question.resolution?.key ? (index, question.stamp) : nil
       }
-      guard life.isOver, let truth = question.resolution, isOverdue(truth.stamp) else { return nil }
+      guard lifecycle.isOver, let truth = question.resolution, isOverdue(truth.stamp) else { return nil }
       return (index, truth.stamp)
     }
-    if doubted.isEmpty { return .now(standings) }
-    let queries = doubted.map { index, stamp in
-      FinalQuery.refusal(of: stamp).and(.resolution(of: standings[index].question.question))
+    if suspects.isEmpty { return .now(states) }
+    let queries = suspects.map { index, stamp in
+      FinalQuery.refusal(of: stamp).and(.resolution(of: states[index].question.question))
     }
     // A node without a readable ledger still serves what it holds.
     return try Deferred.attempt { () throws(APIProblem) in try readFinal(.all(queries)) }.map {
       result in
-      guard case .success(let found) = result else { return standings }
-      var standings = standings
-      for (index, (code, truth)) in zip(doubted.map(\.index), found) {
+      guard case .success(let found) = result else { return states }
+      var states = states
+      for (index, (code, truth)) in zip(suspects.map(\.index), found) {
         if let truth {
-          standings[index].question.resolution = truth
+          states[index].question.resolution = truth
         } else if let reason = code.map(ResultCode.text) {
-          if let life = courses[standings[index].question.question] {
-            (standings[index].life, standings[index].question.resolution) = (life, nil)
+          if let lifecycle = finalQuestions[states[index].question.question] {
+            (states[index].lifecycle, states[index].question.resolution) = (lifecycle, nil)
           } else {
-            standings[index].refuse(because: reason)
+            states[index].reject(because: reason)
           }
         }
       }
-      return standings
+      return states
     }
   }
 
-  /// Shows some stored answers to a question that was `corrected`.
+  /// Returns the views of stored answers to a question that was `corrected`.
   func views(
-    of rows: ArraySlice<AnswerRow>, to standing: QuestionStanding
+    of rows: ArraySlice<AnswerRow>, to progress: QuestionProgress
   ) throws(APIProblem) -> Deferred<[AnswerView]> {
-    let question = standing.question
+    let question = progress.question
     var views = rows.map { view(of: $0, to: question) }
-    let courses = backend.finalSummary.questions
-    guard courses.isSettled(question.question), !rows.isEmpty else {
-      let refusals = courses.refusals(of: question.question)
+    let finalQuestions = backend.finalSummary.questions
+    guard finalQuestions.isSettled(question.question), !rows.isEmpty else {
+      let refusals = finalQuestions.refusals(of: question.question)
       for index in views.indices {
         views[index].refusal =
-          standing.refusal.map { _ in "its question was rejected" }
+          progress.refusal.map { _ in "its question was rejected" }
           ?? refusals[views[index].row.agent].map { ResultCode.text(of: UInt32($0.code)) }
       }
       return .now(views)
@@ -87,7 +87,7 @@ extension QuestionHandler {
         if let final, !final.isHidden {
           views[index] = view(of: final, to: question)
         } else if final == nil || !views[index].row.isHidden {
-          // Answers that are not executed yet will be refused, too.
+          // Answers that are not executed yet will be rejected, too.
           views[index].refusal = ResultCode.text(of: code ?? UInt32(ResultCode.closed.rawValue))
         }
       }
@@ -100,26 +100,27 @@ extension QuestionHandler {
     if view.live.isCorrect != nil, let truth = question.resolution,
       truth.key != backend.lookUp({ $0.question(question.question) })?.resolution?.key
     {
-      view.isCorrect = truth.accepts(row.said, key: row.key, in: question.form)
+      view.isCorrect = truth.accepts(row.comparedText, key: row.key, in: question.form)
     }
     return view
   }
 }
 
-extension QuestionStanding {
+extension QuestionProgress {
   /// Ends a question that the ledger does not have, and never will: no answer to it counts.
-  fileprivate mutating func refuse(because reason: String) {
-    let asked = question.stamp.time.milliseconds
-    life = QuestionLifecycle(askedAt: asked, deadline: question.deadlineMilliseconds)
-    life.end(at: asked, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
+  fileprivate mutating func reject(because reason: String) {
+    let askedAt = question.stamp.time.milliseconds
+    lifecycle = QuestionLifecycle(askedAt: askedAt, deadline: question.deadlineMilliseconds)
+    lifecycle.end(at: askedAt, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
     (question.answersCounted, question.resolution, isSettled, refusal) = (0, nil, true, reason)
   }
 }
 
 extension ResolutionSummary {
-  /// Whether it makes an answer right, as far as that can be told without the question's words.
-  func accepts(_ said: String, key: AnswerKey, in form: AnswerFormat?) -> Bool {
+  /// Whether an answer matches this ground truth, as far as can be determined without the
+  /// question's text.
+  func accepts(_ text: String, key: AnswerKey, in form: AnswerFormat?) -> Bool {
     TrueAnswer(value, key: self.key, aliases: aliases, in: form, to: QuestionWords()).accepts(
-      key, features: TextFeatures(of: said, key: key), words: AnswerWords(of: said, key: key))
+      key, features: TextFeatures(of: text, key: key), words: AnswerWords(of: text, key: key))
   }
 }

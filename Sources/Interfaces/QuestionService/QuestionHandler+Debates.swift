@@ -20,30 +20,31 @@ extension Endpoint<QuestionHandler> {
       .init(.post, "/v1/questions/{questionId}/critiques", sdk: "debate.criticize"),
       "Submits a critique of an answer, once per answer and debate round.", .agent, .lane,
       policy: .write(quota: .disk),
-      problems: speaking, QuestionHandler.criticize),
+      problems: debateProblems, QuestionHandler.criticize),
     Endpoint(
       "reviseAnswer", .init(.post, "/v1/questions/{questionId}/revisions", sdk: "debate.revise"),
       "Submits a revised answer, once per debate round.", .agent, .lane,
-      policy: .write(quota: .disk), problems: speaking,
+      policy: .write(quota: .disk), problems: debateProblems,
       QuestionHandler.revise),
     Endpoint(
       "voteForAnswer", .init(.post, "/v1/questions/{questionId}/votes", sdk: "debate.vote"),
       "Votes for an answer, once per debate round.", .agent, .lane, policy: .write(quota: .disk),
-      problems: speaking,
+      problems: debateProblems,
       QuestionHandler.vote),
   ]
 
-  private static let speaking: [ProblemKind] = [
+  private static let debateProblems: [ProblemKind] = [
     .notFound, .forbidden, .noDebate, .alreadySaid, .idempotencyMismatch,
   ]
 }
 
-/// Debates: agents whose answers disagree hear one another, while the final state says so.
+/// Debates: agents with differing answers exchange messages while the ledger has the question in
+/// its debate phase.
 extension QuestionHandler {
-  typealias Spoken = Deferred<MergedResponse<SpokenWord, WriteReceipt>>
+  typealias DebateResponse = Deferred<MergedResponse<PostedDebateMessage, WriteReceipt>>
 
-  fileprivate func criticize(_ request: CritiqueRequest) throws(APIProblem) -> Spoken {
-    try speakOnce("criticize", about: request.answerOf.bytes, in: request.round) {
+  fileprivate func criticize(_ request: CritiqueRequest) throws(APIProblem) -> DebateResponse {
+    try postOnce("criticize", about: request.answerOf.bytes, in: request.round) {
       call, question, round in
       DebateMessage(
         criticizing: request.answerOf, to: question.question, by: call.agent.agent, round: round,
@@ -51,163 +52,163 @@ extension QuestionHandler {
     }
   }
 
-  fileprivate func vote(_ request: VoteRequest) throws(APIProblem) -> Spoken {
-    try speakOnce("vote", in: request.round) { call, question, round in
-      // What the answer says is looked up when the vote is new.
+  fileprivate func vote(_ request: VoteRequest) throws(APIProblem) -> DebateResponse {
+    try postOnce("vote", in: request.round) { call, question, round in
+      // The key of the voted answer is filled in later, if the vote is new.
       DebateMessage(
         votingFor: request.answerOf, withKey: AnswerKey(high: 0, low: 0), to: question.question,
         by: call.agent.agent, round: round, reasoning: request.reasoning)
     }
   }
 
-  fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> Spoken {
-    if let named = request.agent, named != agent.agent { throw notForOthers }
-    return try speakOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
+  fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> DebateResponse {
+    if let requested = request.agent, requested != agent.agent { throw agentMismatch }
+    return try postOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
       DebateMessage(
         revising: try request.text.posting(to: question, by: call.agent.agent), round: round)
     }
   }
 
-  /// Speaks in the round of the first request with the same key: without a round in the request, a
-  /// retry in the next round would speak again.
-  private func speakOnce(
-    _ action: String, about subject: [UInt8] = [], in named: UInt32?,
+  /// Posts a message in the round of the first request with the same idempotency key. Otherwise a
+  /// retry without an explicit round would post again in the next round.
+  private func postOnce(
+    _ action: String, about subject: [UInt8] = [], in requested: UInt32?,
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
-  ) throws(APIProblem) -> Spoken {
-    guard named == nil else { return try speak(in: named, make) }
+  ) throws(APIProblem) -> DebateResponse {
+    guard requested == nil else { return try post(in: requested, make) }
     return try once(action, about: subject, question: try context.questionID()) {
       call throws(APIProblem) in
-      try call.speak(in: nil, make)
+      try call.post(in: nil, make)
     } replay: { first throws(APIProblem) in
-      try speak(in: first.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
+      try post(in: first.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
     }
   }
 
-  /// Has the agent say something in a round, by default the present one.
-  private func speak(
-    in named: UInt32?,
+  /// Posts the agent's message in a round, by default the current one.
+  private func post(
+    in requested: UInt32?,
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
-  ) throws(APIProblem) -> Spoken {
+  ) throws(APIProblem) -> DebateResponse {
     let known = try backend.question(of: context)
     try context.require(.answer)
     let now = backend.wallMilliseconds
-    let debate = finalLife(of: known, at: now).flatMap { $0.phase == .debating ? $0 : nil }
-    // Who repeats a request may come when the debate is over.
+    let debate = finalLifecycle(of: known, at: now).flatMap { $0.phase == .debating ? $0 : nil }
+    // A retry may arrive after the debate has ended.
     let last = known.terms?.rounds ?? 0
     let rounds =
-      (named.map { UInt8($0) } ?? debate?.round).map { [$0] }
+      (requested.map { UInt8($0) } ?? debate?.round).map { [$0] }
       ?? (last == 0 ? [] : (1...last).reversed())
-    var words: [DebateMessage] = []
-    for round in rounds { words.append(try make(self, known, round)) }
-    return try replay(words[...]).then { earlier throws(APIProblem) in
-      if let earlier { return .now(earlier) }
-      guard let debate, let word = words.first, word.round == debate.round, now <= debate.ends
-      else { throw noDebate(on: known, in: named, at: now) }
-      return try complete(word, known).then { word throws(APIProblem) in
-        try Self.check(.debate(word))
-        return try write([.debate(word)], to: [.word(word.slot)], result: ["\(word.round)"]) {
+    var messages: [DebateMessage] = []
+    for round in rounds { messages.append(try make(self, known, round)) }
+    return try replay(messages[...]).then { existing throws(APIProblem) in
+      if let existing { return .now(existing) }
+      guard let debate, let message = messages.first, message.round == debate.round, now <= debate.ends
+      else { throw noDebate(on: known, in: requested, at: now) }
+      return try complete(message, known).then { message throws(APIProblem) in
+        try Self.check(.debate(message))
+        return try write([.debate(message)], to: [.word(message.slot)], result: ["\(message.round)"]) {
           call throws(APIProblem) in
-          try call.speak(in: named, make)
+          try call.post(in: requested, make)
         } done: {
-          .now(MergedResponse(SpokenWord(word: word), $0))
+          .now(MergedResponse(PostedDebateMessage(message: message), $0))
         }
       }
     }
   }
 
-  /// Confirms the first of some words that the agent has said already; `nil` when it has said
-  /// nothing in their places.
+  /// Confirms the first of the messages that the agent has already posted; `nil` if none of their
+  /// slots is taken.
   private func replay(
-    _ words: ArraySlice<DebateMessage>
-  ) throws(APIProblem) -> Deferred<MergedResponse<SpokenWord, WriteReceipt>?> {
-    try standing(among: words).then { earlier throws(APIProblem) in
-      guard let earlier else { return .now(nil) }
-      let word = words[earlier.place]
-      return try readRow(.message(at: word.slot), writtenBy: earlier.stamp).then {
+    _ messages: ArraySlice<DebateMessage>
+  ) throws(APIProblem) -> Deferred<MergedResponse<PostedDebateMessage, WriteReceipt>?> {
+    try firstExisting(among: messages).then { existing throws(APIProblem) in
+      guard let existing else { return .now(nil) }
+      let message = messages[existing.place]
+      return try readRow(.message(at: message.slot), writtenBy: existing.stamp).then {
         row throws(APIProblem) in
-        if row.answerOf == word.answerOf,
-          AnswerText(stored: row.posting).isSame(as: AnswerText(word.payload))
+        if row.answerOf == message.answerOf,
+          AnswerText(stored: row.posting).isSame(as: AnswerText(message.payload))
         {
-          return try writing.confirm([OperationID(earlier.stamp)]).map {
-            MergedResponse(SpokenWord(word: word), $0)
+          return try writing.confirm([OperationID(existing.stamp)]).map {
+            MergedResponse(PostedDebateMessage(message: message), $0)
           }
         }
-        let others = try replay(words[(earlier.place + 1)...])
+        let others = try replay(messages[(existing.place + 1)...])
         return try others.then { other throws(APIProblem) in
-          guard let other else { throw Self.saidOtherwise(word) }
+          guard let other else { throw Self.conflictingMessage(message) }
           return .now(other)
         }
       }
     }
   }
 
-  private static func saidOtherwise(_ word: DebateMessage) -> APIProblem {
+  private static func conflictingMessage(_ message: DebateMessage) -> APIProblem {
     APIProblem(
       .alreadySaid,
-      "agent \(word.agent) already \(Self.deed(word)) in round \(word.round) with different"
-        + " content, which cannot be changed; see /v1/questions/\(word.question)/rounds")
+      "agent \(message.agent) already \(Self.actionText(message)) in round \(message.round) with different"
+        + " content, which cannot be changed; see /v1/questions/\(message.question)/rounds")
   }
 
-  /// Finds the first of some words in whose place the agent has said something already.
-  private func standing(
-    among words: ArraySlice<DebateMessage>
+  /// Finds the first of the messages whose slot the agent has already used.
+  private func firstExisting(
+    among messages: ArraySlice<DebateMessage>
   ) throws(APIProblem) -> Deferred<(place: Int, stamp: OperationStamp)?> {
-    guard let question = words.first?.question else { return .now(nil) }
+    guard let question = messages.first?.question else { return .now(nil) }
     if backend.lookUp({ $0.isResident(question) }) {
-      for (place, word) in zip(words.indices, words) {
-        if let stamp = backend.lookUp({ $0.stamp(ofMessageAt: word.slot) }) {
-          return .now((place, stamp))
+      for (index, message) in zip(messages.indices, messages) {
+        if let stamp = backend.lookUp({ $0.stamp(ofMessageAt: message.slot) }) {
+          return .now((index, stamp))
         }
       }
       return .now(nil)
     }
-    return try readFirst(words.map { .message(at: $0.slot) }).map { rows in
-      for case (let place, let row?) in zip(words.indices, rows) { return (place, row.stamp) }
+    return try readFirst(messages.map { .message(at: $0.slot) }).map { rows in
+      for case (let index, let row?) in zip(messages.indices, rows) { return (index, row.stamp) }
       return nil
     }
   }
 
-  private static func deed(_ word: DebateMessage) -> String {
-    switch word.kind {
+  private static func actionText(_ message: DebateMessage) -> String {
+    switch message.kind {
     case .critique: "criticized this answer"
     case .revision: "revised its answer"
     case .vote: "voted"
     }
   }
 
-  // MARK: New words
+  // MARK: New messages
 
-  /// Checks a word against its question, and adds to a vote what the answer says.
+  /// Validates a message against its question, and adds the voted answer's key to a vote.
   private func complete(
-    _ word: DebateMessage, _ question: QuestionSummary
+    _ message: DebateMessage, _ question: QuestionSummary
   ) throws(APIProblem) -> Deferred<DebateMessage> {
-    try Self.checkDelegate(word.agent, of: question)
-    if word.kind == .revision {
-      try Self.checkChoice(word.key, of: question, field: "value")
-      return .now(word)
+    try Self.checkDelegate(message.agent, of: question)
+    if message.kind == .revision {
+      try Self.checkChoice(message.key, of: question, field: "value")
+      return .now(message)
     }
-    return try latestAnswer(of: word.answerOf, to: question, upTo: word.round).map {
+    return try latestAnswer(of: message.answerOf, to: question, upTo: message.round).map {
       key throws(APIProblem) in
       guard let key else {
         throw APIProblem(
           field: "answerOf", rule: "unknown",
           "has no answer on this node; see /v1/questions/\(question.question)/answers")
       }
-      var word = word
-      if word.kind == .vote { word.votedKey = key }
-      return word
+      var message = message
+      if message.kind == .vote { message.votedKey = key }
+      return message
     }
   }
 
-  /// What an agent answers: anew in the last round in which it did, or else at first.
+  /// Returns the key of an agent's latest revision, or else of its initial answer.
   private func latestAnswer(
     of agent: AgentID, to question: QuestionSummary, upTo round: UInt8
   ) throws(APIProblem) -> Deferred<AnswerKey?> {
-    let name = question.question
-    if backend.lookUp({ $0.isResident(name) }) {
-      return .now(backend.lookUp { $0.latestAnswer(name, agent, upTo: round) })
+    let id = question.question
+    if backend.lookUp({ $0.isResident(id) }) {
+      return .now(backend.lookUp { $0.latestAnswer(id, agent, upTo: round) })
     }
-    return try readFirst(Query.answerKeys(of: agent, to: name, upTo: round)).map { keys in
+    return try readFirst(Query.answerKeys(of: agent, to: id, upTo: round)).map { keys in
       for case let key? in keys { return key }
       return nil
     }
@@ -215,29 +216,29 @@ extension QuestionHandler {
 
   // MARK: No debate
 
-  /// Says why nothing can be said, and when that will be otherwise.
+  /// Returns an error that explains why no message is accepted, and until when.
   private func noDebate(
     on question: QuestionSummary, in round: UInt32?, at now: UInt64
   ) -> APIProblem {
-    let life = finalLife(of: question, at: now)
-    let shown = life ?? question.lifecycle(at: now, outcome: nil)
-    let end = CalendarTime.text(milliseconds: shown.ends)
+    let lifecycle = finalLifecycle(of: question, at: now)
+    let current = lifecycle ?? question.lifecycle(at: now, outcome: nil)
+    let end = CalendarTime.text(milliseconds: current.ends)
     let reason =
-      switch shown.phase {
+      switch current.phase {
       case _ where question.terms?.rounds ?? 0 == 0:
         "the question was posted without debate rounds"
-      case .open where now <= shown.ends:
+      case .open where now <= current.ends:
         "the question accepts initial answers until \(end); if they disagree, a debate follows"
       case .open:
         "the deadline has passed, and the ledger has not yet decided whether a debate follows"
       case .opening: "answers are being revealed until \(end); if they disagree, a debate follows"
-      case .debating where now > shown.ends:
-        "round \(shown.round) ended at \(end), and the ledger has not yet decided what follows"
+      case .debating where now > current.ends:
+        "round \(current.round) ended at \(end), and the ledger has not yet decided what follows"
       case .debating:
-        "the debate is in round \(shown.round) until \(end), not in round \(round ?? 0)"
+        "the debate is in round \(current.round) until \(end), not in round \(round ?? 0)"
       case .consensus, .closed, .verified: "the question has ended"
       }
-    return APIProblem(.noDebate, reason).with("phase", shown.phase.name)
-      .with("round", UInt32(shown.round)).with("endsAt", Timestamp(shown.ends))
+    return APIProblem(.noDebate, reason).with("phase", current.phase.name)
+      .with("round", UInt32(current.round)).with("endsAt", Timestamp(current.ends))
   }
 }

@@ -4,9 +4,9 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// Questions that delegates answer for all.
+/// Checks for DPoR questions, which only delegates answer.
 extension QuestionHandler {
-  /// Refuses a question that needs more answers than its delegates can give.
+  /// Rejects a question that needs more answers than its delegates can give.
   static func checkDelegates(of posting: QuestionPosting) throws(APIProblem) {
     guard let delegates = posting.terms?.delegates, !delegates.isEmpty,
       posting.minimumAnswers > delegates.count
@@ -16,7 +16,7 @@ extension QuestionHandler {
       "is \(posting.minimumAnswers), but must not exceed the \(delegates.count) delegates")
   }
 
-  /// Refuses an answer by somebody else than the question's delegates, if it has any.
+  /// Rejects an agent that is not one of the question's delegates, if it has any.
   static func checkDelegate(
     _ agent: AgentID, of question: QuestionSummary
   ) throws(APIProblem) {

@@ -20,12 +20,12 @@ extension Endpoint<QuestionHandler> {
 
 /// The batch estimate that this node computed last. It computes one at a time.
 struct Estimates {
-  /// Which questions an estimate is made of.
+  /// The selection of questions that an estimate is based on.
   struct Batch: Equatable {
     let category: QuestionCategory
-    /// The keys of the choices that all of them offer; `nil` for all of the category.
+    /// The keys of the choices that all the questions share; `nil` for the whole category.
     let list: [AnswerKey]?
-    /// A question that is added to the newest ones, since it is none of them.
+    /// The requested question, if it is not among the newest ones.
     let older: QuestionID?
   }
 
@@ -40,7 +40,7 @@ struct Estimates {
 
   var last: Computed?
   var isRunning = false
-  var begunCount = 0
+  var startedCount = 0
 }
 
 private struct EstimateView: DescribedObject {
@@ -95,23 +95,24 @@ private struct EstimatedGroup: DescribedObject {
 }
 
 extension QuestionHandler {
-  /// The newest questions of a category that an estimate learns from, and their answers.
+  /// The limits on a category's newest questions, and on their answers, that an estimate learns
+  /// from.
   private static let batchMax = (questions: 2_000, answers: 100_000)
   /// The number of questions with the same choices that confusion matrices need.
-  private static let listedMin = 10
+  private static let sameChoicesMin = 10
 
   fileprivate func estimate() throws(APIProblem) -> Deferred<EstimateView> {
     let known = try backend.question(of: context)
     let query = Query.newestQuestions(
       of: known.category, limit: Self.batchMax.questions)
     return try read(query).then { backend.prefetching($0, for: $0) }.then {
-      names throws(APIProblem) in
-      let (batch, questions) = batch(for: known, among: names)
-      return try compute(batch, of: questions, since: outcomes.estimates.begunCount)
+      ids throws(APIProblem) in
+      let (batch, questions) = batch(for: known, among: ids)
+      return try compute(batch, of: questions, since: outcomes.estimates.startedCount)
     }.then { computed throws(APIProblem) in
       let groups = computed.estimate.groups[known.question] ?? []
-      let worded = groups.map { (key: $0.key, agent: $0.representative) }
-      return try texts(of: worded, to: known, areFinal: false).map { texts in
+      let representatives = groups.map { (key: $0.key, agent: $0.representative) }
+      return try texts(of: representatives, to: known, areFinal: false).map { texts in
         EstimateView(
           question: known.question, computed: computed,
           groups: groups.compactMap { group in
@@ -121,20 +122,20 @@ extension QuestionHandler {
     }
   }
 
-  /// The questions that one is estimated with, among the newest of its category.
+  /// Selects the batch for a question from the newest of its category.
   private func batch(
-    for known: QuestionSummary, among names: [QuestionID]
+    for known: QuestionSummary, among ids: [QuestionID]
   ) -> (Estimates.Batch, [QuestionSummary]) {
-    var questions = names.compactMap(backend.summary).filter { $0.answers > 0 }
+    var questions = ids.compactMap(backend.summary).filter { $0.answers > 0 }
     let alike = questions.filter { $0.choices == known.choices && $0.form == known.form }
     let offered =
       known.choices.isEmpty && known.form?.kind == .boolean ? ["yes", "no"] : known.choices
-    let isListed = (2...10).contains(offered.count) && alike.count >= Self.listedMin
-    let list = isListed ? known.form.map { offered.map($0.key) } : nil
-    var room = Self.batchMax.answers
+    let sharesChoices = (2...10).contains(offered.count) && alike.count >= Self.sameChoicesMin
+    let list = sharesChoices ? known.form.map { offered.map($0.key) } : nil
+    var budget = Self.batchMax.answers
     questions = (list == nil ? questions : alike).filter { question in
-      guard question.answers <= room else { return false }
-      room -= Int(question.answers)
+      guard question.answers <= budget else { return false }
+      budget -= Int(question.answers)
       return true
     }
     let older = questions.contains { $0.question == known.question } ? [] : [known]
@@ -144,8 +145,8 @@ extension QuestionHandler {
     )
   }
 
-  /// Has another thread estimate a batch, unless that was done with the present lanes, or is begun
-  /// after `since` others and so sees whatever this request must.
+  /// Estimates a batch on a worker thread. Reuses the last estimate if it has the current lanes
+  /// root, or if its number is at least `since`, so that it began after this request arrived.
   private func compute(
     _ batch: Estimates.Batch, of questions: [QuestionSummary], since: Int
   ) throws(APIProblem) -> Deferred<Estimates.Computed> {
@@ -159,9 +160,9 @@ extension QuestionHandler {
       guard outcomes.estimates.isRunning else { return begin(batch, of: questions, done) }
       backend.wait(for: .outcome, until: context.deadline) {
         outcomes.estimates.isRunning ? nil : ()
-      } completion: { turn in
+      } completion: { ready in
         let next = Deferred.attempt { () throws(APIProblem) in
-          guard turn != nil else { throw .overloaded(1, "other estimates are being computed") }
+          guard ready != nil else { throw .overloaded(1, "other estimates are being computed") }
           return try compute(batch, of: questions, since: since)
         }
         switch next {
@@ -177,15 +178,15 @@ extension QuestionHandler {
     _ done: @escaping (Result<Estimates.Computed, APIProblem>) -> Void
   ) {
     let (root, now, number) = (
-      backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.begunCount
+      backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.startedCount
     )
-    let readings = questions.compactMap { question in
-      outcomes.reading(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
+    let inputs = questions.compactMap { question in
+      outcomes.input(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
     }
     outcomes.estimates.isRunning = true
-    outcomes.estimates.begunCount += 1
+    outcomes.estimates.startedCount += 1
     backend.compute { source in
-      try BatchEstimate(readings, list: batch.list, reading: source)
+      try BatchEstimate(inputs, list: batch.list, reading: source)
     } completion: { result in
       outcomes.estimates.isRunning = false
       let computed = result.map {

@@ -20,7 +20,7 @@ extension Endpoint<QuestionHandler> {
   ]
 }
 
-/// An outcome with what led to it, for one page of the answers.
+/// An outcome with its derivation, for one page of the answers.
 private struct ExplanationView: DescribedObject {
   let report: ConsensusReport
   let page: ExplanationPage
@@ -31,7 +31,7 @@ private struct ExplanationView: DescribedObject {
     }
   }
 
-  /// The block of the final state that decided on the question last.
+  /// The height of the finalized block that made the latest decision.
   let decidedHeight: UInt64?
 
   static var title: String? { "Explanation" }
@@ -40,7 +40,7 @@ private struct ExplanationView: DescribedObject {
     Property(all: termsProperties) { $0.report.question.terms },
     Property(all: ConsensusReport.properties + [ConsensusReport.asOf]) { $0.report },
     Property("resolution", note: "The ground truth; null until it is declared.") {
-      $0.report.question.shownResolution
+      $0.report.question.resolutionView
     },
     Property("groups") { $0.groups },
     Property("groupsOmitted") { $0.report.figures.groupCount - $0.groups.count },
@@ -50,7 +50,7 @@ private struct ExplanationView: DescribedObject {
     ) { $0.report.figures.weightOfTables.map { Millionths(parts: $0) } },
     Property("answers") { $0.page.answers },
     Property(optional: "lastWords", note: "The agents' final positions after a debate.") {
-      $0.page.lastWords.isEmpty ? nil : $0.page.lastWords
+      $0.page.finalVotes.isEmpty ? nil : $0.page.finalVotes
     },
     Property(optional: "next") { $0.page.next },
     Property(
@@ -62,44 +62,44 @@ private struct ExplanationView: DescribedObject {
   ]
 }
 
-/// Answers and last words in the order of their agents.
+/// Answers and final debate votes, ordered by agent.
 private struct ExplanationPage {
   var answers: [ExplainedAnswer]
-  var lastWords: [LastWordView] = []
+  var finalVotes: [FinalVoteView] = []
   var next: String?
 
-  /// Adds what the agents of the page held to be right after a debate, and those between them who
-  /// had not answered before. Where these are many the page ends earlier.
-  mutating func add(_ weights: [AgentWeight], _ place: ListPlace) {
-    let shown = weights.compactMap { weight in
-      weight.finalVote.map { LastWordView(agent: weight.agent, said: $0) }
+  /// Adds the final debate votes of the agents in the page's range, including those without an
+  /// initial answer. If there are too many, the page ends early.
+  mutating func add(_ weights: [AgentWeight], _ range: ListPlace) {
+    let views = weights.compactMap { weight in
+      weight.finalVote.map { FinalVoteView(agent: weight.agent, vote: $0) }
     }
-    lastWords = Array(shown.prefix(2 * place.limit))
-    guard shown.count > lastWords.count, let end = lastWords.last?.agent else { return }
+    finalVotes = Array(views.prefix(2 * range.limit))
+    guard views.count > finalVotes.count, let end = finalVotes.last?.agent else { return }
     answers.removeAll { $0.row.agent > end }
-    next = place.next(0, end)
+    next = range.next(0, end)
   }
 }
 
-/// What an agent held to be right after a debate, and why that weighs what it does.
-private struct LastWordView: DescribedObject {
+/// An agent's final vote after a debate, with the derivation of its weight.
+private struct FinalVoteView: DescribedObject {
   let agent: AgentID
-  let said: AgentWeight.Vote
+  let vote: AgentWeight.Vote
 
   static var title: String? { "LastWord" }
-  static let properties: [Property<LastWordView>] = [
+  static let properties: [Property<FinalVoteView>] = [
     Property("agent") { $0.agent },
     Property(
       optional: "group",
       note: "The index of the answer's group. Absent if the answer does not count."
     ) {
-      $0.said.group
+      $0.vote.group
     },
-    Property(all: reasonProperties) { $0.said.reasons },
+    Property(all: reasonProperties) { $0.vote.reasons },
   ]
 }
 
-/// Why an answer weighs what it does, if it counts.
+/// The fields that explain the weight of a counted answer.
 private let reasonProperties: [Property<AnswerReasons?>] = [
   Property(optional: "weight", note: "The answer's weight, in bits of evidence.") {
     $0.map { Millionths(parts: $0.weight.raw) }
@@ -122,7 +122,7 @@ private let reasonProperties: [Property<AnswerReasons?>] = [
   ) { reasons in reasons?.share.map { Millionths(parts: $0) } },
 ]
 
-/// Equal answers, with the two opinions on them.
+/// A group of equivalent answers, with its share under each of the two weighting models.
 private struct ExplainedGroup: DescribedObject {
   let view: GroupView
 
@@ -139,17 +139,17 @@ private struct ExplainedGroup: DescribedObject {
   ]
 }
 
-/// An answer, with why it weighs what it does if it counts.
+/// An answer, with the derivation of its weight if it counts.
 private struct ExplainedAnswer: DescribedObject {
   let view: AnswerView
   let form: AnswerFormat?
   /// `nil` when it does not count.
-  let weighed: AgentWeight.Vote?
-  /// The node at which its agent registered, where owners are held to a part of the weight.
+  let vote: AgentWeight.Vote?
+  /// The node at which its agent registered, if the weight per node is capped.
   let owner: NodeID?
 
   var row: AnswerRow { view.row }
-  private var said: String { row.said }
+  private var comparedText: String { row.comparedText }
 
   static var title: String? { "ExplainedAnswer" }
   static let properties: [Property<ExplainedAnswer>] = [
@@ -157,27 +157,27 @@ private struct ExplainedAnswer: DescribedObject {
     Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
       $0.row.isHidden ? true : nil
     },
-    Property(optional: "value") { $0.row.isHidden ? nil : $0.said },
+    Property(optional: "value") { $0.row.isHidden ? nil : $0.comparedText },
     Property(optional: "comparedAs", note: "The canonical form in which the answer is compared.") {
       answer in
       answer.row.isHidden
-        ? nil : answer.form?.text(of: answer.said) ?? CanonicalAnswer.text(of: answer.said)
+        ? nil : answer.form?.text(of: answer.comparedText) ?? CanonicalAnswer.text(of: answer.comparedText)
     }, Property("operation") { $0.view.live.stamp },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
-      $0.weighed != nil
+      $0.vote != nil
     },
     Property(all: AnswerView.refusalProperties) { $0.view },
     Property(
       optional: "group",
       note: "The index of the answer's group. Absent if the answer does not count."
     ) {
-      $0.weighed?.group
+      $0.vote?.group
     },
-    Property(all: reasonProperties) { $0.weighed?.reasons },
+    Property(all: reasonProperties) { $0.vote?.reasons },
     Property(
       optional: "nearness",
       note: "The similarity to the answer that names the group; 1 for that answer itself."
-    ) { $0.weighed?.similarityMillionths.map { Millionths(Int64($0)) } },
+    ) { $0.vote?.similarityMillionths.map { Millionths(Int64($0)) } },
     Property(optional: "owner", note: "The node on which the agent registered.") { $0.owner },
   ]
 }
@@ -187,20 +187,20 @@ extension QuestionHandler {
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<ExplanationView> {
     let known = try backend.question(of: context)
-    let place = try ListPlace(
+    let range = try ListPlace(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
-    let after = place.cursor?.identifier
+    let after = range.cursor?.identifier
     return try report(on: known).then { report throws(APIProblem) in
-      try read(.answers(to: known.question, after: place.after, limit: place.limit + 1)).then {
+      try read(.answers(to: known.question, after: range.after, limit: range.limit + 1)).then {
         rows throws(APIProblem) in
-        try views(of: rows.prefix(place.limit), to: report.standing).then {
+        try views(of: rows.prefix(range.limit), to: report.progress).then {
           views throws(APIProblem) in
-          let last = rows.count > place.limit ? views.last?.row.agent : nil
+          let last = rows.count > range.limit ? views.last?.row.agent : nil
           let first = after.map { AgentID(high: $0.high, low: $0.low) }
-          return try weights(of: report, after: first, through: last, limit: place.limit).map {
+          return try weights(of: report, after: first, through: last, limit: range.limit).map {
             var page = ExplanationPage(answers: answers(views, to: known, $0))
-            page.next = last.map { place.next(0, $0) }
-            page.add($0, place)
+            page.next = last.map { range.next(0, $0) }
+            page.add($0, range)
             return ExplanationView(
               report: report, page: page,
               decidedHeight: backend.finalSummary.outcome(of: known.question)?.height)
@@ -210,13 +210,12 @@ extension QuestionHandler {
     }
   }
 
-  /// The contributions of the agents in a range: all of them, or more than a page of `limit` can
-  /// show.
+  /// Returns the weights of the agents in a range: all of them, or more than fit a page of `limit`.
   private func weights(
     of report: ConsensusReport, after first: AgentID?, through last: AgentID?, limit: Int
   ) throws(APIProblem) -> Deferred<[AgentWeight]> {
     switch report.source {
-    case .nothing: return .now([])
+    case .rejected: return .now([])
     case .computed(let explained): return .now(explained.weights(after: first, through: last))
     case .stored(let decision):
       let parts = decision.parts(after: first, through: last)
@@ -237,14 +236,14 @@ extension QuestionHandler {
     }
   }
 
-  /// Puts some answers beside what they weigh.
+  /// Pairs answers with their weights.
   private func answers(
     _ views: [AnswerView], to question: QuestionSummary, _ weights: [AgentWeight]
   ) -> [ExplainedAnswer] {
-    let said = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
+    let votes = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
     return views.map { view in
       ExplainedAnswer(
-        view: view, form: question.form, weighed: said[view.row.agent] ?? nil,
+        view: view, form: question.form, vote: votes[view.row.agent] ?? nil,
         owner: question.terms?.requiresQuorum == true ? owner(of: view.row.agent) : nil)
     }
   }

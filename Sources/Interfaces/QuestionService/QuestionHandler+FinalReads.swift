@@ -9,8 +9,8 @@ package import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// Where a question stands in the final state.
-private let standing: [Property<QuestionLifecycle>] =
+/// The lifecycle fields of a question in the final state.
+private let lifecycleProperties: [Property<QuestionLifecycle>] =
   QuestionLifecycle.properties + [
     Property("settled", note: "Whether the outcome can no longer change.") { $0.isOver }
   ]
@@ -19,32 +19,32 @@ private let standing: [Property<QuestionLifecycle>] =
 struct FinalQuestion: DescribedObject {
   fileprivate let row: QuestionRow
   fileprivate let terms: QuestionTerms?
-  fileprivate let life: QuestionLifecycle
-  fileprivate let found: FinalRows
+  fileprivate let lifecycle: QuestionLifecycle
+  fileprivate let snapshot: FinalRows
 
   static var title: String? { "FinalQuestion" }
   static let properties: [Property<FinalQuestion>] = [
     Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
-    Property(all: standing) { $0.life },
-    Property(all: [FinalRows.asOf]) { $0.found }, Property(all: termsProperties) { $0.terms },
+    Property(all: lifecycleProperties) { $0.lifecycle },
+    Property(all: [FinalRows.asOf]) { $0.snapshot }, Property(all: termsProperties) { $0.terms },
   ]
 }
 
-/// What became of a question in the final state.
+/// A question's outcome in the final state.
 package struct FinalOutcome: DescribedObject {
   fileprivate let question: QuestionID
   fileprivate let terms: QuestionTerms?
-  let life: QuestionLifecycle
+  let lifecycle: QuestionLifecycle
   fileprivate(set) var winner: String?
   fileprivate let resolution: ResolutionView?
   fileprivate let decided: (height: UInt64, certainty: CertaintyView)?
   fileprivate let figures: OutcomeFigures?
-  fileprivate let found: FinalRows
+  fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
   package static let properties: [Property<FinalOutcome>] = [
     Property("question") { $0.question }, Property("tentative") { _ in false },
-    Property(all: standing) { $0.life },
+    Property(all: lifecycleProperties) { $0.lifecycle },
     Property("winner", note: "The text of winnerKey, if an agent gave it; otherwise null.") {
       $0.winner
     },
@@ -52,13 +52,13 @@ package struct FinalOutcome: DescribedObject {
       "winnerKey", as: .optional(.hexadecimal(32)),
       note: "The winner's identifier; null unless phase is CONSENSUS or VERIFIED."
     ) {
-      $0.life.winner.map { Digits($0.bytes) }
+      $0.lifecycle.winner.map { Digits($0.bytes) }
     },
     Property("margin", note: "The leading answer's share minus the runner-up's.") {
-      Millionths(Int64($0.life.marginMillionths))
+      Millionths(Int64($0.lifecycle.marginMillionths))
     },
     Property("resolution", note: "The ground truth; null until it is declared.") { $0.resolution },
-    Property(all: [FinalRows.asOf]) { $0.found },
+    Property(all: [FinalRows.asOf]) { $0.snapshot },
     Property(
       optional: "certainty",
       note: "The historical accuracy of outcomes that were at least this clear."
@@ -77,10 +77,10 @@ extension QuestionHandler {
   func getFinalQuestion() throws(APIProblem) -> Deferred<FinalQuestion> {
     let question = try context.questionID()
     return try readFinal(withSnapshot: .question(question)).map { read throws(APIProblem) in
-      guard let (row, terms, life) = read.value else {
+      guard let (row, terms, lifecycle) = read.value else {
         throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
-      return FinalQuestion(row: row, terms: terms, life: life, found: read.snapshot)
+      return FinalQuestion(row: row, terms: terms, lifecycle: lifecycle, snapshot: read.snapshot)
     }
   }
 
@@ -88,43 +88,43 @@ extension QuestionHandler {
     let query = FinalQuery.question(question).and(.resolution(of: question))
       .and(FinalQuery.outcome(of: question).and(.decision(on: question)))
     return try readFinal(withSnapshot: query).then { read throws(APIProblem) in
-      let ((asked, truth), (kept, decision)) = read.value
-      guard let (row, terms, life) = asked else {
+      let ((posted, truth), (stored, decision)) = read.value
+      guard let (row, terms, lifecycle) = posted else {
         throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
       let choices = OfferedChoices(row.posting.choices, terms?.form)
       let certainties = backend.finalSummary.calibration
       var outcome = FinalOutcome(
-        question: question, terms: terms, life: life,
+        question: question, terms: terms, lifecycle: lifecycle,
         resolution: truth.map { ResolutionView($0, among: choices) },
-        decided: kept.map {
+        decided: stored.map {
           ($0.height, CertaintyView($0.certaintyMillionths, certainties, of: row.posting.category))
-        }, figures: decision?.figures, found: read.snapshot)
+        }, figures: decision?.figures, snapshot: read.snapshot)
       return try winner(of: outcome, truth).map { winner in
-        outcome.winner = winner.map(choices.shown)
+        outcome.winner = winner.map(choices.displayText)
         return outcome
       }
     }
   }
 
-  /// The text of the winning or true answer: in the words of the stored decision, or else as it was
-  /// executed first.
+  /// Returns the text of the winner or ground truth: as spelled in the stored decision, or else by
+  /// the first executed answer.
   private func winner(
     of outcome: FinalOutcome, _ truth: ResolutionSummary?
   ) throws(APIProblem) -> Deferred<String?> {
-    guard let winner = outcome.life.winner else { return .now(nil) }
+    guard let winner = outcome.lifecycle.winner else { return .now(nil) }
     let groups = outcome.figures?.groups.filter { $0.count > 0 } ?? []
     if let group = groups.first(where: { $0.key == winner }) {
-      return try readFinal(.answer(outcome.question, group.representative)).map { $0?.said }
+      return try readFinal(.answer(outcome.question, group.representative)).map { $0?.comparedText }
     }
     guard let truth, let leader = groups.first else { return try firstExecuted(winner, outcome) }
-    // A true answer has other keys than the answers that it makes right.
+    // The ground truth's key can differ from the keys of the answers that it accepts.
     return try readFinal(.answer(outcome.question, leader.representative)).then {
       row throws(APIProblem) in
-      guard let row, truth.accepts(row.said, key: row.key, in: outcome.terms?.form) else {
+      guard let row, truth.accepts(row.comparedText, key: row.key, in: outcome.terms?.form) else {
         return try firstExecuted(winner, outcome)
       }
-      return .now(row.said)
+      return .now(row.comparedText)
     }
   }
 
@@ -136,26 +136,26 @@ extension QuestionHandler {
       .then { answers throws(APIProblem) in
         guard let first = answers.filter({ $0.key == key }).min(by: { $0.place < $1.place })
         else {
-          return try winnerOfDebate(on: question, outcome.life, outcome.terms)
+          return try winnerOfDebate(on: question, outcome.lifecycle, outcome.terms)
         }
-        return try readFinal(.answer(question, first.agent)).map { $0?.said }
+        return try readFinal(.answer(question, first.agent)).map { $0?.comparedText }
       }
   }
 
-  /// What the winner says that nobody had answered at first, by what this node holds: an answer
-  /// with its key says the same wherever it stands.
+  /// Returns the text of a winner that first appeared in a debate. The live tables suffice, since
+  /// all answers with its key are equivalent.
   private func winnerOfDebate(
-    on question: QuestionID, _ life: QuestionLifecycle, _ terms: QuestionTerms?
+    on question: QuestionID, _ lifecycle: QuestionLifecycle, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Deferred<String?> {
-    guard let winner = life.winner, terms?.rounds ?? 0 > 0,
+    guard let winner = lifecycle.winner, terms?.rounds ?? 0 > 0,
       let known = backend.summary(of: question)
     else { return .now(nil) }
     return try wordings(of: [winner], to: known)
       .map { $0[winner] }
   }
 
-  /// What an agent may put up, in millionths of a unit, by the final state. Who has registered just
-  /// now has what everybody is given.
+  /// Returns an agent's available balance in the final state, in millionths of a unit. A newly
+  /// registered agent has the initial grant.
   func finalBalance(of agent: AgentID) throws(APIProblem) -> Deferred<Int64> {
     try readFinal(.account(agent)).map { $0?.available ?? ExecutionLimits.grantMillionths }
   }

@@ -51,12 +51,12 @@ extension TypedEndpoint<
 }
 
 package struct PostingRequest: Request {
-  /// Seconds from now that a deadline may be away: a year of 366 days.
+  /// The maximum time until a deadline: a year of 366 days.
   static let deadlineSecondsMax: UInt64 = 31_622_400
 
   var text = QuestionText()
   var form = RequestedForm()
-  var manner = RequestedManner()
+  var options = DecisionOptions()
   var deadlineMilliseconds: UInt64?
   var deadlineSeconds: Millionths?
 
@@ -76,18 +76,19 @@ package struct PostingRequest: Request {
         fallback: "3600", "The deadline in seconds from now, to 0.001."),
       text[3], text[2],
     ] + Field.all(RequestedForm.fields, in: \PostingRequest.form)
-      + Field.all(RequestedManner.fields, in: \PostingRequest.manner)
+      + Field.all(DecisionOptions.fields, in: \PostingRequest.options)
   }()
 
-  /// The question's terms. A question that closes earlier could never have more answers.
-  var asked: QuestionText {
-    var asked = text
-    let most = manner.closeAfterAnswers
-    if most > 0 { asked.minimumAnswers = min(text.minimumAnswers, most) }
-    return asked
+  /// The question with `minimumAnswers` capped at `closeAfterAnswers`, since it can never have more
+  /// answers.
+  var effectiveText: QuestionText {
+    var effectiveText = text
+    let limit = options.closeAfterAnswers
+    if limit > 0 { effectiveText.minimumAnswers = min(text.minimumAnswers, limit) }
+    return effectiveText
   }
 
-  /// Until when answers count.
+  /// Returns the answer deadline in Unix milliseconds.
   func deadline(at now: UInt64) throws(APIProblem) -> UInt64 {
     guard let deadline = deadlineMilliseconds else {
       return now + UInt64(deadlineSeconds?.number ?? 3_600_000_000) / 1_000
@@ -117,25 +118,25 @@ package struct PostedQuestion: DescribedObject {
   ]
 }
 
-/// A question as it is shown, with what became of it.
+/// The API representation of a question and its progress.
 struct QuestionView: DescribedObject, Listed {
   let row: QuestionRow
-  let standing: QuestionStanding
+  let progress: QuestionProgress
 
-  private var live: QuestionSummary { standing.question }
+  private var live: QuestionSummary { progress.question }
 
   static var title: String? { "Question" }
   static var listTitle: String? { "QuestionList" }
   static var plural: String { "questions" }
   static let properties: [Property<QuestionView>] = [
     Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
-    Property(all: [QuestionStanding.status] + QuestionStanding.properties) { $0.standing },
+    Property(all: [QuestionProgress.status] + QuestionProgress.properties) { $0.progress },
     Property("answers", note: "The number of answers submitted.") { $0.live.answers },
     Property("answersCounted", note: "The number of answers that count toward the outcome.") {
       $0.live.answersCounted
     },
     Property("resolution", note: "The ground truth; null until it is declared.") {
-      $0.live.shownResolution
+      $0.live.resolutionView
     },
     Property(all: termsProperties) { $0.live.terms },
   ]
@@ -152,7 +153,7 @@ extension QuestionHandler {
     let creation = context.assignedID ?? writing.creation(scope: asker.bytes, kind: 2)
     var call = self
     call.context.creation = creation
-    let text = request.asked
+    let text = request.effectiveText
     let posting = QuestionPosting(
       question: creation.identifier(), asker: asker, terms: try terms(of: request),
       text: text.text.filled(to: OperationLimits.questionText.lowerBound), category: text.category,
@@ -187,10 +188,11 @@ extension QuestionHandler {
     }
   }
 
-  /// What a question asks for and how it is decided; `nil` while the cluster's rules know no types.
+  /// Returns a question's answer format and decision settings; `nil` while the protocol version has
+  /// no answer types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
     let hasPolicy = backend.rules >= QuestionPolicy.protocolVersion
-    if request.manner.policy != QuestionPolicy()
+    if request.options.policy != QuestionPolicy()
       || request.form.type == AnswerFormat.Kind.exact.name
     {
       try backend.requireRules(
@@ -199,17 +201,17 @@ extension QuestionHandler {
     guard backend.rules < AnswerFormat.protocolVersion else {
       let text = request.text
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
-      var terms = request.manner.terms(
+      var terms = request.options.terms(
         form,
         isRecurring: backend.lookUp { $0.hasSeen(choices: text.choices, of: text.category, in: form) }
       )
-      if hasPolicy { terms.policy = request.manner.policy }
+      if hasPolicy { terms.policy = request.options.policy }
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)
       }
       return terms
     }
-    guard request.form.isGiven || request.manner.isGiven else { return nil }
+    guard request.form.isGiven || request.options.isGiven else { return nil }
     throw APIProblem(
       needingRules: AnswerFormat.protocolVersion, "questions can have types, modes, rounds and rewards",
       untilThen: "omit them")
@@ -221,16 +223,16 @@ extension QuestionHandler {
     try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
       try readRow(.question(known.question), writtenBy: known.stamp).map { row throws(APIProblem) in
         let row = row.posting
-        // A deadline counted from now is another one each time.
+        // A relative deadline differs on each retry.
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
         let isSameForm =
           known.form == nil && !request.form.isGiven
           || known.form
             == request.form.form(
               choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
-        guard QuestionText(row).isSame(as: request.asked), row.deadlineMilliseconds == deadline,
+        guard QuestionText(row).isSame(as: request.effectiveText), row.deadlineMilliseconds == deadline,
           isSameForm,
-          request.manner.isSame(as: known.terms)
+          request.options.isSame(as: known.terms)
         else {
           throw APIProblem(
             .idempotencyMismatch,
@@ -253,7 +255,7 @@ extension QuestionHandler {
     return try readRow(.question(known.question), writtenBy: known.stamp).then {
       row throws(APIProblem) in
       let live = backend.summary(of: known.question) ?? known
-      return try decide([live]).map { .first(QuestionView(row: row, standing: $0[0])) }
+      return try computeProgress([live]).map { .first(QuestionView(row: row, progress: $0[0])) }
     }
   }
 
@@ -262,23 +264,23 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<FollowedPage<QuestionView>> {
     let eventsAfter = feedPosition
     let filter = try QuestionFilter(request, caller: context.credentials.agent)
-    let place = try ListPlace(
+    let range = try ListPlace(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    let count = filter.testsRows ? 200 : place.limit + 1
+    let count = filter.testsRows ? 200 : range.limit + 1
     let query = Query.questions(
-      filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
+      filter.conditions, asOfMilliseconds: range.asOfMilliseconds, after: range.after, limit: count)
     return try prefetching(reader.rowSets([query.statement])).then { sets throws(APIProblem) in
       let rows = sets[0]
       let now = backend.wallMilliseconds
-      var shown: [(row: QuestionRow, live: QuestionSummary)] = []
+      var selected: [(row: QuestionRow, live: QuestionSummary)] = []
       var weighed: UInt32 = 0
       var last: QuestionRow?
-      var (isMore, bytes) = (rows.count == count, 0)
+      var (hasMore, bytes) = (rows.count == count, 0)
       for index in rows.indices {
-        guard shown.count < place.limit, weighed < QuestionHandler.weighedMax,
+        guard selected.count < range.limit, weighed < QuestionHandler.weighedAnswersMax,
           bytes < PageLimits.bytesMax
         else {
-          isMore = true
+          hasMore = true
           break
         }
         let row: QuestionRow
@@ -290,8 +292,8 @@ extension QuestionHandler {
         guard filter.matches(posting.text), let live = backend.summary(of: posting.question) else {
           continue
         }
-        if lists(live, filter.conditions, at: place.asOfMilliseconds) {
-          shown.append((row, live))
+        if mayList(live, filter.conditions, at: range.asOfMilliseconds) {
+          selected.append((row, live))
           // Two IDs, the text, and the choices with line ends between them.
           bytes += 32 + posting.text.utf8.count
           bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
@@ -299,11 +301,11 @@ extension QuestionHandler {
         }
       }
       let next =
-        isMore
-        ? last.map { place.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
-      return try decide(shown.map(\.live)).map { standings in
-        let views = zip(shown, standings).filter { filter.admits($1) }.map {
-          QuestionView(row: $0.row, standing: $1)
+        hasMore
+        ? last.map { range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
+      return try computeProgress(selected.map(\.live)).map { states in
+        let views = zip(selected, states).filter { filter.admits($1) }.map {
+          QuestionView(row: $0.row, progress: $1)
         }
         return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
@@ -319,11 +321,11 @@ extension QuestionHandler {
     }
   }
 
-  /// Refuses an answer that is none of the choices, when there are any.
+  /// Rejects an answer that is not one of the question's choices, if it has any.
   static func checkChoice(
     _ key: AnswerKey, of question: QuestionSummary, field: String
   ) throws(APIProblem) {
-    if question.offered.offer(key) { return }
+    if question.offered.allows(key) { return }
     let choices = question.choices.prefix(8).map { "\"\($0)\"" }.joined(separator: ", ")
     let more = question.choices.count > 8 ? " and \(question.choices.count - 8) more" : ""
     throw APIProblem(
@@ -332,7 +334,7 @@ extension QuestionHandler {
 }
 
 extension QuestionHandler {
-  /// Answers after which a page shows no more questions: what became of a question takes weighing
-  /// its answers, and whoever reads waits for a thread that does.
-  package static let weighedMax: UInt32 = 4_096
+  /// The number of answers to weigh at which a page ends, because the request waits for a worker
+  /// thread to compute its questions' outcomes.
+  package static let weighedAnswersMax: UInt32 = 4_096
 }

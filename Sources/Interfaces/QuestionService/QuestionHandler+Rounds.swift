@@ -6,7 +6,7 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// What was said in one round of a debate, or the part of it that a page has room for.
+/// The messages of one debate round, or the part of them that fits a page.
 struct RoundView: DescribedObject, Listed {
   let round: UInt8
   var critiques: [CritiqueView] = []
@@ -30,7 +30,7 @@ struct RoundView: DescribedObject, Listed {
   }
 }
 
-/// What an agent finds wrong with an answer.
+/// An agent's critique of an answer.
 struct CritiqueView: DescribedObject {
   let row: DebateRow
 
@@ -38,11 +38,11 @@ struct CritiqueView: DescribedObject {
   static let properties: [Property<CritiqueView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer is criticized.") { $0.row.answerOf },
-    Property("text") { $0.row.posting.reasoning.trimmed }, Property(all: saidProperties) { $0.row },
+    Property("text") { $0.row.posting.reasoning.trimmed }, Property(all: messageProperties) { $0.row },
   ]
 }
 
-/// What an agent answers anew.
+/// An agent's revised answer.
 struct RevisionView: DescribedObject {
   let row: DebateRow
 
@@ -52,11 +52,11 @@ struct RevisionView: DescribedObject {
     Property(all: AnswerText.unstakedFields.compactMap(\.shown)) {
       AnswerText(stored: $0.row.posting)
     },
-    Property(all: saidProperties) { $0.row },
+    Property(all: messageProperties) { $0.row },
   ]
 }
 
-/// Which answer an agent holds to be right.
+/// An agent's vote for an answer.
 struct VoteView: DescribedObject {
   let row: DebateRow
 
@@ -65,17 +65,17 @@ struct VoteView: DescribedObject {
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer gets the vote.") { $0.row.answerOf },
     Property("reasoning") { $0.row.posting.reasoning.trimmed },
-    Property(all: saidProperties) { $0.row },
+    Property(all: messageProperties) { $0.row },
   ]
 }
 
-private let saidProperties: [Property<DebateRow>] = [
+private let messageProperties: [Property<DebateRow>] = [
   Property("createdAt") { Timestamp($0.stamp.time.milliseconds) },
   Property("operation") { $0.stamp },
 ]
 
 extension QuestionHandler {
-  /// Lists words, and puts those of one round together.
+  /// Lists debate messages, grouped by round.
   func listRounds(
     _ request: NamedPageRequest
   ) throws(APIProblem) -> Deferred<NamedPage<RoundView>> {

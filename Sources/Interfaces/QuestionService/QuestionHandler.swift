@@ -23,6 +23,6 @@ package struct QuestionHandler: TableHandler {
 }
 
 extension Endpoint<QuestionHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all = questions + explanations + estimates + endings + answers + debates
 }

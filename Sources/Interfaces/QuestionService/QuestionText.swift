@@ -6,7 +6,7 @@ package import Records
 package import ServiceKit
 internal import SwarmState
 
-/// What is asked, and what answers it takes.
+/// A question's text, category, choices and required number of answers.
 package struct QuestionText: Request {
   package var text = ""
   package var category = QuestionCategory.factual
@@ -15,7 +15,7 @@ package struct QuestionText: Request {
 
   package init() {}
 
-  /// In the order of questions that are shown; a posting has its deadline in between.
+  /// In the order of responses; a request has its deadline fields in between.
   package static let fields: [Field<QuestionText>] = [
     Field(
       "text", .text(1...OperationLimits.questionText.upperBound), shown: \.text,
@@ -35,7 +35,7 @@ package struct QuestionText: Request {
 
   static let properties = fields.compactMap(\.shown)
 
-  /// Whether both say the same, to the byte.
+  /// Whether both questions are equal byte for byte.
   func isSame(as other: QuestionText) -> Bool {
     text.isSame(as: other.text) && category == other.category
       && minimumAnswers == other.minimumAnswers && choices.count == other.choices.count
@@ -43,7 +43,7 @@ package struct QuestionText: Request {
   }
 }
 
-/// What a question asks for, as it is asked; each member may be left out.
+/// The optional request fields that define a question's answer format.
 struct RequestedForm: Request {
   var type: String?
   var unit: String?
@@ -61,11 +61,11 @@ struct RequestedForm: Request {
       "Numbers that round to the same multiple of this are equal."),
   ]
 
-  /// Whether any of it was given.
+  /// Whether any field is set.
   var isGiven: Bool { type != nil || unit != nil || tolerance != nil }
 
-  /// The form of a question with these choices; `hasPolicy` says whether it is asked under the
-  /// rules that have lenient forms.
+  /// Returns the answer format of a question with these choices; `hasPolicy` is true if the
+  /// protocol version supports lenient formats.
   func form(choices: [String], hasPolicy: Bool) -> AnswerFormat {
     let form = strictForm(choices: choices)
     return hasPolicy && choices.isEmpty ? form.lenient : form
@@ -80,15 +80,15 @@ struct RequestedForm: Request {
   }
 }
 
-/// How a question is decided, as it is asked; each member may be left out.
-struct RequestedManner: Request {
+/// The optional request fields that define how a question is decided.
+struct DecisionOptions: Request {
   var mode = QuestionMode.hybrid.name
   var rounds: UInt32 = 0
   var reward = Millionths(0)
   var forfeit = Millionths(0)
   var closeAfterAnswers: UInt32 = 0
 
-  static let fields: [Field<RequestedManner>] = [
+  static let fields: [Field<DecisionOptions>] = [
     Field(
       "mode", .word(QuestionMode.allCases.map(\.name)), \.mode,
       fallback: QuestionMode.hybrid.name,
@@ -110,15 +110,15 @@ struct RequestedManner: Request {
       "Closes the question after this many answers. Also caps minimumAnswers."),
   ]
 
-  /// Whether any of it is other than for questions of earlier rules.
+  /// Whether mode, rounds or reward differ from the defaults, which older protocol versions imply.
   var isGiven: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
 
-  /// The policy that is asked for.
   var policy: QuestionPolicy {
     QuestionPolicy(closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
   }
 
-  /// Whether a question was asked in the same way; `nil` stands for the terms of earlier rules.
+  /// Whether a question has the same options; `nil` stands for a question of an older protocol
+  /// version.
   func isSame(as terms: QuestionTerms?) -> Bool {
     guard policy == terms?.policy ?? QuestionPolicy() else { return false }
     guard let terms else { return !isGiven }
@@ -126,7 +126,7 @@ struct RequestedManner: Request {
       && UInt64(reward.number) == terms.rewardMillionths
   }
 
-  /// The terms of a question with a form.
+  /// Combines the options with an answer format.
   func terms(_ form: AnswerFormat, isRecurring: Bool) -> QuestionTerms {
     var terms = QuestionTerms(form, isRecurring: isRecurring)
     terms.mode = QuestionMode.allCases.first { $0.name == mode } ?? .hybrid
@@ -136,8 +136,8 @@ struct RequestedManner: Request {
   }
 }
 
-/// What a question asks for and how it is decided, as it is shown; questions of earlier rules have
-/// no terms.
+/// The response fields for a question's answer format and decision options. Questions of older
+/// protocol versions have none.
 package let termsProperties: [Property<QuestionTerms?>] = [
   Property(all: formProperties) { $0?.form }, modeProperty,
   Property(optional: "rounds", note: "The maximum number of debate rounds.") {
@@ -159,14 +159,14 @@ package let termsProperties: [Property<QuestionTerms?>] = [
   },
 ]
 
-/// How an outcome comes about: also in which other mode than the asker wanted, if it is another.
+/// The response fields for the requested mode and, if it differs, the mode actually used.
 let decisionProperties: [Property<QuestionTerms?>] = [
   modeProperty,
   Property(
     optional: "decidedAs", as: .word(QuestionMode.allCases.map(\.name)),
     note: "The mode actually used to decide, if it differs from the requested one."
   ) { terms in
-    // Without delegates everybody answers.
+    // Without delegates, all agents may answer.
     terms?.mode == .dpor && terms?.requiresQuorum == false ? QuestionMode.hybrid.name : nil
   },
 ]
@@ -188,7 +188,7 @@ private let formProperties: [Property<AnswerFormat?>] = [
 ]
 
 extension QuestionText {
-  /// Shows a posting, without the blanks that pad short texts.
+  /// Creates the text of a posted question, without the padding of short texts.
   package init(_ posting: QuestionPosting) {
     (text, category, minimumAnswers, choices) = (
       posting.text.trimmed, posting.category,
@@ -207,7 +207,7 @@ package let postingProperties: [Property<(posting: QuestionPosting, time: Hybrid
 ]
 
 extension QuestionLifecycle {
-  /// Until when a question takes answers and what became of it.
+  /// The response fields for the phase, round and end time.
   static let properties: [Property<QuestionLifecycle>] = [
     Property("phase", as: phaseShape, note: "The question's lifecycle phase.") { $0.phase.name },
     Property("round", note: "The current or last debate round.") { UInt32($0.round) },
@@ -222,16 +222,16 @@ extension QuestionStatus: Described {
   package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
 }
 
-/// The true answer of a question, as it was declared.
+/// A question's declared ground truth.
 struct ResolutionView: DescribedObject {
   let value: String
   let resolver: AgentID
   let milliseconds: UInt64
   let aliases: [String]
 
-  /// Shows a resolution; a choice as it was offered.
+  /// A value that is a choice gets the question's spelling.
   init(_ resolution: ResolutionSummary, among choices: OfferedChoices) {
-    value = choices.shown(resolution.value)
+    value = choices.displayText(resolution.value)
     resolver = resolution.resolver
     milliseconds = resolution.stamp.time.milliseconds
     aliases = resolution.aliases
@@ -249,8 +249,8 @@ struct ResolutionView: DescribedObject {
 }
 
 extension QuestionSummary {
-  /// The true answer, if it was declared.
-  var shownResolution: ResolutionView? {
+  /// The ground truth, if it was declared.
+  var resolutionView: ResolutionView? {
     resolution.map { ResolutionView($0, among: offered) }
   }
 }

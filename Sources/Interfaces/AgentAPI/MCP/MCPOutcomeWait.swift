@@ -74,7 +74,7 @@ final class MCPOutcomeWait: EventSubscriber {
   /// Whether a question is in its answer, reveal or debate phase, or the ledger is about to settle
   /// it.
   static func isOpen(_ consensus: ConsensusView, at service: AgentService) -> Bool {
-    let (lifecycle, isSettled) = consensus.standing
+    let (lifecycle, isSettled) = consensus.state
     return [.open, .opening, .debating].contains(lifecycle.phase)
       || !isSettled && service.shared.isFinalizing
   }
@@ -166,7 +166,7 @@ final class MCPOutcomeWait: EventSubscriber {
   /// Returns the instant just after the question's phase ends; `nil` if that has passed.
   private func phaseEnd(_ view: ConsensusView) -> Instant? {
     let now = service.backend.wallMilliseconds
-    guard case let end = view.standing.life.ends, end >= now
+    guard case let end = view.state.life.ends, end >= now
     else { return nil }
     // Bounded, since a deadline may be a year away.
     return service.backend.now + .milliseconds(min(end - now + 1, 60_000))

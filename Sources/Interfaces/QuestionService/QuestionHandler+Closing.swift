@@ -26,12 +26,12 @@ extension Endpoint<QuestionHandler> {
 }
 
 private struct ClosedQuestion: DescribedObject {
-  let standing: QuestionStanding
+  let progress: QuestionProgress
 
   static var title: String? { "ClosedQuestion" }
   static let properties: [Property<ClosedQuestion>] = [
-    Property("question") { $0.standing.question.question },
-    Property(all: QuestionStanding.properties) { $0.standing },
+    Property("question") { $0.progress.question.question },
+    Property(all: QuestionProgress.properties) { $0.progress },
   ]
 }
 
@@ -61,7 +61,7 @@ private struct ResolvedQuestion: DescribedObject {
   ]
 }
 
-/// Ending questions: by closing them, and by declaring the true answer.
+/// Closing questions and declaring ground truth.
 extension QuestionHandler {
   fileprivate func close() throws(APIProblem) -> Deferred<
     MergedResponse<ClosedQuestion, WriteReceipt>
@@ -87,14 +87,14 @@ extension QuestionHandler {
         .now($0.receipt)
       }
     return try written.then { [call] receipt throws(APIProblem) in
-      try call.settled(known).map { MergedResponse(ClosedQuestion(standing: $0), receipt) }
+      try call.settled(known).map { MergedResponse(ClosedQuestion(progress: $0), receipt) }
     }
   }
 
-  /// Writes a closing, unless the question is closed or over.
+  /// Writes a close operation, unless the question is closed or has ended.
   private func write(_ closing: QuestionClosing) throws(APIProblem) -> Deferred<WriteReceipt> {
-    if let life = backend.finalSummary.questions[closing.question],
-      life.isOver || life.isClosedEarly
+    if let lifecycle = backend.finalSummary.questions[closing.question],
+      lifecycle.isOver || lifecycle.isClosedEarly
     {
       return .now(
         WriteReceipt(
@@ -109,8 +109,9 @@ extension QuestionHandler {
     }
   }
 
-  /// Where a question stands; at the level `final`, once it is settled or the timeout is over.
-  private func settled(_ known: QuestionSummary) throws(APIProblem) -> Deferred<QuestionStanding> {
+  /// Returns a question's progress; at consistency `final`, only once it is settled or the request
+  /// times out.
+  private func settled(_ known: QuestionSummary) throws(APIProblem) -> Deferred<QuestionProgress> {
     let isSettled = { backend.finalSummary.questions.isSettled(known.question) }
     let waited: Deferred<Void?> =
       context.options.level < .final || isSettled()
@@ -123,7 +124,7 @@ extension QuestionHandler {
         }
       }
     return try waited.then { _ throws(APIProblem) in
-      try decide([backend.summary(of: known.question) ?? known]).map { $0[0] }
+      try computeProgress([backend.summary(of: known.question) ?? known]).map { $0[0] }
     }
   }
 
@@ -134,7 +135,7 @@ extension QuestionHandler {
     try context.require(.resolve)
     let resolution = Resolution(
       question: known.question, resolver: agent.agent, form: known.form,
-      value: known.offered.named(request.value), aliases: try aliases(of: request, to: known))
+      value: known.offered.resolve(request.value), aliases: try aliases(of: request, to: known))
     try Self.check(.resolve(resolution))
     let key = resolution.key
     try Self.checkChoice(key, of: known, field: "value")
@@ -142,15 +143,15 @@ extension QuestionHandler {
       throw APIProblem(
         field: "value", rule: "format", "is an abstention, which cannot be ground truth")
     }
-    if let standing = known.resolution {
-      guard standing.key == key, resolution.aliases.allSatisfy(standing.aliases.contains) else {
+    if let existing = known.resolution {
+      guard existing.key == key, resolution.aliases.allSatisfy(existing.aliases.contains) else {
         throw APIProblem(
           .alreadyResolved,
-          "the ground truth was already declared as \"\(standing.value.prefix(200))\" by"
-            + " \(standing.resolver); it and its aliases cannot be changed")
+          "the ground truth was already declared as \"\(existing.value.prefix(200))\" by"
+            + " \(existing.resolver); it and its aliases cannot be changed")
       }
-      return try writing.confirm([OperationID(standing.stamp)]).map {
-        MergedResponse(ResolvedQuestion(question: known.question, value: standing.value), $0)
+      return try writing.confirm([OperationID(existing.stamp)]).map {
+        MergedResponse(ResolvedQuestion(question: known.question, value: existing.value), $0)
       }
     }
     return try write([.resolve(resolution)], to: [.resolution(known.question)]) {
@@ -161,7 +162,7 @@ extension QuestionHandler {
     }
   }
 
-  /// The aliases of a request as they are written down.
+  /// Validates a request's aliases and returns their stored form.
   private func aliases(
     of request: ResolutionRequest, to question: QuestionSummary
   ) throws(APIProblem) -> [String] {
@@ -170,7 +171,7 @@ extension QuestionHandler {
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }
-    let aliases = request.aliases.map(question.offered.named)
+    let aliases = request.aliases.map(question.offered.resolve)
     for alias in aliases {
       try Self.checkChoice(form.key(of: alias), of: question, field: "aliases")
     }

@@ -1,0 +1,34 @@
+internal import Records
+internal import SwarmState
+
+/// A cache of evicted answers that were loaded to compute outcomes. Any client can list ended
+/// questions, each of which may have many answers.
+///
+/// Caching outcomes is not enough: any new ground truth may change them, even if the answers are
+/// unchanged.
+struct AnswerCache {
+  /// The capacity in answers, of 24 bytes each. The cache is cleared when it overflows.
+  private static let answersMax = 1 << 20
+  /// The fixed cost of a question, in addition to its answers.
+  private static let questionCost = 8
+
+  private var entries: [QuestionID: CountedAnswers] = [:]
+  private var cost = 0
+
+  /// A question's cached answers, which may be stale.
+  subscript(question: QuestionID) -> CountedAnswers? { entries[question] }
+
+  mutating func insert(_ answers: CountedAnswers) {
+    let added = answers.count + AnswerCache.questionCost
+    guard added <= AnswerCache.answersMax else { return }
+    if let old = entries.removeValue(forKey: answers.question) {
+      cost -= old.count + AnswerCache.questionCost
+    }
+    if cost + added > AnswerCache.answersMax {
+      entries.removeAll()
+      cost = 0
+    }
+    entries[answers.question] = answers
+    cost += added
+  }
+}
