@@ -22,7 +22,7 @@ extension RecordName {
 }
 
 extension CollectionPolicy: Described, FieldReadable {
-  /// Its name in requests and answers.
+  /// The policy's name in the API.
   package var name: String {
     switch self {
     case .lastWriter: "lww"

@@ -5,11 +5,12 @@ internal import Primitives
 internal import ServiceKit
 internal import Wire
 
-/// What a client has read of a record, as an opaque text that it hands back when it writes.
+/// The causal context of a record: the versions that a client has read, as an opaque token that it
+/// sends with a write.
 ///
-/// A write supersedes exactly what its context names, wherever it is written. The text binds the
-/// names to their record and ends in a checksum. It holds no secret and grants nothing: whoever
-/// makes one up supersedes what is there anyway.
+/// A write supersedes exactly the versions in its context, on any node. The token binds them to
+/// their record and ends in a checksum. It holds no secret and grants nothing: a forged one
+/// supersedes only what a write without a context would.
 ///
 /// ```
 /// version 1 | record 16 | count var, (lane 32 | time 8)... | checksum 8, in hexadecimal
@@ -17,7 +18,7 @@ internal import Wire
 package struct RecordContext {
   private static let version: UInt8 = 1
 
-  /// How long the text is.
+  /// The token's length in characters.
   static let length = 52...(2 * (1 + 16 + 1 + 40 * OperationLimits.seenCount.upperBound + 8))
 
   let record: RecordID
@@ -28,7 +29,7 @@ package struct RecordContext {
     self.seen = seen
   }
 
-  /// Reads a context; `nil` unless it was made for this record and is undamaged.
+  /// Parses a token; `nil` if it is corrupt or belongs to another record.
   package init?(text: String, record: RecordID) {
     guard let bytes = Hexadecimal.bytes(text), bytes.count >= 26 else { return nil }
     do throws(WireError) {
@@ -47,7 +48,7 @@ package struct RecordContext {
     }
   }
 
-  /// The opaque text.
+  /// The opaque token.
   package var text: String {
     var writer = WireWriter(capacity: 32 + seen.count * 40)
     writer.write(RecordContext.version)

@@ -100,7 +100,7 @@ extension RecordHandler {
     }
   }
 
-  /// The collection that the request is about.
+  /// Returns the collection in the request's path.
   package func knownCollection() throws(APIProblem) -> CollectionSummary {
     guard let known = backend.lookUp({ $0.collection(context.names[0]) }) else {
       throw APIProblem(

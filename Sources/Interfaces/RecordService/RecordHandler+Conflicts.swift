@@ -35,37 +35,37 @@ private struct ConflictsRequest: Request {
 
 /// The list of conflicts between concurrent writes.
 extension RecordHandler {
-  /// The bytes of the longest value in the list; longer ones are left out.
+  /// The size limit of a value in the list; longer values are omitted.
   private static let excerptBytesMax = 1_024
-  /// How many writes of one conflict are shown: the newest ones.
+  /// The limit on writes returned per conflict; the newest are kept.
   private static let writesMax = 16
 
   fileprivate func listConflicts(
     _ request: ConflictsRequest
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let isOpen = request.status == ConflictView.Status.open.rawValue
-    let place = try ListPlace(
+    let range = try ListPlace(
       request.page, of: isOpen ? .openConflicts : .resolvedConflicts,
       filters: [request.collection ?? ""], now: backend.wallMilliseconds)
     return isOpen
-      ? try listOpen(in: request.collection, place)
-      : try listResolved(in: request.collection, place)
+      ? try listOpen(in: request.collection, range)
+      : try listResolved(in: request.collection, range)
   }
 
   private func listOpen(
-    in collection: String?, _ place: ListPlace
+    in collection: String?, _ range: ListPlace
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
-    let query = Query.openConflicts(in: collection, after: place.after, limit: place.limit + 1)
+    let query = Query.openConflicts(in: collection, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
       var open: [(name: RecordName, known: RecordSummary)] = []
-      for row in rows.prefix(place.limit) {
-        // What was resolved since the rows were written is left out.
+      for row in rows.prefix(range.limit) {
+        // Omits conflicts that were resolved after the rows were written.
         if let known = backend.lookUp({ $0.record(row.record) }), known.isConflict {
           open.append((row.name, known))
         }
       }
-      let last = rows.count > place.limit ? rows[place.limit - 1] : nil
-      let next = last.map { place.next(Int64(bitPattern: $0.conflict), $0.record) }
+      let last = rows.count > range.limit ? rows[range.limit - 1] : nil
+      let next = last.map { range.next(Int64(bitPattern: $0.conflict), $0.record) }
       let wanted = open.flatMap { _, known in
         known.writes.suffix(Self.writesMax).map { (known.record, $0.stamp) }
       }
@@ -82,16 +82,16 @@ extension RecordHandler {
   }
 
   private func listResolved(
-    in collection: String?, _ place: ListPlace
+    in collection: String?, _ range: ListPlace
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let query = Query.resolvedConflicts(
-      in: collection, after: place.after, limit: place.limit + 1,
+      in: collection, after: range.after, limit: range.limit + 1,
       valueBytesMax: Self.excerptBytesMax)
     return try read(query).then { rows throws(APIProblem) in
-      let resolvers = rows.prefix(place.limit)
-      let last = rows.count > place.limit ? resolvers.last?.write.row.stamp : nil
+      let resolvers = rows.prefix(range.limit)
+      let last = rows.count > range.limit ? resolvers.last?.write.row.stamp : nil
       let next = last.map {
-        place.next(
+        range.next(
           Int64(bitPattern: $0.time.raw), Identifier<LaneEpoch>(truncating: $0.lane.digest))
       }
       let queries = resolvers.flatMap { write, _ in
@@ -100,7 +100,7 @@ extension RecordHandler {
         }
       }
       return try readFirst(queries).map { found in
-        // A write that a dishonest node names need not exist.
+        // A write that a Byzantine node refers to may not exist.
         let writes = found.compactMap { $0.map { WriteView($0, backend) } }
         return Page(resolvers.compactMap { resolved($0, $1, writes) }, next: next)
       }

@@ -5,7 +5,7 @@ package import ServiceKit
 package import SwarmQueries
 internal import SwarmState
 
-/// What a request for a list of records says.
+/// The parameters of a request to list records.
 struct RecordsRequest: Request {
   var page = NamedPageRequest()
   var prefix = ""
@@ -17,9 +17,9 @@ struct RecordsRequest: Request {
     ]
 }
 
-/// Reads of shared records.
+/// Reads of CRDT records.
 extension RecordHandler {
-  /// How many writes of a record are shown beside one another: the newest ones.
+  /// The limit on concurrent writes returned per record; the newest are kept.
   private static let siblingsMax = 64
 
   func getRecord() throws(APIProblem) -> Deferred<RecordView> {
@@ -65,17 +65,17 @@ extension RecordHandler {
     let query = Query.records(
       in: collection.name, prefix: request.prefix, after: request.page.after, limit: limit + 1)
     return try read(query).then { rows throws(APIProblem) in
-      let shown = rows.prefix(limit).compactMap { row in
+      let visible = rows.prefix(limit).compactMap { row in
         backend.lookUp { $0.record(row.record) }.flatMap {
           $0.hasContent ? (key: row.name.key, known: $0) : nil
         }
       }
       let next = rows.count > limit ? rows[limit - 1].name.key : nil
-      // Only the values that the policies show without others beside them.
-      let winners = shown.compactMap { _, known in known.shown.map { (known.record, $0.stamp) } }
+      // Reads values only for records that have a single winning write.
+      let winners = visible.compactMap { _, known in known.currentWrite.map { (known.record, $0.stamp) } }
       return try readWrites(winners).map { writes in
         let values = Dictionary(writes.map { ($0.row.record, $0.row.value) }) { $1 }
-        let entries = shown.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }
+        let entries = visible.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }
         return NamedPage(Page(entries, next: next))
       }
     }

@@ -37,7 +37,7 @@ extension Endpoint<RecordHandler> {
   ]
 }
 
-extension TypedEndpoint<RecordHandler, WriteTerms, MergedResponse<WrittenRecord, WriteReceipt>> {
+extension TypedEndpoint<RecordHandler, RecordWriteOptions, MergedResponse<WrittenRecord, WriteReceipt>> {
   package static let deleteRecord = TypedEndpoint(RecordHandler.deleteRecord) {
     Endpoint(
       "deleteRecord", .init(.delete, "/v1/records/{collection}/{key}", sdk: "records.delete"),
@@ -57,14 +57,14 @@ extension TypedEndpoint<RecordHandler, PutRequest, MergedResponse<WrittenRecord,
   }
 }
 
-/// What a write supersedes, and how much it matters.
-package struct WriteTerms: Request {
+/// A write's causal context and priority.
+package struct RecordWriteOptions: Request {
   package var priority = 0
   package var context: String?
 
   package init() {}
 
-  package static let fields: [Field<WriteTerms>] = [
+  package static let fields: [Field<RecordWriteOptions>] = [
     Field(
       "priority",
       .integer(
@@ -80,7 +80,7 @@ package struct WriteTerms: Request {
 
 package struct PutRequest: Request {
   package var value = "null"
-  package var terms = WriteTerms()
+  package var options = RecordWriteOptions()
 
   package init() {}
 
@@ -90,7 +90,7 @@ package struct PutRequest: Request {
       Field(
         "value", .json(OperationLimits.recordValueBytes), \.value, isRequired: true,
         "Any JSON value of up to 16 KiB, excluding whitespace.")
-    ] + Field.all(WriteTerms.fields, in: \.terms)
+    ] + Field.all(RecordWriteOptions.fields, in: \.options)
 }
 
 private struct AdditionRequest: Request {
@@ -137,18 +137,18 @@ extension RecordHandler {
   fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<Changed> {
     let name = try recordName { $0.isRegister }
     return try change(name, isRegister: true) { seen in
-      .put(value: request.value, priority: UInt8(request.terms.priority), seen: seen)
+      .put(value: request.value, priority: UInt8(request.options.priority), seen: seen)
     } seen: { call throws(APIProblem) in
-      try call.seen(of: name.record, request.terms.context, field: "context")
+      try call.seen(of: name.record, request.options.context, field: "context")
     }
   }
 
-  fileprivate func deleteRecord(_ terms: WriteTerms) throws(APIProblem) -> Deferred<Changed> {
+  fileprivate func deleteRecord(_ options: RecordWriteOptions) throws(APIProblem) -> Deferred<Changed> {
     let name = try recordName { $0.isRegister }
     return try change(name, isRegister: true) { seen in
-      .delete(priority: UInt8(terms.priority), seen: seen)
+      .delete(priority: UInt8(options.priority), seen: seen)
     } seen: { call throws(APIProblem) in
-      try call.seen(of: name.record, terms.context, field: "query.context")
+      try call.seen(of: name.record, options.context, field: "query.context")
     }
   }
 
@@ -190,9 +190,9 @@ extension RecordHandler {
     }
   }
 
-  // MARK: What all changes share
+  // MARK: Shared write path
 
-  /// The record that the request is about, in a collection whose policy fits the change.
+  /// Returns the record in the request's path, if its collection's policy allows the change.
   private func recordName(fits: (CollectionPolicy) -> Bool) throws(APIProblem) -> RecordName {
     let collection = try knownCollection()
     guard fits(collection.policy) else {
@@ -205,7 +205,8 @@ extension RecordHandler {
     return RecordName(collection: collection.name, key: context.names[1])
   }
 
-  /// What a write supersedes: what the client says that it has read, or what this node shows.
+  /// Returns the versions that a write supersedes: those in the client's context, or else all that
+  /// this node has seen.
   private func seen(
     of record: RecordID, _ given: String?, field: String
   ) throws(APIProblem) -> [RecordDot] {
@@ -217,7 +218,8 @@ extension RecordHandler {
         "is not a valid context for this record; use context from a read of it, or omit it")
     }
     for dot in context.seen where dot.time.milliseconds >= backend.wallMilliseconds {
-      // What is applied here is smaller than what is written next; else the clock must say so.
+      // The new write must be stamped later than its context. That holds for versions applied here;
+      // for others the wall clock must have passed them.
       guard let last = backend.lastOperation(of: dot.lane), last.time >= dot.time else {
         let ahead = dot.time.milliseconds - backend.wallMilliseconds
         throw APIProblem(
@@ -225,13 +227,13 @@ extension RecordHandler {
           pauseSeconds: Int(clamping: ahead / 1_000) + 1)
       }
     }
-    try checkRoom(known, beside: context.seen)
+    try checkSiblingLimit(known, superseding: context.seen)
     return context.seen
   }
 
-  /// Refuses a write that would push an earlier one of its lane out; see `RecordClock`.
-  private func checkRoom(
-    _ known: RecordSummary?, beside seen: [RecordDot]
+  /// Rejects a write that would evict an earlier sibling of its lane; see `RecordClock`.
+  private func checkSiblingLimit(
+    _ known: RecordSummary?, superseding seen: [RecordDot]
   ) throws(APIProblem) {
     let writes = (known?.writes ?? []).filter { write in
       !seen.contains { $0.lane == write.stamp.lane && $0.time >= write.stamp.time }
@@ -248,8 +250,8 @@ extension RecordHandler {
     }
   }
 
-  /// Confirms a request that was answered before, or changes the record. Writes to one register go
-  /// one after the other, since each supersedes what it has seen.
+  /// Changes the record, or confirms a retried request. Writes to one register are serialized,
+  /// since each supersedes the versions that it has seen.
   private func change(
     _ name: RecordName, isRegister: Bool = false,
     action: @escaping ([RecordDot]) -> RecordAction,
@@ -282,7 +284,7 @@ extension RecordHandler {
   }
 
   private func changed(_ name: RecordName, _ receipt: WriteReceipt) -> Changed {
-    // The write's own name is what its writer knows of the record; others may have come since.
+    // The context has only this write, since the writer has not seen any that arrived meanwhile.
     let stamp = backend.lookUp { $0.record(name.record) }?.writes.map(\.stamp)
       .first { receipt.operations.contains(OperationID($0)) }
     let context = stamp.map {

@@ -15,6 +15,6 @@ package struct RecordHandler: TableHandler {
 }
 
 extension Endpoint<RecordHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all = collections + records + conflicts
 }

@@ -14,11 +14,11 @@ struct Total: Described {
   func write(to writer: inout JSONWriter) { writer.raw(Array(String(number).utf8)) }
 }
 
-/// One write; a value that the query left out is told by its size alone.
+/// One write. If the query omitted its value, only the size is reported.
 struct WriteView: DescribedObject {
   let row: WriteRow
   let valueBytes: Int64
-  /// The node whose lane it stands in.
+  /// The write's home node.
   let node: NodeID?
 
   init(_ write: WriteExcerpt, _ backend: any TableBackend) {
@@ -40,18 +40,18 @@ struct WriteView: DescribedObject {
   ]
 }
 
-/// A record as its policy shows it.
+/// A record, merged according to its policy.
 struct RecordView: DescribedObject {
   let name: RecordName
   let known: RecordSummary
-  /// The writes that stand, oldest first, where the policy shows them.
+  /// The writes that are not superseded, oldest first; only for registers.
   var writes: [WriteView]?
   /// The elements of a set.
   var elements: [String]?
 
   /// The write that is the record's value.
-  private var shown: WriteView? {
-    known.shown.flatMap { shown in writes?.first { $0.row.stamp == shown.stamp } }
+  private var currentWrite: WriteView? {
+    known.currentWrite.flatMap { currentWrite in writes?.first { $0.row.stamp == currentWrite.stamp } }
   }
 
   static var title: String? { "Record" }
@@ -67,21 +67,21 @@ struct RecordView: DescribedObject {
       view.writes.map { _ in RecordContext(record: view.known.record, seen: view.known.seen) }
     },
     Property(optional: "value", note: "The winning value. Absent if siblings conflict.") {
-      $0.shown.map { StoredJSON($0.row.value) }
+      $0.currentWrite.map { StoredJSON($0.row.value) }
     },
-    Property(optional: "operation") { $0.shown?.row.stamp },
+    Property(optional: "operation") { $0.currentWrite?.row.stamp },
     Property(optional: "writes", note: "Up to 64 writes not yet superseded, oldest first.") {
       $0.writes
     },
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
-      $0.known.shownTotal
+      $0.known.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.known.shownCount },
+    Property(optional: "count", note: "The number of elements in a set.") { $0.known.elementCount },
     Property(optional: "elements") { $0.elements },
   ]
 }
 
-/// A record as a list shows it.
+/// A record's summary in a list.
 struct RecordEntry: DescribedObject, Listed {
   let key: String
   let known: RecordSummary
@@ -97,9 +97,9 @@ struct RecordEntry: DescribedObject, Listed {
     },
     Property(optional: "value") { $0.value.map { StoredJSON($0) } },
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
-      $0.known.shownTotal
+      $0.known.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.known.shownCount },
+    Property(optional: "count", note: "The number of elements in a set.") { $0.known.elementCount },
   ]
 }
 
@@ -112,7 +112,7 @@ struct ConflictView: DescribedObject, Listed {
 
   let name: RecordName
   let known: RecordSummary
-  /// The write that ended it; `nil` while it is open.
+  /// The write that resolved the conflict; `nil` while it is open.
   let resolver: WriteView?
   let writes: [WriteView]
 
@@ -126,7 +126,7 @@ struct ConflictView: DescribedObject, Listed {
     },
     Property("writes") { $0.writes },
     Property("winner", note: "The operation that supplies the current value; null if none.") {
-      $0.known.shown?.stamp
+      $0.known.currentWrite?.stamp
     },
     Property("resolvedBy", note: "The write that resolved the conflict; null while open.") {
       $0.resolver
@@ -136,11 +136,11 @@ struct ConflictView: DescribedObject, Listed {
 
 extension RecordSummary {
   /// The one write that is the record's value; `nil` while siblings are in conflict.
-  package var shown: RecordVersion? {
+  package var currentWrite: RecordVersion? {
     policy == .siblings && isConflict ? nil : winner
   }
 
-  /// Whether there is something to show.
+  /// Whether the record has a value that is not deleted.
   var hasContent: Bool {
     switch policy {
     case .lastWriter, .priority: winner.map { !$0.isDelete } ?? false
@@ -150,11 +150,9 @@ extension RecordSummary {
     }
   }
 
-  /// What a counter comes to.
-  fileprivate var shownTotal: Total? {
+  fileprivate var counterValue: Total? {
     policy == .counter ? Total(number: total ?? 0) : nil
   }
 
-  /// How many elements a set has.
-  fileprivate var shownCount: UInt32? { policy == .set ? elements : nil }
+  fileprivate var elementCount: UInt32? { policy == .set ? elements : nil }
 }

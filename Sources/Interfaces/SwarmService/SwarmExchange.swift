@@ -95,7 +95,7 @@ package struct SwarmExchange {
     return try handler.read(.records(in: collection, prefix: "", after: key, limit: limit)).then {
       [handler] rows throws(APIProblem) in
       let winners = rows.compactMap { row in
-        shared.backend.lookUp { $0.record(row.record) }?.shown.map { (row.record, $0.stamp) }
+        shared.backend.lookUp { $0.record(row.record) }?.currentWrite.map { (row.record, $0.stamp) }
       }
       return try handler.writing.confirm(winners.map { OperationID($0.1) }).then {
         _ throws(APIProblem) in try handler.readWrites(winners)
@@ -211,7 +211,7 @@ package struct SwarmExchange {
     ).then { writes throws(APIProblem) in
       var latest = SortedMap<LaneID, HybridTime>()
       let copies = writes.map(\.row).filter { $0.agent == caller.agent?.agent }
-      let hasWon = hasWinner && copies.contains { $0.stamp == known?.shown?.stamp }
+      let hasWon = hasWinner && copies.contains { $0.stamp == known?.currentWrite?.stamp }
       for row in copies {
         // A dot covers all earlier writes of its lane. Unless the target's own have lost already,
         // the record waits until their conflict is resolved.
@@ -227,11 +227,11 @@ package struct SwarmExchange {
       let seen = RecordContext(
         record: name.record, seen: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
       var put = PutRequest()
-      (put.terms.context, put.terms.priority) = (
+      (put.options.context, put.options.priority) = (
         seen.text, Int(UInt8(clamping: record["priority"]?.integer ?? 0))
       )
       guard let value else {
-        return try pipeline.call(.deleteRecord, put.terms, on: handler).map { _ in }
+        return try pipeline.call(.deleteRecord, put.options, on: handler).map { _ in }
       }
       put.value = value.compactText
       return try pipeline.call(.putRecord, put, on: handler).map { _ in }
