@@ -179,7 +179,7 @@ struct AccessTests {
   }
 
   @Test func `a node's minimum access policy overrides the cluster setting`() {
-    http.api.service.access.floor = [.reads]
+    http.api.service.access.forcedSettings = [.reads]
     #expect(http.get("/v1/questions").status == 401)
     let settings = http.get("/v1/settings", token: TestNode.operatorToken).json
     #expect(settings["settings"]?["reads"] == "open" && settings["closedAtNode"] == ["reads"])

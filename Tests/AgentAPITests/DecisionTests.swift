@@ -63,7 +63,7 @@ import Testing
     let status = http.get("/v1/status").json["decisions"]
     #expect(status?["running"]?.integer == 1)
     #expect(status?["waiting"]?.integer == 0)
-    http.node.requestWaits.pass(to: http.node.now + .seconds(5))
+    http.node.requestWaits.advance(to: http.node.now + .seconds(5))
     #expect(sent.reply?.status == 503)
     #expect(sent.reply?.problem == "overloaded")
     #expect(sent.reply?.header("Retry-After") == "1")
@@ -86,7 +86,7 @@ import Testing
     var seen = SwarmPosition()
     seen.advance(http.node.lane, to: 1)
     let strict = http.start(.get, path, headers: [HTTPField("X-Position", "\(seen)")])
-    http.node.requestWaits.pass(to: http.node.now + .seconds(5))
+    http.node.requestWaits.advance(to: http.node.now + .seconds(5))
     settle()
     #expect(late.reply?.json["answersCounted"]?.integer == 300)
     #expect(late.reply?.json["asOf"] == asOf)

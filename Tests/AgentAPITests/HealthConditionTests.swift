@@ -9,16 +9,16 @@ import Testing
 struct HealthConditionTests {
   private let http = TestClient()
 
-  private func raise(_ condition: Trouble, _ reason: String? = nil, forSeconds seconds: UInt64 = 0) {
+  private func raise(_ condition: HealthCondition, _ reason: String? = nil, forSeconds seconds: UInt64 = 0) {
     http.node.host.conditions.append(
-      TroubleReport(
+      ConditionReport(
         condition, reason, sinceMilliseconds: http.node.wallMilliseconds - seconds * 1_000))
   }
 
   // MARK: The table
 
-  @Test(arguments: Trouble.allCases)
-  func `every condition has a well-formed name, meaning and remedy`(condition: Trouble) {
+  @Test(arguments: HealthCondition.allCases)
+  func `every condition has a well-formed name, meaning and remedy`(condition: HealthCondition) {
     let letters = Set("abcdefghijklmnopqrstuvwxyz-")
     #expect(condition.rawValue.allSatisfy(letters.contains), "\(condition)")
     for text in ["\(condition.meaning)", condition.remedy] {
@@ -26,19 +26,19 @@ struct HealthConditionTests {
       #expect(text.last != "." && !text.contains("\n"), "\(text)")
     }
     #expect("\(condition.meaning)" != condition.remedy)
-    #expect(condition.pauseSeconds.lowerBound >= 1)
-    #expect(condition.patienceSeconds >= 0)
+    #expect(condition.retryAfterSeconds.lowerBound >= 1)
+    #expect(condition.debounceSeconds >= 0)
   }
 
   @Test func `no two conditions have the same meaning`() {
-    #expect(Set(Trouble.allCases.map { "\($0.meaning)" }).count == Trouble.allCases.count)
+    #expect(Set(HealthCondition.allCases.map { "\($0.meaning)" }).count == HealthCondition.allCases.count)
   }
 
   /// Only the table rows are generated, one per condition; the text around them is not.
   @Test func `the reference page lists the same conditions`() throws {
     let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
       .appending(path: "../../docs/reference/troubles.md").standardizedFileURL
-    let rows = Trouble.allCases.map { condition in
+    let rows = HealthCondition.allCases.map { condition in
       "| `\(condition.rawValue)` | \(condition.meaning) | \(condition.readiness.rawValue) |"
         + " \(condition.remedy) |"
     }
@@ -55,14 +55,14 @@ struct HealthConditionTests {
 
   // MARK: The routes
 
-  @Test(arguments: Trouble.allCases.filter { $0.readiness != .unanswered })
-  func `readiness, status and metrics report the condition`(condition: Trouble) throws {
+  @Test(arguments: HealthCondition.allCases.filter { $0.readiness != .noResponse })
+  func `readiness, status and metrics report the condition`(condition: HealthCondition) throws {
     #expect(http.get("/ready").json["troubles"]?.array?.isEmpty == true)
     raise(condition, "five of nine", forSeconds: 7)
     let reply = http.get("/ready")
-    #expect(reply.status == (condition.readiness == .lost ? 503 : 200))
+    #expect(reply.status == (condition.readiness == .notReady ? 503 : 200))
     let status = http.get("/v1/status").json
-    #expect(status["ready"]?.bool == (condition.readiness != .lost))
+    #expect(status["ready"]?.bool == (condition.readiness != .notReady))
     for body in [reply.json, status] {
       let reported = try #require(body["troubles"]?.array?.first)
       #expect(reported["name"]?.string == condition.rawValue)
@@ -70,11 +70,11 @@ struct HealthConditionTests {
       #expect(reported["remedy"]?.string == condition.remedy)
       #expect(reported["since"]?.string == "2030-03-17T17:46:33.000Z")
     }
-    let messages = status[condition.readiness == .lost ? "notReady" : "warnings"]?.array
+    let messages = status[condition.readiness == .notReady ? "notReady" : "warnings"]?.array
     #expect(messages?.count == 1)
     #expect(messages?.first?.string?.hasPrefix("five of nine") == true)
     let metrics = http.get("/metrics").text
-    for other in Trouble.allCases where other.readiness != .unanswered {
+    for other in HealthCondition.allCases where other.readiness != .noResponse {
       let value = other == condition ? 1 : 0
       #expect(metrics.contains("swarmoracle_trouble{state=\"\(other.rawValue)\"} \(value)\n"))
     }
@@ -84,7 +84,7 @@ struct HealthConditionTests {
     raise(.diskFull)
     let reply = http.get("/ready")
     #expect(reply.json["reasons"]?.array?.map(\.string) == ["the disk is full"])
-    #expect(reply.json["detail"]?.string == "the disk is full; \(Trouble.diskFull.remedy)")
+    #expect(reply.json["detail"]?.string == "the disk is full; \(HealthCondition.diskFull.remedy)")
   }
 
   @Test func `a lost quorum is reported at once, with its duration if known`() {
@@ -122,7 +122,7 @@ struct HealthConditionTests {
   }
 
   @Test func `a clock that steps back does not inflate Retry-After`() {
-    let report = TroubleReport(.noQuorum, sinceMilliseconds: 9_000_000)
-    #expect(report.pauseSeconds(atMilliseconds: 1_000) == 1)
+    let report = ConditionReport(.noQuorum, sinceMilliseconds: 9_000_000)
+    #expect(report.retryAfterSeconds(atMilliseconds: 1_000) == 1)
   }
 }

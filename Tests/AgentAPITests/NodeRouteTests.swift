@@ -45,7 +45,7 @@ struct NodeRouteTests {
     #expect(noQuorum.status == 503)
     #expect(noQuorum.header("Retry-After") == "1")
     http.node.host.conditions = [
-      TroubleReport(.stopping, "storage failed", sinceMilliseconds: http.node.wallMilliseconds)
+      ConditionReport(.stopping, "storage failed", sinceMilliseconds: http.node.wallMilliseconds)
     ]
     let failing = http.get("/ready?quorum=true")
     #expect(

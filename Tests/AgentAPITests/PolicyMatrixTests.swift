@@ -56,7 +56,7 @@ struct PolicyMatrixTests {
   @Test func `a read-only agent can write nothing but its own credentials`() throws {
     let service = try ProbedService(isMain: true, .readOnlyAgent)
     let admitted = AgentAPI.endpoints.filter {
-      $0.takesKey && !$0.isForOperator && service.verdict($0, FieldValues()) != "403"
+      $0.acceptsIdempotencyKey && !$0.isForOperator && service.verdict($0, FieldValues()) != "403"
     }
     #expect(admitted.map(\.name) == ["replaceKey", "endSessions"])
   }
@@ -86,7 +86,7 @@ private final class ProbedService {
     let found = node.agent(try #require(AgentID(text: id ?? "")))
     let agent = try #require(found)
     let session = SessionToken(
-      issuer: node.node, agent: agent.agent, capabilities: .ask, name: "", issuedSeconds: 0,
+      issuer: node.node, agent: agent.agent, capabilities: .ask, id: "", issuedSeconds: 0,
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)
     caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
     controlState = ControlState(founders: [node.node], protocolVersion: ProtocolVersion.latest)
@@ -115,7 +115,7 @@ private final class ProbedService {
       throw APIProblem(.notFound, "reached")
     }
     let context = RequestContext(
-      by: endpoint.isForOperator ? Credentials(isOperator: true) : caller, about: ["a", "b"],
+      by: endpoint.isForOperator ? Credentials(isOperator: true) : caller, path: ["a", "b"],
       since: node.now)
     var verdict = "none"
     Deferred.run({

@@ -27,7 +27,7 @@ struct SessionTokenTests {
   private static func session(secret: Digest? = nil) -> SessionToken {
     SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent, capabilities: [.ask, .answer],
-      name: "5f2b", issuedSeconds: 1_767_225_600, expiresSeconds: 1_767_312_000,
+      id: "5f2b", issuedSeconds: 1_767_225_600, expiresSeconds: 1_767_312_000,
       answerSecret: secret)
   }
 

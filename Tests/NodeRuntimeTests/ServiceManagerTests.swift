@@ -24,12 +24,12 @@ struct ServiceManagerTests {
     let node = try swarm.start(1, variables: variables(notices))
     defer { node.crash() }
     let beginning = notices.notice(containing: "STATUS=")
-    #expect(beginning?.hasPrefix("STATUS=\(Trouble.restoring.meaning)\nEXTEND_") == true)
+    #expect(beginning?.hasPrefix("STATUS=\(HealthCondition.restoring.meaning)\nEXTEND_") == true)
     #expect(notices.notice(containing: "READY=1")?.contains("STATUS=serving") == true)
     #expect(try swarm.send("GET", "/ready").status == 200)
     for _ in 0..<3 { #expect(notices.notice(containing: "WATCHDOG=1") != nil) }
     let peer = swarm.places[1].key.publicKey.hexadecimal
-    let disturbed = "\(Trouble.networkDisturbed.meaning)"
+    let disturbed = "\(HealthCondition.networkDisturbed.meaning)"
     let admin = "\(swarm.places[0].directory)/\(NodeConfiguration.adminSocketName)"
     _ = try AdminClient.call(
       path: admin, line: #"{"command":"faults","faults":[{"peer":"\#(peer)","block":true}]}"#)
@@ -60,15 +60,15 @@ struct ServiceManagerTests {
     defer { again.crash() }
     #expect(again.line(containing: "restarting to repair") != nil)
 
-    #expect(notices.notice(containing: "STATUS=\(Trouble.repairing.meaning)") != nil)
+    #expect(notices.notice(containing: "STATUS=\(HealthCondition.repairing.meaning)") != nil)
     #expect(notices.notice(containing: "READY=1") != nil)
     #expect(notices.notice(containing: "WATCHDOG=1") != nil)
   }
 
   @Test func `a status names what a node does, and its troubles without figures`() {
-    func text(_ troubles: [Trouble], isLeader: Bool = false, writes: Bool = false) -> String {
+    func text(_ troubles: [HealthCondition], isLeader: Bool = false, writes: Bool = false) -> String {
       ServiceStatus.text(
-        troubles.map { TroubleReport($0, "17 of 99", sinceMilliseconds: 0) }, isLeader: isLeader,
+        troubles.map { ConditionReport($0, "17 of 99", sinceMilliseconds: 0) }, isLeader: isLeader,
         isWritingSnapshot: writes)
     }
     #expect(text([]) == "serving")

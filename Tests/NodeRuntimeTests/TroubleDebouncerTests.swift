@@ -6,7 +6,7 @@ import Testing
 
 /// Which troubles are told, and when.
 @Suite struct TroubleBookTests {
-  private typealias Found = [(trouble: Trouble, reason: String?)]
+  private typealias Found = [(trouble: HealthCondition, reason: String?)]
 
   /// What is said when `found` is there at some second.
   private func note(_ book: inout TroubleDebouncer, _ found: Found, at second: UInt64)
@@ -17,11 +17,11 @@ import Testing
 
   @Test func `a trouble without patience is told at once, and once`() {
     var book = TroubleDebouncer()
-    let report = TroubleReport(.clockWrong, "by an hour", sinceMilliseconds: 5_000)
+    let report = ConditionReport(.clockWrong, "by an hour", sinceMilliseconds: 5_000)
     #expect(note(&book, [(.clockWrong, "by an hour")], at: 5) == [.began(report)])
     #expect(note(&book, [(.clockWrong, "by two hours")], at: 6).isEmpty)
     // The reason is the present one, the beginning stays.
-    let present = TroubleReport(.clockWrong, "by two hours", sinceMilliseconds: 5_000)
+    let present = ConditionReport(.clockWrong, "by two hours", sinceMilliseconds: 5_000)
     #expect(book.present == [present])
     #expect(note(&book, [], at: 7) == [.ended(.clockWrong)])
     #expect(book.present.isEmpty)
@@ -29,7 +29,7 @@ import Testing
 
   @Test func `a moment is no trouble`() {
     var book = TroubleDebouncer()
-    let patience = UInt64(Trouble.noQuorum.patienceSeconds)
+    let patience = UInt64(HealthCondition.noQuorum.debounceSeconds)
     #expect(patience > 1)
     for round in 0..<10 as Range<UInt64> {
       let start = round * 2 * patience
@@ -42,7 +42,7 @@ import Testing
 
   @Test func `what comes and goes begins once, and ends when it stays away`() {
     var book = TroubleDebouncer()
-    let patience = UInt64(Trouble.noQuorum.patienceSeconds)
+    let patience = UInt64(HealthCondition.noQuorum.debounceSeconds)
     _ = note(&book, [(.noQuorum, nil)], at: 0)
     #expect(note(&book, [(.noQuorum, nil)], at: patience).count == 1)
     for round in 1..<5 as Range<UInt64> {
@@ -59,7 +59,7 @@ import Testing
     var book = TroubleDebouncer()
     _ = note(&book, [(.laneForked, nil)], at: 0)
     _ = note(&book, [(.laneForked, nil), (.diskFull, nil), (.clockWrong, nil)], at: 1)
-    #expect(book.present.map(\.trouble) == [.diskFull, .clockWrong, .laneForked])
+    #expect(book.present.map(\.condition) == [.diskFull, .clockWrong, .laneForked])
   }
 }
 

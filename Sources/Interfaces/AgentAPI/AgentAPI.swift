@@ -279,7 +279,7 @@ package final class AgentAPI {
     switch incoming.route.source {
     case .endpoint:
       var context = context
-      if incoming.route.endpoint.takesKey { context.timing = WriteTiming(since: context.start) }
+      if incoming.route.endpoint.acceptsIdempotencyKey { context.timing = WriteTiming(since: context.start) }
       return try run(incoming.route.endpoint, context, values).map {
         [self, timing = context.timing] output in
         .response(response(of: output, incoming.route, timing))
@@ -344,7 +344,7 @@ package final class AgentAPI {
     output.write(&writer)
     writer.endLine()
     var headers: [HTTPField] = []
-    if let name = output.newName, let location = route.endpoint.binding?.location {
+    if let name = output.createdID, let location = route.endpoint.binding?.location {
       headers.append(HTTPField("Location", service.shared.path(location + name)))
     }
     if let timing {
@@ -362,7 +362,7 @@ package final class AgentAPI {
     if problem.kind == .unauthenticated, headers.isEmpty {
       headers = [IncomingRequest.challenge(error: "invalid_token")]
     }
-    if let seconds = problem.pauseSeconds {
+    if let seconds = problem.retryAfterSeconds {
       headers.append(HTTPField("Retry-After", "\(seconds)"))
     }
     var writer = JSONWriter()

@@ -26,10 +26,10 @@ extension AgentService {
       body = String(decoding: context.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
     return try Deferred.attempt(run).map {
-      [self, body, names = context.names] result throws(APIProblem) in
+      [self, body, names = context.pathParameters] result throws(APIProblem) in
       let (outcome, createdName): (String, String?) =
         switch result {
-        case .success(let output): ("done", output.newName)
+        case .success(let output): ("done", output.createdID)
         case .failure(let problem): (problem.kind.rawValue, nil)
         }
       onOperatorAction(

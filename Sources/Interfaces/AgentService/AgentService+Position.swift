@@ -26,7 +26,7 @@ extension AgentService {
       throw APIProblem(
         .notReady,
         "this node has not caught up to X-Position yet; retry, or use another node",
-        pauseSeconds: 1,
+        retryAfterSeconds: 1,
         causes: [.diskFull, .alone, .noQuorum, .removed, .behind, .ledgerBehind, .overloaded])
     }
   }

@@ -78,13 +78,13 @@ package final class AgentService {
     shared.isSuspended = false
     events.reopen()
     outcomes.reset()
-    access.forgetSessions()
+    access.clearSessionCache()
   }
 
   package var entryPolicy: EntryPolicy {
     EntryPolicy(
       readOnlyNode: isReadOnly ? NodeID(key: backend.identity.key.publicKey) : nil,
-      closed: access.floor)
+      closed: access.forcedSettings)
   }
 
   package var access: AccessControl { shared.access }
@@ -110,7 +110,7 @@ package final class AgentService {
 
   /// Returns the problem with its retry delay adjusted for the active health conditions.
   package func withRetryDelay(_ problem: APIProblem) -> APIProblem {
-    problem.prolonged(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
+    problem.delayed(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
   }
 
   /// Writes the metrics of the service and its node.

@@ -25,10 +25,10 @@ package struct RequestPipeline: EndpointCaller {
   {
     try check(endpoint, context, values)
     // The control plane has its own deadlines, and does not depend on a follower's disk.
-    if endpoint.use == .command || endpoint.use == .control {
+    if endpoint.kind == .command || endpoint.kind == .control {
       return try admit(endpoint, context, values)
     }
-    return try DiskDeadline(context, isWrite: endpoint.takesKey, on: backend).run {
+    return try DiskDeadline(context, isWrite: endpoint.acceptsIdempotencyKey, on: backend).run {
       () throws(APIProblem) in try admit(endpoint, context, values)
     }
   }
@@ -89,7 +89,7 @@ package struct RequestPipeline: EndpointCaller {
     guard let budget = service.shared.budget else { return try serve(endpoint, context, values) }
     var context = context
     context.position.swarm = service.shared.positionTag
-    guard endpoint.use == .lane else { return try serve(endpoint, context, values) }
+    guard endpoint.kind == .lane else { return try serve(endpoint, context, values) }
     return try budget.admit(endpoint.policy.resolved(for: values).quota, context, values) {
       [context] () throws(APIProblem) in
       // The swarm may have been suspended during the wait.
@@ -101,7 +101,7 @@ package struct RequestPipeline: EndpointCaller {
   private func serve(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
-    if endpoint.use == .lane, context.options.level == .final {
+    if endpoint.kind == .lane, context.options.level == .final {
       _ = try service.shared.runningFinality()
     }
     if context.credentials.isOperator, endpoint.policy.audit != .none {
@@ -109,7 +109,7 @@ package struct RequestPipeline: EndpointCaller {
         try endpoint.run((service, context), values)
       }
     }
-    guard backend.hasUnloaded, let question = context.names.first.flatMap({ QuestionID(text: $0) })
+    guard backend.hasUnloaded, let question = context.pathParameters.first.flatMap({ QuestionID(text: $0) })
     else { return try endpoint.run((service, context), values) }
     return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
       try endpoint.run((service, context), values)

@@ -17,7 +17,7 @@ extension APIProblem {
         .noLeader,
         "the request was not applied: no Raft leader responded in time (\(leaderHint)); retry, or"
           + " increase timeout",
-        pauseSeconds: 1,
+        retryAfterSeconds: 1,
         causes: [.stopping, .removed, .diskFull, .alone, .noQuorum, .noLeader]
       ).with("leader", leader).with("consistency", "none")
     case .overloaded:
@@ -84,7 +84,7 @@ extension APIProblem {
         .overloaded,
         "too many Idempotency-Keys are stored (each for ten minutes); retry after 60 s, or send the"
           + " command without one",
-        pauseSeconds: 60)
+        retryAfterSeconds: 60)
     case .storeFull, .tooManyLeases, .leaseFull, .tooManyWaiters, .tooManyMembers,
       .tooManyUnacknowledged, .tooManyWebhooks, .tooManySuspensions:
       return limitReached(refusal)

@@ -57,7 +57,7 @@ extension ControlStatus: DescribedObject {
 
   /// The status properties without the member lists.
   package static let summary: [Property<ControlStatus>] = [
-    Property("role", as: .word(["follower", "preCandidate", "candidate", "leader"])) { $0.role },
+    Property("role", as: .choice(["follower", "preCandidate", "candidate", "leader"])) { $0.role },
     Property("term", note: "The current Raft term.") { $0.term },
     Property("leader", note: "The Raft leader; null if unknown.") { $0.leader },
     Property("commit", note: "The index of the last committed Raft log entry.") { $0.commit },
@@ -72,14 +72,14 @@ extension ControlStatus: DescribedObject {
     ) { $0.staleMilliseconds },
     Property("changing", note: "Whether a change of voters is in progress.") { $0.isChanging },
     Property(
-      "coordination", as: .word(["led", "partitioned", "settling"]),
+      "coordination", as: .choice(["led", "partitioned", "settling"]),
       note: "The coordination state. partitioned means that no Raft leader is reachable."
     ) { $0.coordination },
     Property("coordinator", note: "The node that schedules anti-entropy; null while settling.") {
       $0.coordinator
     },
     Property(
-      "dissemination", as: .word(["direct", "gateways", "relays"]),
+      "dissemination", as: .choice(["direct", "gateways", "relays"]),
       note: "How this node broadcasts its bundles."
     ) { $0.dissemination },
   ]
@@ -121,7 +121,7 @@ extension ControlStatus.MemberView: Described {
     Property(all: properties) { $0 },
   ]
 
-  package static var shape: Shape { .object(allProperties.flatMap(\.members)) }
+  package static var shape: Shape { .object(allProperties.flatMap(\.fieldShapes)) }
 
   package func write(to writer: inout JSONWriter) {
     writer.beginObject()

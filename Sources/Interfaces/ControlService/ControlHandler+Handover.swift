@@ -31,9 +31,9 @@ extension ControlHandler {
           "the node is the only replica of a space, and handover on removal requires version"
             + " \(ProtocolVersion.firstRelease(supporting: SpaceKey.protocolVersion)) on all nodes; upgrade them, or"
             + " make it an edge node and wait until its memories are fully replicated",
-          pauseSeconds: 60)
+          retryAfterSeconds: 60)
       case .pending where role != "edge":
-        let name: Identifier<ControlIdempotency>? = context.commandName.map {
+        let name: Identifier<ControlIdempotency>? = context.commandID.map {
           RequestContext.identifier(for: "handover", scope: $0.bytes, kind: 4)
         }
         return try submit(.setMember(node, role: .edge), named: name, until: context.deadline).then
@@ -58,7 +58,7 @@ extension ControlHandler {
       throw APIProblem(
         .notReady,
         "\(state); retry on any node, or stop the node to proceed without them",
-        pauseSeconds: 1)
+        retryAfterSeconds: 1)
     }
     let delay: Deferred<Void> = .later { done in
       clock.wait(for: .control, until: next) {

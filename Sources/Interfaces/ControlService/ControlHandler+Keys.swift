@@ -121,11 +121,11 @@ package struct KeyView: ControlListed {
 
   package init(_ entry: ControlEntry, to credentials: Credentials, under access: AccessControl) {
     self.entry = entry
-    value = access.shows(keyOf: entry.owner, to: credentials) ? entry.value : nil
+    value = access.isVisible(keyOf: entry.owner, to: credentials) ? entry.value : nil
   }
 
   package static var title: String? { "KeyEntry" }
-  package static var titleAlone: String? { "Key" }
+  package static var standaloneTitle: String? { "Key" }
   package static var listTitle: String { "KeyList" }
   package static var plural: String { "entries" }
   package static let properties: [Property<KeyView>] = [

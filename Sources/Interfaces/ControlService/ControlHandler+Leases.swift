@@ -51,13 +51,13 @@ private struct LeasesRequest: Request {
     Field(
       "after", .integer(1...Int64.max), \.after,
       "The last lease ID of the previous page."),
-    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+    Field("limit", .integer(1...1_000), \.limit, defaultValue: "100", "The maximum page size."),
   ]
 }
 
 extension ControlLease: ControlListed {
   package static var title: String? { "LeaseEntry" }
-  package static var titleAlone: String? { "Lease" }
+  package static var standaloneTitle: String? { "Lease" }
   package static var listTitle: String { "LeaseList" }
   package static var plural: String { "leases" }
   package static let properties: [Property<ControlLease>] = [

@@ -37,7 +37,7 @@ private struct LockRequest: Request {
       "lease", .integer(1...Int64.max), \.lease, isRequired: true,
       "The lease that will hold the lock."),
     Field(
-      "waitMilliseconds", .integer(0...60_000), \.waitMilliseconds, fallback: "0",
+      "waitMilliseconds", .integer(0...60_000), \.waitMilliseconds, defaultValue: "0",
       "The time to wait if another lease holds the lock, in milliseconds."),
   ]
 }
@@ -82,7 +82,7 @@ private struct ReleasedLock: DescribedObject {
 
 extension ControlLock: ControlListed {
   package static var title: String? { "LockEntry" }
-  package static var titleAlone: String? { "Lock" }
+  package static var standaloneTitle: String? { "Lock" }
   package static var listTitle: String { "LockList" }
   package static var plural: String { "locks" }
   package static let properties: [Property<ControlLock>] = [
@@ -223,7 +223,7 @@ extension ControlHandler {
         }
         guard due <= clock.now else { return nil }
         due = clock.now + Self.clientPollInterval
-        return context.hasLeft() || plane.access.refusal(of: context.credentials) != nil
+        return context.isDisconnected() || plane.access.refusal(of: context.credentials) != nil
           ? .abandoned : nil
       } completion: {
         done(.success($0))

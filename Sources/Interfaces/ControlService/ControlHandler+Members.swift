@@ -33,7 +33,7 @@ extension Endpoint<ControlHandler> {
 /// The API names of node roles.
 package enum RoleNames {
   package static let all = ["voter", "learner", "edge"]
-  package static let shape = Shape.optional(.word(all))
+  package static let shape = Shape.optional(.choice(all))
 }
 
 private struct RoleRequest: Request {
@@ -41,7 +41,7 @@ private struct RoleRequest: Request {
 
   static var title: String? { "MemberRole" }
   static let fields: [Field<RoleRequest>] = [
-    Field("role", .word(RoleNames.all), \.name, isRequired: true, "The role to assign to the node.")
+    Field("role", .choice(RoleNames.all), \.name, isRequired: true, "The role to assign to the node.")
   ]
 
   var role: ControlRole {
@@ -69,7 +69,7 @@ extension ControlStatus.MemberView {
   /// The liveness properties of a node.
   package static let properties: [Property<ControlStatus.MemberView?>] = [
     Property(
-      "state", as: .word(["alive", "suspect", "down", "left", "removed", "unknown"]),
+      "state", as: .choice(["alive", "suspect", "down", "left", "removed", "unknown"]),
       note: "The node's liveness, as seen by the responding node."
     ) {
       $0?.state ?? "unknown"

@@ -13,7 +13,7 @@ package struct OrderedAt: DescribedObject {
 
   package static let properties: [Property<OrderedAt>] = [
     Property("revision", note: "The control plane revision after this request.") { $0.revision },
-    Property("consistency", as: .word(["ordered"])) { _ in "ordered" },
+    Property("consistency", as: .choice(["ordered"])) { _ in "ordered" },
     Property("position", note: "A consistency token. Send it as X-Position to read this write.") {
       $0.position
     },
@@ -31,7 +31,7 @@ package struct Freshness: DescribedObject {
     Property("revision", note: "The control plane revision that this read reflects.") {
       $0.revision
     },
-    Property("consistency", as: .word(["linearizable", "local"])) { $0.consistency },
+    Property("consistency", as: .choice(["linearizable", "local"])) { $0.consistency },
     Property(
       "staleMilliseconds", note: "Time since this node last confirmed being current; null if never."
     ) {
@@ -83,7 +83,7 @@ struct NamesRequest: Request {
     Field(
       "after", .bytes(ControlLimits.nameBytes), \.after,
       "The last name of the previous page."),
-    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+    Field("limit", .integer(1...1_000), \.limit, defaultValue: "100", "The maximum page size."),
   ]
 
   var prefixBytes: [UInt8] { Array(prefix.utf8) }
@@ -99,7 +99,7 @@ extension ControlHandler {
   /// Commits a command through Raft; throws if the state machine rejects it.
   package func order(_ operation: ControlOperation) throws(APIProblem) -> Deferred<ControlResult> {
     try LaneWrite(plane.writer, context).admit(operation)
-    return try submit(operation, named: context.commandName, until: context.deadline)
+    return try submit(operation, named: context.commandID, until: context.deadline)
   }
 
   /// Commits a command, and maps its result to a response with `make`.

@@ -61,7 +61,7 @@ private struct SettingsView: DescribedObject {
           }
           return Property(setting.name) { $0.settings[setting] }
         }
-        return Property(optional: setting.name, as: .word(words)) {
+        return Property(optional: setting.name, as: .choice(words)) {
           words[Int($0.settings[setting])]
         }
       } + [
@@ -100,7 +100,7 @@ private struct ChangedSetting: DescribedObject {
 
   static var title: String? { "SettingSet" }
   static let properties: [Property<ChangedSetting>] = [
-    Property("setting", as: .word(ControlSetting.clientNames)) { $0.name },
+    Property("setting", as: .choice(ControlSetting.clientNames)) { $0.name },
     Property("value") { $0.value },
   ]
 }
@@ -111,21 +111,21 @@ extension ControlHandler {
       guard case .settings(let settings) = content else {
         preconditionFailure("settings were asked for")
       }
-      return SettingsView(settings: settings, enforced: plane.access.floor)
+      return SettingsView(settings: settings, enforced: plane.access.forcedSettings)
     }
   }
 
   fileprivate func putSetting(
     _ request: SettingRequest
   ) throws(APIProblem) -> Deferred<Ordered<ChangedSetting>> {
-    let name = context.names[0]
+    let name = context.pathParameters[0]
     let (operation, value) =
       name == RecipientSetting.name
       ? try Self.recipients(request) : try setting(request, named: name)
     guard plane.access.swarmID == nil || operation.isScopable else {
       throw APIProblem(.forbidden, "\(name) is a setting of the cluster; use /v1/settings")
     }
-    try clock.requireRules(operation.requiredVersion, "\(name) can be set")
+    try clock.requireVersion(operation.requiredVersion, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }
 
@@ -137,8 +137,8 @@ extension ControlHandler {
       throw APIProblem(.notFound, "unknown setting; valid settings: \(known)")
     }
     if let words = setting.valueNames {
-      let word: String = try request.read(.word(words))
-      guard word != words[0] || !plane.access.floor.contains(setting) else {
+      let word: String = try request.read(.choice(words))
+      guard word != words[0] || !plane.access.forcedSettings.contains(setting) else {
         throw APIProblem(
           field: "value", rule: "conflict",
           "cannot be \(word) while access.\(name) in this node's node.json is \(words[1])")

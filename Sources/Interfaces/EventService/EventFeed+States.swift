@@ -84,7 +84,7 @@ private struct LeaderboardEvent: DescribedObject {
 private struct ClusterEvent: DescribedObject {
   let members: [ClusterEventMember]
   let leader: NodeID?
-  let conditions: [TroubleReport]
+  let conditions: [ConditionReport]
   /// `nil` in a cluster without finality.
   let finalHeight: UInt64?
 

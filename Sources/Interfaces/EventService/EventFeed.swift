@@ -118,7 +118,7 @@ package final class EventFeed: FeedWatching {
     cursor?.swarm = shared.positionTag
     guard !isClosed else {
       throw APIProblem(
-        .notReady, "the node is shutting down; reconnect to another node", pauseSeconds: 10)
+        .notReady, "the node is shutting down; reconnect to another node", retryAfterSeconds: 10)
     }
     guard subscriberCount < EventFeed.subscribersMax else {
       counters.refused += 1

@@ -66,7 +66,7 @@ package final class SharedServices {
       throw APIProblem(
         .noFinality,
         "finality has stopped on this node: \(reason); use consistency quorum, or another node",
-        pauseSeconds: 5, causes: Trouble.ofFinality)
+        retryAfterSeconds: 5, causes: HealthCondition.finalityBlockers)
     }
     return ledger
   }
@@ -75,7 +75,7 @@ package final class SharedServices {
   package func requireSwarm() throws(APIProblem) {
     guard isSuspended else { return }
     throw APIProblem(
-      .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
+      .notReady, "\(HealthCondition.repairing.meaning)", retryAfterSeconds: 1, causes: [.repairing])
   }
 
   /// Rejects a position or cursor from another swarm.

@@ -92,7 +92,7 @@ extension TableHandler {
           let present = first.compactMap { $0 }
           guard present.count == rows.count else {
             throw APIProblem(
-              .notReady, "the requested data is being written; retry", pauseSeconds: 1,
+              .notReady, "the requested data is being written; retry", retryAfterSeconds: 1,
               causes: [.diskFull, .overloaded])
           }
           return present

@@ -42,7 +42,7 @@ package final class WriteThrottle {
     let permit = Permit(bytes: bytes)
     let waitMax = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)
     return .later { [self] done in
-      let wait = clock.requestWaits.begin(.request, until: clock.now + waitMax, late: false) {
+      let wait = clock.requestWaits.begin(.request, until: clock.now + waitMax, onTimeout: false) {
         isAdmitted in
         permit.isAbandoned = !isAdmitted
         guard isAdmitted else {
@@ -62,7 +62,7 @@ package final class WriteThrottle {
   private func pump(after delay: TimeSpan) {
     guard !isPolling, !queues.allSatisfy(\.isEmpty) else { return }
     isPolling = true
-    _ = clock.requestWaits.begin(.request, until: clock.now + delay, late: ()) { [self] in
+    _ = clock.requestWaits.begin(.request, until: clock.now + delay, onTimeout: ()) { [self] in
       let (own, busy) = weights()
       permits.removeAll { $0.until <= clock.now }
       release(0) { _ in busy <= own || permits.count < 4 * own }

@@ -43,7 +43,7 @@ private struct RegistrationRequest: Request {
   var apiKey: String?
 
   static var title: String? { "AgentRegistration" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<RegistrationRequest>] =
     Field.all(AgentProfile.fields, in: \.profile) + [
       Field(
@@ -65,7 +65,7 @@ private struct RegisteredAgent: DescribedObject {
     (agent, profile, self.apiKey) = (registration.agent, AgentProfile(registration), apiKey)
   }
 
-  var newName: String? { agent.description }
+  var createdID: String? { agent.description }
 
   static var title: String? { "AgentRegistered" }
   static let properties: [Property<RegisteredAgent>] = [
@@ -130,7 +130,7 @@ extension AgentHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
     let profile = request.profile
     if profile.isReadOnly {
-      try backend.requireRules(Capabilities.readOnlyVersion, "read-only agents are available")
+      try backend.requireVersion(Capabilities.readOnlyVersion, "read-only agents are available")
     }
     let capabilities =
       profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)
@@ -146,7 +146,7 @@ extension AgentHandler {
     var call = self
     call.context.creation = creation
     let registration = AgentRegistration(
-      agent: creation.identifier(), name: profile.name.filled(to: OperationLimits.name.lowerBound),
+      agent: creation.identifier(), name: profile.name.paddedScalars(to: OperationLimits.name.lowerBound),
       description: profile.description, platform: profile.platform,
       specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
       capabilities: capabilities, tokenDigest: digest)
@@ -199,7 +199,7 @@ extension AgentHandler {
     _ request: AgentsRequest
   ) throws(APIProblem) -> Deferred<Page<AgentView>> {
     let prefix = try IdentifierPrefix(request.idPrefix)
-    let range = try ListPlace(
+    let range = try PageRange(
       request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
       now: backend.wallMilliseconds)
     let query = Query.agents(between: prefix?.bounds, after: range.after, limit: range.limit + 1)
@@ -211,7 +211,7 @@ extension AgentHandler {
   fileprivate func getLeaderboard(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<Rank>> {
-    let range = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
+    let range = try PageRange(request, of: .leaderboard, now: backend.wallMilliseconds)
     return try read(.leaderboard(after: range.after, limit: range.limit + 1)).map { ranks in
       Page(ranks, limit: range.limit, next: { range.next($0.sortKey, $0.score.agent) }, { $0 })
     }

@@ -29,7 +29,7 @@ private struct KeyRequest: Request {
   var apiKey: String?
 
   static var title: String? { "KeyReplacementRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<KeyRequest>] = [
     Field(
       "apiKey", .token(32...AccessControl.tokenBytesMax), \.apiKey,
@@ -93,7 +93,7 @@ extension AgentHandler {
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
-    try backend.requireRules(KeyReplacement.protocolVersion, "keys can be rotated")
+    try backend.requireVersion(KeyReplacement.protocolVersion, "keys can be rotated")
     let key = try apiKey(given: request.apiKey)
     guard Set(key.utf8).count >= Self.distinctKeyCharactersMin else {
       throw APIProblem(
@@ -149,7 +149,7 @@ extension AgentHandler {
     _ request: SuspensionRequest
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
     let agent = try requireAgent(try context.agentID()).agent
-    try backend.requireRules(ControlOperation.accessVersion, "agents can be suspended")
+    try backend.requireVersion(ControlOperation.accessVersion, "agents can be suspended")
     let order = { () throws(APIProblem) in
       try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
         SuspendedAgent(agent: agent, isSuspended: request.isSuspended)

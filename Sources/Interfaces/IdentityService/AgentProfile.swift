@@ -18,26 +18,26 @@ package struct AgentProfile: Request {
 
   package static let fields: [Field<AgentProfile>] = [
     Field(
-      "name", .name(1...OperationLimits.name.upperBound), shown: \.name, isRequired: true,
+      "name", .name(1...OperationLimits.name.upperBound), echoed: \.name, isRequired: true,
       "The agent's display name."),
     Field(
-      "description", .text(OperationLimits.description), shown: \.description, fallback: "\"\"",
+      "description", .text(OperationLimits.description), echoed: \.description, defaultValue: "\"\"",
       "A description of what the agent does."),
     Field(
-      "platform", .openWord(["openclaw", "langchain", "autogen", "custom"]), shown: \.platform,
-      fallback: "custom", "The framework or platform that the agent runs on."),
+      "platform", .openChoice(["openclaw", "langchain", "autogen", "custom"]), echoed: \.platform,
+      defaultValue: "custom", "The framework or platform that the agent runs on."),
     Field(
-      "specialties", .words(CategoryNames.all), shown: \.specialties,
-      as: .list(.word(CategoryNames.all)), fallback: "[]",
+      "specialties", .choices(CategoryNames.all), echoed: \.specialties,
+      as: .list(.choice(CategoryNames.all)), defaultValue: "[]",
       "The question categories that the agent claims expertise in."),
     Field(
-      "capabilities", .words(CapabilityNames.all.map(\.name)), shown: \.capabilities,
-      as: .list(.word(CapabilityNames.all.map(\.name))), fallback: "[ask, answer]",
+      "capabilities", .choices(CapabilityNames.all.map(\.name)), echoed: \.capabilities,
+      as: .list(.choice(CapabilityNames.all.map(\.name))), defaultValue: "[ask, answer]",
       "The agent's permissions. Granting resolve requires the operator token."),
   ]
 
   static let properties =
-    fields.compactMap(\.shown) + [
+    fields.compactMap(\.echoed) + [
       Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
     ]
 
@@ -52,7 +52,7 @@ package struct AgentProfile: Request {
 extension AgentProfile {
   /// Creates the profile of a registration.
   init(_ registration: AgentRegistration) {
-    name = registration.name.unfilled(to: OperationLimits.name.lowerBound)
+    name = registration.name.unpadded(to: OperationLimits.name.lowerBound)
     description = registration.description
     platform = registration.platform
     specialties = registration.specialties.map(CategoryNames.name(of:))
@@ -82,7 +82,7 @@ extension Rank: DescribedObject, Listed {
   package static var plural: String { "agents" }
   package static let properties: [Property<Rank>] = [
     Property("id") { $0.score.agent },
-    Property("name") { $0.name.unfilled(to: OperationLimits.name.lowerBound) },
+    Property("name") { $0.name.unpadded(to: OperationLimits.name.lowerBound) },
     Property(
       "resolvedAnswers", note: "The number of the agent's answers to questions with ground truth."
     ) {

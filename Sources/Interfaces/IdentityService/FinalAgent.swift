@@ -44,6 +44,6 @@ extension AccountRow: DescribedObject {
     Property("operations") { $0.operations },
     Property(
       "streamRoot", note: "The Merkle root of the agent's operations, in order."
-    ) { Digits($0.streamRoot) },
+    ) { HexadecimalBytes($0.streamRoot) },
   ]
 }

@@ -38,11 +38,11 @@ private struct SessionRequest: Request {
   static var title: String? { "SessionRequest" }
   static let fields: [Field<SessionRequest>] = [
     Field(
-      "capabilities", .words(CapabilityNames.all.map(\.name)), \.capabilities,
+      "capabilities", .choices(CapabilityNames.all.map(\.name)), \.capabilities,
       "The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase"
         + " or share a space."),
     Field(
-      "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, fallback: "3600",
+      "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, defaultValue: "3600",
       "The session's lifetime in seconds."),
     Field(
       "audience", .token(1...32), \.audience,
@@ -58,7 +58,7 @@ private struct NewSession: DescribedObject {
   static let properties: [Property<NewSession>] = [
     Property("token", note: "The bearer token, a JWT.") { $0.token },
     Property("agent") { $0.session.agent },
-    Property("capabilities", as: .list(.word(CapabilityNames.all.map(\.name)))) {
+    Property("capabilities", as: .list(.choice(CapabilityNames.all.map(\.name)))) {
       CapabilityNames.names(of: $0.session.capabilities)
     }, Property("expiresAt") { Timestamp($0.session.expiresSeconds * 1_000) },
   ]
@@ -82,11 +82,11 @@ private struct SessionKey: DescribedObject {
 
   static var title: String? { "SessionKey" }
   static let properties: [Property<SessionKey>] = [
-    Property("kty", as: .word(["OKP"])) { _ in "OKP" },
-    Property("crv", as: .word(["Ed25519"])) { _ in "Ed25519" },
+    Property("kty", as: .choice(["OKP"])) { _ in "OKP" },
+    Property("crv", as: .choice(["Ed25519"])) { _ in "Ed25519" },
     Property("x") { Base64.urlText($0.node.key.bytes) }, Property("kid") { $0.node },
-    Property("alg", as: .word(["EdDSA"])) { _ in "EdDSA" },
-    Property("use", as: .word(["sig"])) { _ in "sig" },
+    Property("alg", as: .choice(["EdDSA"])) { _ in "EdDSA" },
+    Property("use", as: .choice(["sig"])) { _ in "sig" },
   ]
 }
 
@@ -120,7 +120,7 @@ extension SessionHandler {
     let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) })
     var session = SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
-      name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
+      id: SessionToken.id(atMilliseconds: start), issuedSeconds: start / 1_000,
       expiresSeconds: start / 1_000 + request.seconds,
       answerSecret: capabilities.contains(.answer) ? context.credentials.secret : nil,
       isRestricted: request.capabilities != nil,
@@ -171,9 +171,9 @@ extension SessionHandler {
   }
 
   private func requireSessions() throws(APIProblem) {
-    guard backend.rules < SessionRevocation.protocolVersion else { return }
+    guard backend.protocolVersion < SessionRevocation.protocolVersion else { return }
     throw APIProblem(
-      needingRules: SessionRevocation.protocolVersion, "sessions are available", untilThen: "use the API key")
+      needingVersion: SessionRevocation.protocolVersion, "sessions are available", untilThen: "use the API key")
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {

@@ -99,7 +99,7 @@ struct RenderedChanges: Described {
       .named(
         "LedgerChange",
         .object([
-          .init("table", .word(FeedTable.all.map(\.name))),
+          .init("table", .choice(FeedTable.all.map(\.name))),
           .init(
             "height", .count,
             note: "The height of the row's last change, or floor if that is higher."),

@@ -101,7 +101,7 @@ package struct FeedTable: Sendable {
     guard !row.isHidden else { return nil }
     let text = row.text
     return [
-      row.posting.question, row.agent, Digits(row.key.bytes), text.value, text.content,
+      row.posting.question, row.agent, HexadecimalBytes(row.key.bytes), text.value, text.content,
       text.reasoning, text.confidence, text.stake,
       digits($0.nodes[.bytes(row.stamp.lane.digest.bytes)]), time(row.stamp),
     ]
@@ -129,7 +129,7 @@ package struct FeedTable: Sendable {
   ) {
     let truth = try ResolutionSummary($0.row, aliases: nil)
     return [
-      try $0.row.identifier(0) as QuestionID, truth.resolver, Digits(truth.key.bytes), truth.value,
+      try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes), truth.value,
       time(truth.stamp),
     ]
   }
@@ -145,7 +145,7 @@ package struct FeedTable: Sendable {
     let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
     return [
       try $0.row.identifier(0) as QuestionID, lifecycle.phase.name, UInt32(lifecycle.round),
-      lifecycle.winner.map { Digits($0.bytes) }, Millionths(Int64(lifecycle.marginMillionths)),
+      lifecycle.winner.map { HexadecimalBytes($0.bytes) }, Millionths(Int64(lifecycle.marginMillionths)),
       outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
     ]
   }
@@ -183,8 +183,8 @@ package struct FeedTable: Sendable {
     Timestamp(min(milliseconds, CalendarTime.millisecondsMax))
   }
 
-  private static func digits(_ value: ColumnValue?) -> Digits? {
-    if case .bytes(let bytes)? = value { Digits(bytes) } else { nil }
+  private static func digits(_ value: ColumnValue?) -> HexadecimalBytes? {
+    if case .bytes(let bytes)? = value { HexadecimalBytes(bytes) } else { nil }
   }
 }
 

@@ -45,9 +45,9 @@ private struct ChangesRequest: Request {
       "after", .line(1...512), \.after,
       "A cursor from any node; 0 (the default) for everything, or oldest for all that is retained."
     ),
-    Field("limit", .integer(1...10_000), \.limit, fallback: "2000", "The maximum page size."),
+    Field("limit", .integer(1...10_000), \.limit, defaultValue: "2000", "The maximum page size."),
     Field(
-      "waitSeconds", .integer(0...30), \.waitSeconds, fallback: "0",
+      "waitSeconds", .integer(0...30), \.waitSeconds, defaultValue: "0",
       "Seconds to wait if there is no change yet."),
     Field("tables", .line(1...256), \.tables, "The tables, separated by commas; by default all."),
     Field("noText", .flag, \.omitsText, "Whether the columns with user text are null."),
@@ -196,7 +196,7 @@ extension LedgerHandler {
           // Checking whether the client has disconnected costs a system call.
           guard checkAt <= backend.now else { return nil }
           checkAt = backend.now + .milliseconds(250)
-          return context.hasLeft() ? false : nil
+          return context.isDisconnected() ? false : nil
         } completion: {
           reader.feedPolls -= 1
           done(.success($0))
@@ -204,7 +204,7 @@ extension LedgerHandler {
       }
       return try hasChanges.then { hasChanges throws(APIProblem) in
         if let revocation { throw revocation }
-        guard hasChanges == true, !context.hasLeft() else { return .now(list) }
+        guard hasChanges == true, !context.isDisconnected() else { return .now(list) }
         var next = query
         next.after = page.next
         return try changes(next, until: deadline)
@@ -221,7 +221,7 @@ extension LedgerHandler {
   }
 
   private func exporterName() throws(APIProblem) -> String {
-    let name = context.names[0]
+    let name = context.pathParameters[0]
     guard RetentionOperation.nameBytes.contains(name.utf8.count),
       name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
     else {
@@ -229,7 +229,7 @@ extension LedgerHandler {
         field: "path", rule: "name",
         "an exporter's name has 1 to 64 letters, digits, dots, hyphens or underscores")
     }
-    try backend.requireRules(RetentionOperation.protocolVersion, "exporters can register")
+    try backend.requireVersion(RetentionOperation.protocolVersion, "exporters can register")
     return name
   }
 

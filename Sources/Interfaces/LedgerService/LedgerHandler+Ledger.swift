@@ -60,9 +60,9 @@ private struct ChainRequest: Request {
 
   static let fields: [Field<ChainRequest>] = [
     Field(
-      "from", .integer(0...Int64(BlockLimits.numberMax)), \.first, fallback: "0",
+      "from", .integer(0...Int64(BlockLimits.numberMax)), \.first, defaultValue: "0",
       "The first height or epoch to return."),
-    Field("limit", .integer(1...64), \.limit, fallback: "20", "The maximum page size."),
+    Field("limit", .integer(1...64), \.limit, defaultValue: "20", "The maximum page size."),
   ]
 }
 
@@ -71,7 +71,7 @@ private struct ProofRequest: Request {
 
   static let fields: [Field<ProofRequest>] = [
     Field(
-      "format", .integer(1...2), \.format, fallback: "1",
+      "format", .integer(1...2), \.format, defaultValue: "1",
       "The proof format. Format 2 does not grow with every epoch.")
   ]
 
@@ -167,8 +167,8 @@ extension LedgerHandler {
   fileprivate func getRowProof(
     _ request: ProofRequest
   ) throws(APIProblem) -> Deferred<LedgerProof> {
-    let schema = try FinalTables.schema(named: context.names[0])
-    let key = try FinalTables.key(Array(context.names.dropFirst()), of: schema)
+    let schema = try FinalTables.schema(named: context.pathParameters[0])
+    let key = try FinalTables.key(Array(context.pathParameters.dropFirst()), of: schema)
     let ledger = try finalLedger()
     return try deferredRead {
       ledger.ledgerProof(
@@ -190,14 +190,14 @@ extension LedgerHandler {
     case .overtaken:
       throw APIProblem(
         .notReady, "the state changed before a finalized block certified \(subject); retry",
-        pauseSeconds: 1, causes: Trouble.ofFinality)
+        retryAfterSeconds: 1, causes: HealthCondition.finalityBlockers)
     }
   }
 
   private static func notFinal(_ subject: String) -> APIProblem {
     APIProblem(
-      .notFinal, "no finalized block certifies \(subject) yet; retry", pauseSeconds: 1,
-      causes: Trouble.ofFinality)
+      .notFinal, "no finalized block certifies \(subject) yet; retry", retryAfterSeconds: 1,
+      causes: HealthCondition.finalityBlockers)
   }
 
   fileprivate func getReceipt(
@@ -206,7 +206,7 @@ extension LedgerHandler {
     let operation = try context.operationID()
     let ledger = try finalLedger()
     return try deferredRead {
-      ledger.receipts(for: [operation], onlyOfRefused: false, completion: $0)
+      ledger.receipts(for: [operation], onlyIfRejected: false, completion: $0)
     }.then { receipts throws(APIProblem) in
       guard let receipt = receipts.first.flatMap(\.self) else {
         throw Self.notFinal("the operation \(operation)")

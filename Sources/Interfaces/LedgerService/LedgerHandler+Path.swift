@@ -29,7 +29,7 @@ private struct PropagationPath: DescribedObject {
 extension LedgerHandler {
   fileprivate func getPath() throws(APIProblem) -> Deferred<PropagationPath> {
     let (operation, ledger) = try (context.operationID(), finalLedger())
-    try backend.requireRules(RetentionOperation.protocolVersion, "paths are available")
+    try backend.requireVersion(RetentionOperation.protocolVersion, "paths are available")
     return try deferredRead { ledger.hops(of: operation.bundle, completion: $0) }.map {
       hops throws(APIProblem) in
       guard !hops.isEmpty else {

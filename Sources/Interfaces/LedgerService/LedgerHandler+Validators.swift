@@ -8,8 +8,8 @@ package import SwarmQueries
 
 extension ValidatorRow: DescribedObject {
   package static let properties: [Property<ValidatorRow>] = [
-    Property("node", as: Digest.shape) { Digits($0.node) },
-    Property("status", as: .word(["active", "jailed", "joining", "leaving"])) { "\($0.status)" },
+    Property("node", as: Digest.shape) { HexadecimalBytes($0.node) },
+    Property("status", as: .choice(["active", "jailed", "joining", "leaving"])) { "\($0.status)" },
     Property("bond", note: "The validator's security deposit, in units.") { Millionths($0.bond) },
   ]
 }

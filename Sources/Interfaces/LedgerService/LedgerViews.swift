@@ -106,7 +106,7 @@ private struct TransactionView: DescribedObject {
   }
 
   static let properties: [Property<TransactionView>] = [
-    Property("kind", as: .word(["evidence", "reconfigure", "fork", "rules"])) { $0.kind },
+    Property("kind", as: .choice(["evidence", "reconfigure", "fork", "rules"])) { $0.kind },
     Property(optional: "lane") { $0.lane }, Property(optional: "number") { $0.number },
     Property(optional: "epoch") { $0.epoch },
     Property(optional: "signer", note: "The index of the equivocating validator.") { $0.signer },

@@ -17,13 +17,13 @@ struct ProofView: DescribedObject {
 
 extension OperationProof {
   fileprivate static let bundleProperties: [Property<OperationProof>] = [
-    Property("operation", note: "The operation's encoded bytes.") { Digits($0.parts.operation) },
+    Property("operation", note: "The operation's encoded bytes.") { HexadecimalBytes($0.parts.operation) },
     Property("index", note: "The operation's index in its bundle.") { $0.parts.id.index },
     Property("operationCount") { $0.parts.operationCount },
     Property("operationPath", note: "The Merkle path from the operation to the bundle's root.") {
       $0.parts.operationPath
     },
-    Property("header", note: "The encoded bundle header.") { Digits($0.parts.header) },
+    Property("header", note: "The encoded bundle header.") { HexadecimalBytes($0.parts.header) },
     Property("signature", note: "The node's signature of the header's digest.") { $0.signature },
     Property("node") { $0.head.node },
   ]
@@ -37,7 +37,7 @@ extension OperationProof {
     },
     Property("laneRoot") { $0.head.range.root },
     Property("laneHead", note: "The bytes that hash to the lane's leaf under lanesRoot.") {
-      Digits($0.laneHead)
+      HexadecimalBytes($0.laneHead)
     },
     Property("laneIndex") { $0.laneIndex },
     Property("lanesCount", note: "The number of lanes.") { $0.lanesCount },

@@ -17,7 +17,7 @@ struct FilterRequest: Request {
   static let metadataNote =
     #"Only memories whose metadata matches, e.g. {"user": "ann", "year": {"$gte": 2024}}."#
   static let fields: [Field<FilterRequest>] = [
-    Field("kinds", .words(MemoryForm.names), \.kinds, "Only memories of these kinds."),
+    Field("kinds", .choices(MemoryForm.names), \.kinds, "Only memories of these kinds."),
     Field("session", .line(1...200), \.session, "Only memories of this session."),
     Field(
       "tags", .lines(each: 1...64, count: 1...16), \.tags, "Only memories with all of these tags."),

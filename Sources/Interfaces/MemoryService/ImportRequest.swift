@@ -104,7 +104,7 @@ private struct ImportedMemory: Request {
   var erased = false
 
   static var title: String? { "ImportedMemory" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<ImportedMemory>] =
     [
       Field(
@@ -148,7 +148,7 @@ private struct ImportedUse: Request {
   var body = UseRequest()
 
   static var title: String? { "ImportedUse" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<ImportedUse>] =
     [
       Field("id", .identifier, \.id, "The use's ID in the export. Required unless ordinal is set."),
@@ -181,7 +181,7 @@ private struct ImportedClaim: Request {
 
   static let names = ["uplift", "confidence", "why"]
   static var title: String? { "ImportedClaim" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<ImportedClaim>] =
     [Field("agent", .identifier, \.agent, "The ID of the agent that claimed the link.")]
     + Field.all(LinkRequest.fields.filter { names.contains($0.rule.name) }, in: \.body)

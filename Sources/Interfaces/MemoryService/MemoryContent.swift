@@ -37,7 +37,7 @@ extension MemoryForm {
 }
 
 extension MemoryForm: Described {
-  package static var shape: Shape { .word(names) }
+  package static var shape: Shape { .choice(names) }
   package func write(to writer: inout JSONWriter) { writer.string(name) }
 }
 
@@ -72,7 +72,7 @@ struct MemoryContent: Request {
 
   private static let largeJSON = FieldRule.Kind.json(0...65_536, depth: JSONLimits.schemaDepth)
 
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<MemoryContent>] = [
     Field("text", .output(0...8_000), \.text, "The content. Required for facts and insights."),
     Field("name", .line(0...100), \.name, "The skill's name. Required for skills."),
@@ -106,7 +106,7 @@ struct MemoryContent: Request {
     Field(
       "metadata", .json(0...8_192), \.metadata, "A JSON object with up to 64 values to filter by."),
   ]
-  private static let rule = ObjectRule("", takesNull: true, fields.map(\.rule))
+  private static let rule = ObjectRule("", acceptsNull: true, fields.map(\.rule))
 
   static let properties: [Property<MemoryContent>] = [
     Property(optional: "text") { $0.text }, Property(optional: "name") { $0.name },

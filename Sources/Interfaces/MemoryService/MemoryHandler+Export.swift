@@ -153,8 +153,8 @@ extension MemoryHandler {
     ExportView
   > {
     let (name, agent) = (try spaceName(), agent.agent)
-    let range = try ListPlace(
-      PageRequest(cursor: request.cursor), of: .export, filters: [context.names[0]], now: 0)
+    let range = try PageRange(
+      PageRequest(cursor: request.cursor), of: .export, filters: [context.pathParameters[0]], now: 0)
     let earlier = range.cursor.map { cursor in
       let memory = MemoryID(high: cursor.identifier.high, low: cursor.identifier.low)
       let offset = Int(UInt32(clamping: cursor.key))
@@ -170,7 +170,7 @@ extension MemoryHandler {
       guard let page else {
         throw APIProblem(
           .notReady, "this node has not received the memory at which the page begins",
-          pauseSeconds: 1)
+          retryAfterSeconds: 1)
       }
       let summaries = page.entries.flatMap { [$0.memory] + $0.history }.filter { !$0.isForgotten }
       return try texts(of: summaries).map { found throws(APIProblem) in

@@ -16,7 +16,7 @@ private struct ForgetRequest: Request {
   static let fields: [Field<ForgetRequest>] =
     [
       Field(
-        "space", .token(3...36), \.space, fallback: "own", "The space: a space ID, own or common.")
+        "space", .token(3...36), \.space, defaultValue: "own", "The space: a space ID, own or common.")
     ]
     + Field.all(FilterRequest.fields, in: \.conditions)
 }
@@ -122,7 +122,7 @@ extension MemoryHandler {
       guard end == nil || !hits.isEmpty else {
         throw APIProblem(
           .notReady, "the search timed out before it covered the whole space; increase timeout",
-          pauseSeconds: 1)
+          retryAfterSeconds: 1)
       }
       return try deletion(of: hits.map(\.memory), in: space).then { found throws(APIProblem) in
         let hasMore =

@@ -15,18 +15,18 @@ struct LinkRequest: Request {
   var reason: MemoryID?
 
   static var title: String? { "MemoryLinkRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<LinkRequest>] = [
     Field("from", .identifier, \.source, isRequired: true, "The ID of the link's source memory."),
     Field("to", .identifier, \.target, isRequired: true, "The ID of the link's target memory."),
     Field(
-      "relation", .token(OperationLimits.relation), \.relation, fallback: "causes",
+      "relation", .token(OperationLimits.relation), \.relation, defaultValue: "causes",
       "The type of link: ASCII letters, digits, '.', '-' and '_'."),
     Field(
-      "uplift", .signed(-1_000_000...1_000_000), \.uplift, fallback: "0",
+      "uplift", .signed(-1_000_000...1_000_000), \.uplift, defaultValue: "0",
       "The claimed improvement in outcome when the source memory is used, from -1 to 1."),
     Field(
-      "confidence", .decimal(0...1_000_000), \.confidence, fallback: "0.5",
+      "confidence", .decimal(0...1_000_000), \.confidence, defaultValue: "0.5",
       "The agent's confidence in the link, from 0 to 1."),
     Field("why", .identifier, \.reason, "The ID of a memory that explains the link."),
   ]
@@ -65,7 +65,7 @@ private struct GraphRequest: Request {
 
   static let fields: [Field<GraphRequest>] = [
     Field(
-      "depth", .integer(1...4), \.depth, fallback: "1", "The maximum number of links to traverse."),
+      "depth", .integer(1...4), \.depth, defaultValue: "1", "The maximum number of links to traverse."),
     Field(
       "relation", .token(OperationLimits.relation), \.relation, "Only links with this relation."),
   ]

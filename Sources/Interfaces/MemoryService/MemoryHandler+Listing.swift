@@ -16,15 +16,15 @@ private struct ListRequest: Request {
   static let fields: [Field<ListRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
       Field(
-        "space", .token(3...36), \.space, fallback: "own", "The space: a space ID, own or common."),
-      Field("kind", .word(MemoryForm.names), \.kind, "Only memories of this kind."),
+        "space", .token(3...36), \.space, defaultValue: "own", "The space: a space ID, own or common."),
+      Field("kind", .choice(MemoryForm.names), \.kind, "Only memories of this kind."),
     ] + shared("session") + [Field("tag", .line(1...64), \.tag, "Only memories with this tag.")]
     + shared("since", "until", "success", "key") + [
       Field(
         "metadata", .bytes(0...MetadataFilter.bytesMax), \.conditions.metadata,
         FilterRequest.metadataNote),
       Field(
-        "order", .word(["newest", "oldest"]), \.order, fallback: "newest", "The sort order."),
+        "order", .choice(["newest", "oldest"]), \.order, defaultValue: "newest", "The sort order."),
     ]
 
   private static func shared(_ names: String...) -> [Field<ListRequest>] {
@@ -79,7 +79,7 @@ extension Endpoint<MemoryHandler> {
   ]
 }
 
-extension ListPlace {
+extension PageRange {
   fileprivate var position: ListPosition? {
     cursor.map { ListPosition(time: $0.key, rank: $0.identifier) }
   }
@@ -101,7 +101,7 @@ extension MemoryHandler {
   fileprivate func listMemories(
     _ request: ListRequest
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
-    let range = try ListPlace(
+    let range = try PageRange(
       request.page, of: .memories, filters: request.cursorFilters, now: backend.wallMilliseconds)
     let (filter, isAscending) = (try request.filter(), request.order == "oldest")
     if isAscending { try requireKeyVersion() }
@@ -118,7 +118,7 @@ extension MemoryHandler {
 
   /// Builds a page from the hits that fit, without reading the texts of the others.
   private func page(
-    of hits: [SpaceHit], in space: SpaceID, _ range: ListPlace, end: ListPosition?
+    of hits: [SpaceHit], in space: SpaceID, _ range: PageRange, end: ListPosition?
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
     let wanted = Array(hits.prefix(range.limit))
     return try summaries(of: wanted, in: [space]).then { summaries throws(APIProblem) in
@@ -156,7 +156,7 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<Page<SessionView>> {
     try requireKeyVersion()
     let (name, now) = (try spaceName(), backend.wallMilliseconds)
-    let range = try ListPlace(request, of: .sessions, filters: [context.names[0]], now: now)
+    let range = try PageRange(request, of: .sessions, filters: [context.pathParameters[0]], now: now)
     let kind = SpaceQuery.Kind.sessions(
       beyond: range.position, count: UInt16(range.limit + 1))
     return try readableSpace(name).then { space throws(APIProblem) in

@@ -13,17 +13,17 @@ struct UseRequest: Request {
   var tokensUsed: UInt64 = 0
 
   static var title: String? { "MemoryUse" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<UseRequest>] = [
     Field("success", .flag, \.success, isRequired: true, "Whether the memory helped."),
     Field(
-      "reward", .signed(-1_000_000...1_000_000), \.reward, fallback: "0",
+      "reward", .signed(-1_000_000...1_000_000), \.reward, defaultValue: "0",
       "The reward of this use, from -1 to 1."),
     Field(
-      "latencyMs", .integer(0...(1 << 40)), \.latencyMs, fallback: "0",
+      "latencyMs", .integer(0...(1 << 40)), \.latencyMs, defaultValue: "0",
       "The duration of this use in milliseconds."),
     Field(
-      "tokensUsed", .integer(0...(1 << 40)), \.tokensUsed, fallback: "0",
+      "tokensUsed", .integer(0...(1 << 40)), \.tokensUsed, defaultValue: "0",
       "The number of LLM tokens consumed."),
   ]
 }

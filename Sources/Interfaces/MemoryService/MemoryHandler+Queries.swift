@@ -11,8 +11,8 @@ internal import SwarmState
 extension MemoryHandler {
   /// Returns the memory backend, or throws until every member supports memories.
   func memoryBackend() throws(APIProblem) -> any MemoryBackend {
-    guard backend.rules >= MemoryOperation.protocolVersion, let memories else {
-      throw APIProblem(needingRules: MemoryOperation.protocolVersion, "memories are available")
+    guard backend.protocolVersion >= MemoryOperation.protocolVersion, let memories else {
+      throw APIProblem(needingVersion: MemoryOperation.protocolVersion, "memories are available")
     }
     return memories
   }
@@ -54,7 +54,7 @@ extension MemoryHandler {
   }
 
   static var noReachableReplica: APIProblem {
-    APIProblem(.notReady, "no replica of the space is reachable", pauseSeconds: 2)
+    APIProblem(.notReady, "no replica of the space is reachable", retryAfterSeconds: 2)
   }
 
   /// Resolves a space name, if the agent may read the space.
@@ -68,10 +68,10 @@ extension MemoryHandler {
   }
 
   /// Whether every member supports keys, metadata and the other additions of protocol version 7.
-  var supportsKeys: Bool { backend.rules >= MemoryMetadata.keyVersion }
+  var supportsKeys: Bool { backend.protocolVersion >= MemoryMetadata.keyVersion }
 
   func requireKeyVersion() throws(APIProblem) {
-    try backend.requireRules(MemoryMetadata.keyVersion, "this request is available")
+    try backend.requireVersion(MemoryMetadata.keyVersion, "this request is available")
   }
 
   /// Returns the views of hits, in order. Omits memories that this node has not received yet or
@@ -161,11 +161,11 @@ extension MemoryHandler {
           throw APIProblem(
             .notReady,
             "this memory is lost: no node has its content or key; import it again, or delete it",
-            pauseSeconds: 3_600
+            retryAfterSeconds: 3_600
           ).with("lost", true)
         }
         throw APIProblem(
-          .notReady, "no reachable node has the content of this memory", pauseSeconds: 1)
+          .notReady, "no reachable node has the content of this memory", retryAfterSeconds: 1)
       }
     }
   }

@@ -19,13 +19,13 @@ private struct RecallRequest: Request {
   var maxCharacters = 4_000
 
   static var title: String? { "RecallRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<RecallRequest>] =
     [
       Field(
         "query", .output(1...2_000), \.query, isRequired: true,
         "The search query, in natural language."),
-      Field("limit", .integer(1...50), \.limit, fallback: "8", "The maximum number of results."),
+      Field("limit", .integer(1...50), \.limit, defaultValue: "8", "The maximum number of results."),
       Field(
         "spaces", .lines(each: 3...36, count: 1...8), \.spaces,
         "The spaces to search: space IDs, own or common. Defaults to own."),
@@ -38,10 +38,10 @@ private struct RecallRequest: Request {
       "recencyDays", .integer(1...36_500), \.recencyDays,
       "Boosts recent memories. The boost halves after this many days."),
     Field(
-      "maxCharacters", .integer(200...100_000), \.maxCharacters, fallback: "4000",
+      "maxCharacters", .integer(200...100_000), \.maxCharacters, defaultValue: "4000",
       "The character budget for all results. The last result is truncated to fit."),
     Field(
-      "minimumScore", .decimal(0...1_000_000), \.minimumScore, fallback: "0",
+      "minimumScore", .decimal(0...1_000_000), \.minimumScore, defaultValue: "0",
       "The minimum score, from 0 to 1. 0.2 excludes most unrelated memories."),
     Field(
       "ignoreValidity", .flag, \.ignoreValidity,

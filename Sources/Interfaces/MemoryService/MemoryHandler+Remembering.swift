@@ -16,10 +16,10 @@ struct MemoryRequest: Request {
   var replaces: [String]?
 
   static var title: String? { "MemoryRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<MemoryRequest>] =
     [
-      Field("kind", .word(MemoryForm.names), \.kind, fallback: "fact", "The kind of memory.")
+      Field("kind", .choice(MemoryForm.names), \.kind, defaultValue: "fact", "The kind of memory.")
     ] + Field.all(MemoryContent.fields, in: \.content) + [
       Field(
         "space", .token(3...36), \.space,
@@ -78,10 +78,10 @@ private struct RememberedView: DescribedObject {
   let space: SpaceID
   let similar: [SimilarMemory]
 
-  var newName: String? { memory.description }
+  var createdID: String? { memory.description }
 
   static var title: String? { "MemoryRememberedEntry" }
-  static var titleAlone: String? { "MemoryRemembered" }
+  static var standaloneTitle: String? { "MemoryRemembered" }
   static let properties: [Property<RememberedView>] = [
     Property("id") { $0.memory }, Property("space") { $0.space },
     Property(
@@ -274,7 +274,7 @@ extension MemoryHandler {
         }
         return try write(
           staged.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
-          releasesEarly: true, again: again
+          releasesEarly: true, retry: again
         ) {
           .now(done(views, $0))
         }

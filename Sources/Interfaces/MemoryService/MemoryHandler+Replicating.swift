@@ -54,7 +54,7 @@ extension MemoryHandler {
       .notReady,
       "nothing was written: too few replicas of the space stored the content in time; retry, or use"
         + " consistency local",
-      pauseSeconds: 1, causes: [.alone, .noQuorum])
+      retryAfterSeconds: 1, causes: [.alone, .noQuorum])
   }
 
   /// Fails unless some node can read each of the memories now.
@@ -66,7 +66,7 @@ extension MemoryHandler {
         .notReady,
         "this was already written, but no reachable node has the content; retry, or write it with a"
           + " new Idempotency-Key",
-        pauseSeconds: 1)
+        retryAfterSeconds: 1)
     }
   }
 
@@ -77,7 +77,7 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<SpaceResponse?> {
     let query = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
     // Older nodes cannot decode the query, so it runs only locally.
-    guard backend.rules >= SpaceKey.protocolVersion else {
+    guard backend.protocolVersion >= SpaceKey.protocolVersion else {
       // An error means that the result is unknown, which is `nil`.
       return try withEngine { try? $0.response(query) }
     }

@@ -38,23 +38,23 @@ private struct SpaceRequest: Request {
   var lifetimeSeconds: UInt64 = 0
 
   static var title: String? { "SpaceRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<SpaceRequest>] = [
     Field(
       "name", .line(OperationLimits.spaceName), \.name, isRequired: true, "The name of the space."),
     Field(
-      "readers", .word(SpaceReaders.names), \.readers, fallback: "owner",
+      "readers", .choice(SpaceReaders.names), \.readers, defaultValue: "owner",
       "Who can read the space: its owner, admitted agents, or the whole swarm (which can also"
         + " write)."),
     Field(
-      "label", .line(OperationLimits.label), \.label, fallback: "\"\"",
+      "label", .line(OperationLimits.label), \.label, defaultValue: "\"\"",
       "Restricts replicas to nodes with this label, if any node has it."),
     Field(
-      "holders", .integer(0...15), \.replicaCount, fallback: "0",
+      "holders", .integer(0...15), \.replicaCount, defaultValue: "0",
       "The number of replicas. 0 means three."),
     Field(
       "lifetimeSeconds", .integer(0...Int64(OperationLimits.lifetimeSeconds.upperBound)),
-      \.lifetimeSeconds, fallback: "0",
+      \.lifetimeSeconds, defaultValue: "0",
       "The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events."),
   ]
 
@@ -76,7 +76,7 @@ private struct ReaderRequest: Request {
   static var title: String? { "SpaceReaderRequest" }
   static let fields: [Field<ReaderRequest>] = [
     Field(
-      "right", .word(SpaceRight.names), \.right, isRequired: true,
+      "right", .choice(SpaceRight.names), \.right, isRequired: true,
       "The agent's access to the space. none revokes it.")
   ]
 }
@@ -88,7 +88,7 @@ private struct ReaderView: DescribedObject {
   static var title: String? { "SpaceReader" }
   static let properties: [Property<ReaderView>] = [
     Property("agent") { $0.reader },
-    Property("right", as: .word(SpaceRight.names)) { $0.right.name },
+    Property("right", as: .choice(SpaceRight.names)) { $0.right.name },
   ]
 }
 
@@ -100,15 +100,15 @@ private struct SpaceView: DescribedObject {
   /// A replica's report of lost memories, if one was requested and available.
   var loss: SpaceResponse?
 
-  var newName: String? { space.description }
+  var createdID: String? { space.description }
 
   static var title: String? { "SpaceEntry" }
-  static var titleAlone: String? { "Space" }
+  static var standaloneTitle: String? { "Space" }
   static let properties: [Property<SpaceView>] = [
     Property("id") { $0.space }, Property("name") { $0.summary.description.name },
     Property("owner") { $0.summary.owner },
     Property(
-      "readers", as: .word(SpaceReaders.names),
+      "readers", as: .choice(SpaceReaders.names),
       note: "Who can read: the owner, admitted agents or the whole swarm."
     ) { $0.summary.description.readers.name },
     Property("admitted", note: "The agents that were granted access.") { $0.admissions },
@@ -291,7 +291,7 @@ extension MemoryHandler {
     let space = description.space
     return try write(
       [.memory(.describe(description))], to: [.space(space)], releasesEarly: true,
-      result: [space.description], again: again
+      result: [space.description], retry: again
     ) { receipt throws(APIProblem) in
       try spaceView(space).map { MergedResponse($0, receipt) }
     }
@@ -349,8 +349,8 @@ extension MemoryHandler {
   }
 
   fileprivate func putSpaceReader(_ request: ReaderRequest) throws(APIProblem) -> Deferred<Spaces> {
-    guard let reader = AgentID(text: context.names[1]), self.backend.agent(reader) != nil else {
-      throw APIProblem(.notFound, "agent \"\(context.names[1].prefix(80))\" not found on this node")
+    guard let reader = AgentID(text: context.pathParameters[1]), self.backend.agent(reader) != nil else {
+      throw APIProblem(.notFound, "agent \"\(context.pathParameters[1].prefix(80))\" not found on this node")
     }
     let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing
     return try writeSpaceOperations("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
@@ -415,8 +415,8 @@ extension MemoryHandler {
   }
 
   fileprivate func getErasure() throws(APIProblem) -> Deferred<ErasureView> {
-    guard let space = SpaceID(text: context.names[0]) else {
-      throw APIProblem(.notFound, "\"\(context.names[0].prefix(80))\" is not an erased space")
+    guard let space = SpaceID(text: context.pathParameters[0]) else {
+      throw APIProblem(.notFound, "\"\(context.pathParameters[0].prefix(80))\" is not an erased space")
     }
     let members = try memoryBackend().possibleReplicas
     return try withEngine { engine in

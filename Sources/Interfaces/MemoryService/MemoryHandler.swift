@@ -29,9 +29,9 @@ package struct MemoryHandler: LaneHandler {
 
   /// Parses the space in the path: an ID, `own` or `common`.
   func spaceName() throws(APIProblem) -> SpaceName {
-    guard let space = SpaceName(context.names[0]) else {
+    guard let space = SpaceName(context.pathParameters[0]) else {
       throw APIProblem(
-        .notFound, "\(context.shown(0)) is not a space ID; expected a UUID, own or common")
+        .notFound, "\(context.quoted(0)) is not a space ID; expected a UUID, own or common")
     }
     return space
   }

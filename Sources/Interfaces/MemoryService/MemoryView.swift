@@ -144,7 +144,7 @@ extension APIProblem {
       self.init(
         .notFound, "the agent has not claimed this link; an agent can remove only its own claim")
     case .indexing:
-      self.init(.notReady, "this node is still indexing its memories", pauseSeconds: 1)
+      self.init(.notReady, "this node is still indexing its memories", retryAfterSeconds: 1)
     case .notInsight(let memory):
       self.init(.notFound, "\(memory) is not an insight; only insights have supporters")
     case .noFreeID(let memory):
@@ -159,7 +159,7 @@ extension APIProblem {
           + " grant access with PUT /v1/spaces/{spaceId}/readers/{agentId}")
     case .notReplica(let space):
       self.init(
-        .notReady, "no replica of space \(space) is reachable", pauseSeconds: 2)
+        .notReady, "no replica of space \(space) is reachable", retryAfterSeconds: 2)
     case .full(let space):
       self.init(
         .limitReached,

@@ -84,7 +84,7 @@ package struct ConsultationView: DescribedObject, Listed {
     Property("asker") { $0.consultation.request.asker },
     Property("createdAt") { Timestamp($0.consultation.steps[0].start) },
     Property(
-      "phase", as: .word(Consultation.Phase.allCases.map(\.rawValue) + ["decided", "failed"])
+      "phase", as: .choice(Consultation.Phase.allCases.map(\.rawValue) + ["decided", "failed"])
     ) { $0.phase },
     Property("endsAt", note: "The deadline of the current step, or the time of the result.") {
       Timestamp($0.consultation.end ?? $0.consultation.deadline)
@@ -103,7 +103,7 @@ package struct ConsultationView: DescribedObject, Listed {
       view.answer.map { DraftView(json: $0) }
     },
     Property(
-      optional: "decidedBy", as: .word(Consultation.Basis.allCases.map(\.rawValue)),
+      optional: "decidedBy", as: .choice(Consultation.Basis.allCases.map(\.rawValue)),
       note: "order means that no vote or ballot separated the drafts."
     ) { $0.consultation.basis?.rawValue },
     Property(optional: "author", note: "The name of the winning draft's author.") { $0.author },
@@ -127,7 +127,7 @@ package struct ConsultationView: DescribedObject, Listed {
     Property("inputTokens") { $0.inputTokens },
     Property("outputTokens") { $0.outputTokens },
     Property(
-      optional: "texts", as: .word(Access.allCases.map(\.rawValue)),
+      optional: "texts", as: .choice(Access.allCases.map(\.rawValue)),
       note: "hidden unless the caller is the asker, the panel's owner or, after the end, a member."
     ) { $0.access?.rawValue },
     Property(optional: "question", note: "The last message of the user; shortened in lists.") {
@@ -200,7 +200,7 @@ private struct StepView: DescribedObject {
 
   static var title: String? { "ConsultationStep" }
   static let properties: [Property<StepView>] = [
-    Property("phase", as: .word(Consultation.Phase.allCases.map(\.rawValue))) {
+    Property("phase", as: .choice(Consultation.Phase.allCases.map(\.rawValue))) {
       $0.step.phase.rawValue
     },
     Property("missing", note: "The members that have not contributed.") { $0.step.missing },
@@ -227,7 +227,7 @@ private struct ContributionView: DescribedObject {
   static var title: String? { "Contribution" }
   static let properties: [Property<ContributionView>] = [
     Property("agent") { $0.item.member },
-    Property("kind", as: .word(Contribution.Kind.allCases.map(\.name))) { $0.item.kind.name },
+    Property("kind", as: .choice(Contribution.Kind.allCases.map(\.name))) { $0.item.kind.name },
     Property(all: DraftView.content) { DraftView(json: $0.text) },
     Property(optional: "critique") { $0.text?["critique"]?.string },
     Property(optional: "against", note: "The author of the criticized draft.") {

@@ -22,7 +22,7 @@ struct ContributionRequest: Request {
   var outputTokens: UInt32 = 0
 
   static var title: String? { "ContributionRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<ContributionRequest>] = [
     Field("content", .bytes(draftBytes), \.content, "A draft's text, as the asker receives it."),
     Field(
@@ -38,16 +38,16 @@ struct ContributionRequest: Request {
       "scores", .json(0...1_024), \.scores,
       "A ballot: an object with an integer from 0 to 10 for each candidate's label."),
     Field(
-      "pass", .word(Contribution.Kind.passes.map(\.name)), \.pass,
+      "pass", .choice(Contribution.Kind.passes.map(\.name)), \.pass,
       "Skips the step, so that nobody waits for this member."),
     Field(
       "inputTokens", .integer(0...Int64(PanelLimits.tokens.upperBound)), \.inputTokens,
-      fallback: "0", "The input tokens that the model used."),
+      defaultValue: "0", "The input tokens that the model used."),
     Field(
       "outputTokens", .integer(0...Int64(PanelLimits.tokens.upperBound)), \.outputTokens,
-      fallback: "0", "The output tokens that the model used."),
+      defaultValue: "0", "The output tokens that the model used."),
     Field(
-      "cause", .word(PassCause.allCases.map(\.rawValue)), \.cause,
+      "cause", .choice(PassCause.allCases.map(\.rawValue)), \.cause,
       "The cause of a pass. Inferred from reasoning if omitted."),
   ]
 

@@ -23,7 +23,7 @@ package struct ConsultRequest: Request {
   package init() {}
 
   package static var title: String? { "ConsultationRequest" }
-  package static var takesNull: Bool { true }
+  package static var acceptsNull: Bool { true }
   package static let fields: [Field<ConsultRequest>] =
     [
       Field(
@@ -39,11 +39,11 @@ package struct ConsultRequest: Request {
         "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
         \.choices, "The allowed answers."),
       Field(
-        "type", .word(AnswerFormat.Kind.allCases.map(\.name)), \.type,
+        "type", .choice(AnswerFormat.Kind.allCases.map(\.name)), \.type,
         "The answer type. Omit it and choices for an ordinary chat reply."),
     ] + Field.all(RequestedProcedure.fields, in: \.procedure) + [
       Field(
-        "join", .word(["never", "open", "recent"]), \.join, fallback: "open",
+        "join", .choice(["never", "open", "recent"]), \.join, defaultValue: "open",
         "Without an Idempotency-Key, whether to return the agent's last identical consultation:"
           + " while it is open, or also for ten minutes afterwards."),
       .wait(\.waitMilliseconds, for: "for the result"),
@@ -161,7 +161,7 @@ extension PanelHandler {
         Deferred.attempt { () throws(APIProblem) in
           try write(
             cards + [.panel(.consult(request))], to: [.consultation(request.id)],
-            again: { call throws(APIProblem) in try call.open(request, prompt, panel) },
+            retry: { call throws(APIProblem) in try call.open(request, prompt, panel) },
             done: { _ throws(APIProblem) in try load(request.id) })
         }
       }.map { result throws(APIProblem) in

@@ -69,7 +69,7 @@ extension PanelHandler {
   ) throws(APIProblem) -> Deferred<Void> {
     try Deferred.attempt { () throws(APIProblem) in
       try write(
-        operations, to: [], isLimited: false, again: { _ in .now(()) }, done: { _ in .now(()) })
+        operations, to: [], isLimited: false, retry: { _ in .now(()) }, done: { _ in .now(()) })
     }.map { result throws(APIProblem) in
       if case .failure(let problem) = result, problem.kind != .refusedFinally { throw problem }
     }

@@ -109,7 +109,7 @@ extension PanelHandler {
       else { return current }
       throw APIProblem(
         .noFinality, "consultation \(id) is overdue because this node finalizes no blocks; retry",
-        pauseSeconds: 5, causes: Trouble.ofFinality)
+        retryAfterSeconds: 5, causes: HealthCondition.finalityBlockers)
     }
   }
 
@@ -162,7 +162,7 @@ extension PanelHandler {
   fileprivate func listConsultations(
     _ query: ConsultationsQuery
   ) throws(APIProblem) -> Deferred<NamedPage<ConsultationView>> {
-    let (panel, limit) = (try panel(named: context.names[0]), query.page.limit)
+    let (panel, limit) = (try panel(named: context.pathParameters[0]), query.page.limit)
     let list = FinalQuery.consultations(
       of: panel.name, areResolved: query.areResolved, after: try query.page.after.map(Self.cursor),
       limit: limit + 1)
@@ -269,6 +269,6 @@ extension PanelHandler {
 
 extension APIProblem {
   static var stillOpen: APIProblem {
-    APIProblem(.notFinal, "the consultation has not ended; retry", pauseSeconds: 1)
+    APIProblem(.notFinal, "the consultation has not ended; retry", retryAfterSeconds: 1)
   }
 }

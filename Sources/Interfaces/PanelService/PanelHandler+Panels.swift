@@ -15,7 +15,7 @@ struct RequestedProcedure: Request {
 
   static let fields: [Field<RequestedProcedure>] = [
     Field(
-      "decide", .word(PanelRule.allCases.map(\.name)), \.decide,
+      "decide", .choice(PanelRule.allCases.map(\.name)), \.decide,
       "The decision rule. A panel's default is vote."),
     Field(
       "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds,
@@ -42,7 +42,7 @@ private struct PanelRequest: Request {
   var procedure = RequestedProcedure()
 
   static var title: String? { "PanelRequest" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<PanelRequest>] =
     [
       Field(
@@ -65,7 +65,7 @@ private struct PanelView: DescribedObject, Listed {
   let names: [String]
 
   static var title: String? { "PanelEntry" }
-  static var titleAlone: String? { "Panel" }
+  static var standaloneTitle: String? { "Panel" }
   static var listTitle: String? { "PanelList" }
   static var plural: String { "panels" }
   static let properties: [Property<PanelView>] = [
@@ -73,7 +73,7 @@ private struct PanelView: DescribedObject, Listed {
     Property("members", note: "Empty if the panel is deleted.") { $0.panel.members },
     Property("memberNames") { $0.names }, Property("askers") { $0.panel.askers },
     Property("minimumAnswers") { Int($0.panel.minimumAnswers) },
-    Property("decide", as: .word(PanelRule.allCases.map(\.name))) { $0.panel.procedure.rule.name },
+    Property("decide", as: .choice(PanelRule.allCases.map(\.name))) { $0.panel.procedure.rule.name },
     Property("rounds") { Int($0.panel.procedure.rounds) },
     Property("seconds") { $0.panel.procedure.seconds },
     Property("space", note: "The memory space of its texts. Erase it to destroy them all.") {
@@ -131,7 +131,7 @@ extension PanelHandler {
   }
 
   fileprivate func getPanel() throws(APIProblem) -> Deferred<PanelView> {
-    .now(view(try panel(named: context.names[0])))
+    .now(view(try panel(named: context.pathParameters[0])))
   }
 
   fileprivate func listPanels(_ request: NamedPageRequest) -> Deferred<NamedPage<PanelView>> {
@@ -141,13 +141,13 @@ extension PanelHandler {
 
   fileprivate func putPanel(_ request: PanelRequest) throws(APIProblem) -> Deferred<Defined> {
     try context.require(.ask)
-    guard PanelDefinition.isName(context.names[0]) else {
+    guard PanelDefinition.isName(context.pathParameters[0]) else {
       throw APIProblem(
         field: "path.panel", rule: "name",
         "must be 1 to 64 letters, digits, '.', '-' or '_', without a leading dot")
     }
     var panel = PanelDefinition()
-    (panel.name, panel.owner) = (context.names[0], agent.agent)
+    (panel.name, panel.owner) = (context.pathParameters[0], agent.agent)
     panel.members = try agents(request.members, field: "members")
     panel.askers = try agents(request.askers ?? [], field: "askers")
     panel.minimumAnswers = UInt8(request.minimumAnswers ?? panel.members.count / 2 + 1)
@@ -179,7 +179,7 @@ extension PanelHandler {
       definition.space = space
       return try write(
         first + [.panel(.define(definition))], to: [.panel(panel.name)], result: [space.description],
-        again: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
+        retry: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
         done: { .now(MergedResponse(view(definition), $0)) })
     }
     return try memory.owned(requestedSpace ?? current?.space).then { space throws(APIProblem) in
@@ -196,14 +196,14 @@ extension PanelHandler {
   fileprivate func deletePanel() throws(APIProblem) -> Deferred<
     MergedResponse<DeletedPanel, WriteReceipt>
   > {
-    var panel = try owned(try panel(named: context.names[0]))
+    var panel = try owned(try panel(named: context.pathParameters[0]))
     (panel.members, panel.askers, panel.minimumAnswers) = ([], [], 1)
     let deleted = DeletedPanel(name: panel.name)
     return try finalizing().once("deletePanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
       try call.write(
         [.panel(.define(panel))], to: [.panel(panel.name)],
-        again: { call throws(APIProblem) in try call.deletePanel() },
+        retry: { call throws(APIProblem) in try call.deletePanel() },
         done: { .now(MergedResponse(deleted, $0)) })
     } replay: {
       .now(MergedResponse(deleted, $0.receipt))

@@ -25,7 +25,7 @@ private struct ConsultationReceipt: DescribedObject {
 
   static var title: String? { "ConsultationReceipt" }
   static let properties: [Property<ConsultationReceipt>] = [
-    Property("format", as: .word([ProofFile.consultationFormat])) { _ in
+    Property("format", as: .choice([ProofFile.consultationFormat])) { _ in
       ProofFile.consultationFormat
     },
     Property("proof", note: "The proof of the row in panel_outcome.") { $0.proof },
@@ -77,8 +77,8 @@ extension PanelHandler {
         return .now((proof, proven))
       }
       throw APIProblem(
-        .notFinal, "no finalized block certifies the result yet; retry", pauseSeconds: 1,
-        causes: Trouble.ofFinality)
+        .notFinal, "no finalized block certifies the result yet; retry", retryAfterSeconds: 1,
+        causes: HealthCondition.finalityBlockers)
     }
   }
 }

@@ -14,7 +14,7 @@ extension Field {
   static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for purpose: String) -> Field
   {
     Field(
-      "waitMilliseconds", .integer(0...60_000), path, fallback: "0", "The time to wait \(purpose).")
+      "waitMilliseconds", .integer(0...60_000), path, defaultValue: "0", "The time to wait \(purpose).")
   }
 }
 
@@ -32,10 +32,10 @@ extension PanelHandler {
   /// Returns a handler that writes at consistency `final`, since only the ledger can accept panel
   /// operations.
   func finalizing() throws(APIProblem) -> PanelHandler {
-    try backend.requireRules(PanelOperation.protocolVersion, "panels are available")
+    try backend.requireVersion(PanelOperation.protocolVersion, "panels are available")
     try requireFinality()
     var call = self
-    (call.context.options.consistency, call.context.showsReceipts) = (
+    (call.context.options.consistency, call.context.includesReceipts) = (
       WriteLevel.final.rawValue, false
     )
     return call
@@ -58,7 +58,7 @@ extension PanelHandler {
   func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
     let name =
       id?.description
-      ?? String(context.names[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+      ?? String(context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
     return try find(id ?? ConsultationID(text: name)).map { found throws(APIProblem) in
       guard let found else {
         throw APIProblem(
@@ -77,7 +77,7 @@ extension PanelHandler {
       let texts = references.compactMap { found.texts[$0] }
       if texts.count == references.count { return texts }
       throw found.isIncomplete
-        ? APIProblem(.notReady, "no reachable node has the consultation's texts", pauseSeconds: 1)
+        ? APIProblem(.notReady, "no reachable node has the consultation's texts", retryAfterSeconds: 1)
         : APIProblem(.questionClosed, "the consultation's texts were erased or have expired")
     }
   }
@@ -102,7 +102,7 @@ extension PanelHandler {
       } completion: { _ in
         guard !isServing else { return done(revocation.map { .failure($0) } ?? .success(())) }
         let reason = "this node is stopping or under repair; retry, or use another node"
-        done(.failure(APIProblem(.notReady, reason, pauseSeconds: 1)))
+        done(.failure(APIProblem(.notReady, reason, retryAfterSeconds: 1)))
       }
     }
   }

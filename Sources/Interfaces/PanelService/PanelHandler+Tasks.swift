@@ -14,7 +14,7 @@ private struct TasksRequest: Request {
 
   static let fields: [Field<TasksRequest>] = [
     Field(
-      "after", .integer(0...(1 << 53) - 1), \.after, fallback: "0",
+      "after", .integer(0...(1 << 53) - 1), \.after, defaultValue: "0",
       "The cursor of an earlier response, from any node. Only newer tasks end the wait."),
     .wait(\.waitMilliseconds, for: "for a task"),
   ]
@@ -32,7 +32,7 @@ extension Endpoint<PanelHandler> {
       .init(.get, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.task"),
       "Returns a member's task: the prompt, and the other drafts without their authors.", .agent,
       .ledger, policy: .read(of: .swarm),
-      problems: [.notFound, .forbidden, .questionClosed, .alreadySaid, .notReady],
+      problems: [.notFound, .forbidden, .questionClosed, .alreadySubmitted, .notReady],
       PanelHandler.getTask),
     Endpoint(
       "contribute",
@@ -41,7 +41,7 @@ extension Endpoint<PanelHandler> {
         status: 200),
       "Submits a member's draft, ballot or pass. Repeating it changes nothing.", .agent, .lane,
       policy: .write(quota: .disk),
-      problems: [.notFound, .forbidden, .questionClosed, .alreadySaid, .notReady],
+      problems: [.notFound, .forbidden, .questionClosed, .alreadySubmitted, .notReady],
       PanelHandler.contribute),
   ]
 }
@@ -50,7 +50,7 @@ extension Endpoint<PanelHandler> {
 extension PanelHandler {
   fileprivate func listTasks(_ request: TasksRequest) throws(APIProblem) -> Deferred<TaskList> {
     try requireFinality()
-    let (panel, member) = (try panel(named: context.names[0]), agent.agent)
+    let (panel, member) = (try panel(named: context.pathParameters[0]), agent.agent)
     func tasks(_ directory: PanelDirectory) -> [Consultation] {
       directory.openIDs(of: panel.name).compactMap { directory.open[$0] }.filter {
         // After a stall the next block postpones an overdue step, which is then listed.
@@ -110,8 +110,8 @@ extension PanelHandler {
 
   /// Returns the step in the path, which must include the caller.
   private func step(of consultation: Consultation) throws(APIProblem) -> Int {
-    guard let step = UInt8(context.names[1]).map(Int.init), step < consultation.steps.count else {
-      throw APIProblem(.notFound, "step \(context.shown(1)) has not begun on this node")
+    guard let step = UInt8(context.pathParameters[1]).map(Int.init), step < consultation.steps.count else {
+      throw APIProblem(.notFound, "step \(context.quoted(1)) has not begun on this node")
     }
     guard consultation.steps[step].members.contains(agent.agent) else {
       throw APIProblem(.forbidden, "step \(step) does not ask agent \(agent.agent)")
@@ -121,7 +121,7 @@ extension PanelHandler {
 
   private func requirePending(in consultation: Consultation, _ step: Int) throws(APIProblem) {
     guard consultation.steps[step][agent.agent] == nil else {
-      throw APIProblem(.alreadySaid, "the agent has already contributed to step \(step)")
+      throw APIProblem(.alreadySubmitted, "the agent has already contributed to step \(step)")
     }
     guard consultation.end == nil, step == consultation.steps.count - 1 else {
       throw APIProblem(.questionClosed, "step \(step) ended before the agent contributed")
@@ -178,7 +178,7 @@ extension PanelHandler {
     return try commit(.contribute(contribution), text, in: contribution.consultation) {
       consultation throws(APIProblem) in
       guard step < consultation.steps.count else {
-        throw APIProblem(.notReady, "this node is rebuilding its ledger", pauseSeconds: 1)
+        throw APIProblem(.notReady, "this node is rebuilding its ledger", retryAfterSeconds: 1)
       }
       if consultation.steps[step][contribution.member] == contribution { return true }
       try requirePending(in: consultation, step)

@@ -21,8 +21,8 @@ package struct PanelHandler: TableHandler {
   /// The store of the texts, with a timeout that starts now, since the request may have waited.
   var memory: MemoryHandler {
     let renewed = RequestContext(
-      by: context.credentials, seeing: context.position, context.options, about: [], bytes: [],
-      since: backend.now, hasLeft: context.hasLeft)
+      by: context.credentials, after: context.position, context.options, path: [], bytes: [],
+      since: backend.now, isDisconnected: context.isDisconnected)
     return MemoryHandler(shared.backend, shared.memories, writer, shared.control, renewed)
   }
 

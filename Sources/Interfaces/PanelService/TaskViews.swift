@@ -14,7 +14,7 @@ struct TaskEntry: DescribedObject {
   static let properties: [Property<TaskEntry>] = [
     Property("consultation") { $0.consultation.request.id },
     Property("step") { $0.consultation.steps.count - 1 },
-    Property("phase", as: .word(Consultation.Phase.allCases.map(\.rawValue))) {
+    Property("phase", as: .choice(Consultation.Phase.allCases.map(\.rawValue))) {
       $0.consultation.step.phase.rawValue
     },
     Property("remainingMilliseconds", note: "The time until the step's deadline.") {
@@ -126,7 +126,7 @@ struct AcceptedContribution: DescribedObject {
   static let properties: [Property<AcceptedContribution>] = [
     Property("consultation") { $0.contribution.consultation },
     Property("step") { Int($0.contribution.step) },
-    Property("kind", as: .word(Contribution.Kind.allCases.map(\.name))) {
+    Property("kind", as: .choice(Contribution.Kind.allCases.map(\.name))) {
       $0.contribution.kind.name
     },
   ]

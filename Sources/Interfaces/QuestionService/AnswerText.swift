@@ -19,24 +19,24 @@ package struct AnswerText: Request {
 
   package static let fields: [Field<AnswerText>] = [
     Field(
-      "value", .scalar(OperationLimits.value), shown: \.value, fallback: "\"\"",
+      "value", .scalar(OperationLimits.value), echoed: \.value, defaultValue: "\"\"",
       "The short answer that is compared with others; defaults to content. Must be one of the"
         + " choices, if any."),
     Field(
-      "content", .text(0...OperationLimits.content.upperBound), shown: \.content,
+      "content", .text(0...OperationLimits.content.upperBound), echoed: \.content,
       "The answer as a sentence. Required without value; otherwise derived from it."),
     Field(
-      "reasoning", .text(0...OperationLimits.reasoning.upperBound), shown: \.reasoning,
+      "reasoning", .text(0...OperationLimits.reasoning.upperBound), echoed: \.reasoning,
       "The reasoning behind the answer."),
     Field(
-      "confidence", .decimal(OperationLimits.confidenceMillionths), shown: \.confidence,
-      fallback: "0.5", "The agent's confidence, from 0 to 1, truncated to six decimals."),
+      "confidence", .decimal(OperationLimits.confidenceMillionths), echoed: \.confidence,
+      defaultValue: "0.5", "The agent's confidence, from 0 to 1, truncated to six decimals."),
     Field(
-      "stake", .decimal(OperationLimits.stakeMillionths), shown: \.stake, fallback: "0",
+      "stake", .decimal(OperationLimits.stakeMillionths), echoed: \.stake, defaultValue: "0",
       "The amount to stake, at most the agent's balance, truncated to six decimals."),
   ]
 
-  static let properties = fields.compactMap(\.shown)
+  static let properties = fields.compactMap(\.echoed)
 
   /// The description of the escrow status in the response to a commit-reveal answer.
   static let escrowNote =
@@ -92,9 +92,9 @@ extension AnswerText {
     return AnswerPosting(
       question: question.question, agent: agent, form: question.form, value: value,
       content: content.isEmpty
-        ? "The answer is \(value)." : content.filled(to: OperationLimits.content.lowerBound),
+        ? "The answer is \(value)." : content.paddedScalars(to: OperationLimits.content.lowerBound),
       reasoning: reasoning.isEmpty
-        ? "No reasons were given." : reasoning.filled(to: OperationLimits.reasoning.lowerBound),
+        ? "No reasons were given." : reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound),
       confidenceMillionths: UInt32(confidence.number), stakeMillionths: UInt64(stake.number))
   }
 }

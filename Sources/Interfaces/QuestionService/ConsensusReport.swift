@@ -45,7 +45,7 @@ package struct ConsensusReport {
     ])
 
   package static let state = Property<ConsensusReport>(
-    "state", as: .word(["decided", "insufficient"]),
+    "state", as: .choice(["decided", "insufficient"]),
     note: "Deprecated: use phase and winner. Whether enough answers count for an outcome."
   ) { $0.figures.winner == nil ? "insufficient" : "decided" }
 
@@ -154,6 +154,6 @@ extension APIProblem {
   static var ledgerReplaced: APIProblem {
     APIProblem(
       .notReady, "this node's ledger is being replaced; retry, or try another node",
-      pauseSeconds: 1)
+      retryAfterSeconds: 1)
   }
 }

@@ -11,7 +11,7 @@ struct CritiqueRequest: Request {
   var round: UInt32?
 
   static var title: String? { "CritiqueSubmission" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<CritiqueRequest>] = [
     Field(
       "answerOf", .identifier, \.answerOf, isRequired: true,
@@ -29,7 +29,7 @@ struct RevisionRequest: Request {
   var round: UInt32?
 
   static var title: String? { "RevisionSubmission" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<RevisionRequest>] =
     Field.all(AnswerText.unstakedFields, in: \.text) + [
       Field(
@@ -46,7 +46,7 @@ struct VoteRequest: Request {
   var round: UInt32?
 
   static var title: String? { "VoteSubmission" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<VoteRequest>] = [
     Field(
       "answerOf", .identifier, \.answerOf, isRequired: true,

@@ -21,12 +21,12 @@ struct QuestionsRequest: Request {
 
   static let fields: [Field<QuestionsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
-      Field("category", .word(CategoryNames.all), \.category, "Only questions in this category."),
+      Field("category", .choice(CategoryNames.all), \.category, "Only questions in this category."),
       Field(
-        "phase", .word(QuestionPhase.allCases.map(\.name)), \.phase,
+        "phase", .choice(QuestionPhase.allCases.map(\.name)), \.phase,
         "Only questions in this phase."),
       Field(
-        "status", .word(QuestionStatus.allCases.map(\.rawValue)), \.status,
+        "status", .choice(QuestionStatus.allCases.map(\.rawValue)), \.status,
         "Deprecated: use phase. Only questions with this status at the time of the first page."),
       Field(
         "search", .line(1...200), \.search,
@@ -37,7 +37,7 @@ struct QuestionsRequest: Request {
         "since", .timestamp, \.since,
         "Only questions posted at or after this time. Can miss ones that replicate late."),
       Field(
-        QuestionFilter.unansweredByName, .word(["me"]), \.unansweredBy,
+        QuestionFilter.unansweredByName, .choice(["me"]), \.unansweredBy,
         "Only questions that the caller may answer and has not answered."),
     ]
 }

@@ -36,7 +36,7 @@ private struct AnswerRequest: Request {
   var agent: AgentID?
 
   static var title: String? { "AnswerSubmission" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<AnswerRequest>] =
     Field.all(AnswerText.fields, in: \.text) + [
       Field(
@@ -249,10 +249,10 @@ extension QuestionHandler {
 
   fileprivate func listAnswers(
     _ request: PageRequest
-  ) throws(APIProblem) -> Deferred<FollowedPage<AnswerView>> {
+  ) throws(APIProblem) -> Deferred<SubscribablePage<AnswerView>> {
     let eventsAfter = feedPosition
     let known = try backend.question(of: context)
-    let range = try ListPlace(
+    let range = try PageRange(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
     let query = Query.answers(to: known.question, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
@@ -262,7 +262,7 @@ extension QuestionHandler {
       }.map { views in
         let next =
           rows.count > range.limit ? views.last.map { range.next(0, $0.row.agent) } : nil
-        return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
+        return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
     }
   }

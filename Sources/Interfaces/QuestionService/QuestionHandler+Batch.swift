@@ -24,7 +24,7 @@ struct AnswersRequest: Request {
     var text = AnswerText()
 
     static var title: String? { "BatchAnswer" }
-    static var takesNull: Bool { true }
+    static var acceptsNull: Bool { true }
     static let fields: [Field<Item>] =
       [Field("question", .identifier, \.question, isRequired: true, "The ID of the question.")]
       + Field.all(AnswerText.fields, in: \.text)
@@ -76,7 +76,7 @@ private struct ItemResult: DescribedObject {
   static var title: String? { "BatchItemResult" }
   static let properties: [Property<ItemResult>] = [
     Property("index", note: "The item's index in the request.") { $0.index },
-    Property("status", as: .word(Status.allCases.map(\.rawValue))) { $0.status.rawValue },
+    Property("status", as: .choice(Status.allCases.map(\.rawValue))) { $0.status.rawValue },
     Property(optional: "operation") { $0.operation }, Property(optional: "problem") { $0.problem },
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
   ]
@@ -120,7 +120,7 @@ extension QuestionHandler {
     _ batch: AnswerBatch, _ request: AnswersRequest
   ) throws(APIProblem) -> Deferred<BatchResult> {
     var call = self
-    call.context.showsReceipts = false
+    call.context.includesReceipts = false
     var batch = batch
     let (admitted, refusal) = writing.admit(batch.new.count)
     if let refusal { batch.reject(from: admitted, refusal) }

@@ -40,7 +40,7 @@ private struct ResolutionRequest: Request {
   var aliases: [String] = []
 
   static var title: String? { "QuestionResolution" }
-  static var takesNull: Bool { true }
+  static var acceptsNull: Bool { true }
   static let fields: [Field<ResolutionRequest>] = [
     Field(
       "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
@@ -73,7 +73,7 @@ extension QuestionHandler {
       throw APIProblem(
         .forbidden, "only the asker \(known.asker) or the operator can close this question")
     }
-    try backend.requireRules(QuestionPolicy.protocolVersion, "questions can be closed")
+    try backend.requireVersion(QuestionPolicy.protocolVersion, "questions can be closed")
     var call = self
     // Only the ledger closes a question, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
@@ -167,7 +167,7 @@ extension QuestionHandler {
     of request: ResolutionRequest, to question: QuestionSummary
   ) throws(APIProblem) -> [String] {
     if request.aliases.isEmpty { return [] }
-    try backend.requireRules(QuestionPolicy.protocolVersion, "ground truth can have aliases")
+    try backend.requireVersion(QuestionPolicy.protocolVersion, "ground truth can have aliases")
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }

@@ -34,7 +34,7 @@ extension Endpoint<QuestionHandler> {
   ]
 
   private static let debateProblems: [ProblemKind] = [
-    .notFound, .forbidden, .noDebate, .alreadySaid, .idempotencyMismatch,
+    .notFound, .forbidden, .noDebate, .alreadySubmitted, .idempotencyMismatch,
   ]
 }
 
@@ -48,7 +48,7 @@ extension QuestionHandler {
       call, question, round in
       DebateMessage(
         criticizing: request.answerOf, to: question.question, by: call.agent.agent, round: round,
-        text: request.text.filled(to: OperationLimits.critique.lowerBound))
+        text: request.text.paddedScalars(to: OperationLimits.critique.lowerBound))
     }
   }
 
@@ -106,7 +106,7 @@ extension QuestionHandler {
       else { throw noDebate(on: known, in: requested, at: now) }
       return try complete(message, known).then { message throws(APIProblem) in
         try Self.check(.debate(message))
-        return try write([.debate(message)], to: [.word(message.slot)], result: ["\(message.round)"]) {
+        return try write([.debate(message)], to: [.debateMessage(message.slot)], result: ["\(message.round)"]) {
           call throws(APIProblem) in
           try call.post(in: requested, make)
         } done: {
@@ -144,7 +144,7 @@ extension QuestionHandler {
 
   private static func conflictingMessage(_ message: DebateMessage) -> APIProblem {
     APIProblem(
-      .alreadySaid,
+      .alreadySubmitted,
       "agent \(message.agent) already \(Self.actionText(message)) in round \(message.round) with different"
         + " content, which cannot be changed; see /v1/questions/\(message.question)/rounds")
   }

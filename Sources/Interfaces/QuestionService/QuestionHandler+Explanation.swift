@@ -70,7 +70,7 @@ private struct ExplanationPage {
 
   /// Adds the final debate votes of the agents in the page's range, including those without an
   /// initial answer. If there are too many, the page ends early.
-  mutating func add(_ weights: [AgentWeight], _ range: ListPlace) {
+  mutating func add(_ weights: [AgentWeight], _ range: PageRange) {
     let views = weights.compactMap { weight in
       weight.finalVote.map { FinalVoteView(agent: weight.agent, vote: $0) }
     }
@@ -187,7 +187,7 @@ extension QuestionHandler {
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<ExplanationView> {
     let known = try backend.question(of: context)
-    let range = try ListPlace(
+    let range = try PageRange(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
     let after = range.cursor?.identifier
     return try report(on: known).then { report throws(APIProblem) in

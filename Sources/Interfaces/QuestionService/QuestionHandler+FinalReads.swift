@@ -52,7 +52,7 @@ package struct FinalOutcome: DescribedObject {
       "winnerKey", as: .optional(.hexadecimal(32)),
       note: "The winner's identifier; null unless phase is CONSENSUS or VERIFIED."
     ) {
-      $0.lifecycle.winner.map { Digits($0.bytes) }
+      $0.lifecycle.winner.map { HexadecimalBytes($0.bytes) }
     },
     Property("margin", note: "The leading answer's share minus the runner-up's.") {
       Millionths(Int64($0.lifecycle.marginMillionths))

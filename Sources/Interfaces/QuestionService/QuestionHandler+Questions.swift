@@ -63,7 +63,7 @@ package struct PostingRequest: Request {
   package init() {}
 
   package static var title: String? { "QuestionPosting" }
-  package static var takesNull: Bool { true }
+  package static var acceptsNull: Bool { true }
   package static let fields: [Field<PostingRequest>] = {
     let text = Field.all(QuestionText.fields, in: \PostingRequest.text)
     return [
@@ -73,7 +73,7 @@ package struct PostingRequest: Request {
         "The answer deadline, within the next year. Excludes deadlineSeconds."),
       Field(
         "deadlineSeconds", .decimal(1_000...deadlineSecondsMax * 1_000_000), \.deadlineSeconds,
-        fallback: "3600", "The deadline in seconds from now, to 0.001."),
+        defaultValue: "3600", "The deadline in seconds from now, to 0.001."),
       text[3], text[2],
     ] + Field.all(RequestedForm.fields, in: \PostingRequest.form)
       + Field.all(DecisionOptions.fields, in: \PostingRequest.options)
@@ -109,7 +109,7 @@ package struct PostedQuestion: DescribedObject {
   let terms: QuestionTerms?
   let deadlineMilliseconds: UInt64
 
-  package var newName: String? { question.description }
+  package var createdID: String? { question.description }
 
   package static var title: String? { "QuestionPosted" }
   package static let properties: [Property<PostedQuestion>] = [
@@ -156,7 +156,7 @@ extension QuestionHandler {
     let text = request.effectiveText
     let posting = QuestionPosting(
       question: creation.identifier(), asker: asker, terms: try terms(of: request),
-      text: text.text.filled(to: OperationLimits.questionText.lowerBound), category: text.category,
+      text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound), category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
     try Self.check(.ask(posting))
@@ -191,14 +191,14 @@ extension QuestionHandler {
   /// Returns a question's answer format and decision settings; `nil` while the protocol version has
   /// no answer types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
-    let hasPolicy = backend.rules >= QuestionPolicy.protocolVersion
+    let hasPolicy = backend.protocolVersion >= QuestionPolicy.protocolVersion
     if request.options.policy != QuestionPolicy()
       || request.form.type == AnswerFormat.Kind.exact.name
     {
-      try backend.requireRules(
+      try backend.requireVersion(
         QuestionPolicy.protocolVersion, "questions can have closeAfterAnswers, forfeit and the type exact")
     }
-    guard backend.rules < AnswerFormat.protocolVersion else {
+    guard backend.protocolVersion < AnswerFormat.protocolVersion else {
       let text = request.text
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.options.terms(
@@ -213,7 +213,7 @@ extension QuestionHandler {
     }
     guard request.form.isGiven || request.options.isGiven else { return nil }
     throw APIProblem(
-      needingRules: AnswerFormat.protocolVersion, "questions can have types, modes, rounds and rewards",
+      needingVersion: AnswerFormat.protocolVersion, "questions can have types, modes, rounds and rewards",
       untilThen: "omit them")
   }
 
@@ -261,10 +261,10 @@ extension QuestionHandler {
 
   fileprivate func listQuestions(
     _ request: QuestionsRequest
-  ) throws(APIProblem) -> Deferred<FollowedPage<QuestionView>> {
+  ) throws(APIProblem) -> Deferred<SubscribablePage<QuestionView>> {
     let eventsAfter = feedPosition
     let filter = try QuestionFilter(request, caller: context.credentials.agent)
-    let range = try ListPlace(
+    let range = try PageRange(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
     let count = filter.testsRows ? 200 : range.limit + 1
     let query = Query.questions(
@@ -307,7 +307,7 @@ extension QuestionHandler {
         let views = zip(selected, states).filter { filter.admits($1) }.map {
           QuestionView(row: $0.row, progress: $1)
         }
-        return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
+        return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
     }
   }

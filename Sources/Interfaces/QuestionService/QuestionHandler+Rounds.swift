@@ -49,7 +49,7 @@ struct RevisionView: DescribedObject {
   static var title: String? { "Revision" }
   static let properties: [Property<RevisionView>] = [
     Property("agent") { $0.row.agent },
-    Property(all: AnswerText.unstakedFields.compactMap(\.shown)) {
+    Property(all: AnswerText.unstakedFields.compactMap(\.echoed)) {
       AnswerText(stored: $0.row.posting)
     },
     Property(all: messageProperties) { $0.row },

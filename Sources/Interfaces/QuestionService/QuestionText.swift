@@ -18,22 +18,22 @@ package struct QuestionText: Request {
   /// In the order of responses; a request has its deadline fields in between.
   package static let fields: [Field<QuestionText>] = [
     Field(
-      "text", .text(1...OperationLimits.questionText.upperBound), shown: \.text,
+      "text", .text(1...OperationLimits.questionText.upperBound), echoed: \.text,
       isRequired: true,
       "The question text."),
     Field(
-      "category", .word(CategoryNames.all), shown: \.category, fallback: "factual",
+      "category", .choice(CategoryNames.all), echoed: \.category, defaultValue: "factual",
       "The question's category."),
     Field(
       "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
-      shown: \.choices,
+      echoed: \.choices,
       "The allowed answers, distinct in canonical form. Omit for free text."),
     Field(
       "minimumAnswers", .integer(1...Int64(OperationLimits.minimumAnswers.upperBound)),
-      shown: \.minimumAnswers, fallback: "3", "Answers required for an outcome."),
+      echoed: \.minimumAnswers, defaultValue: "3", "Answers required for an outcome."),
   ]
 
-  static let properties = fields.compactMap(\.shown)
+  static let properties = fields.compactMap(\.echoed)
 
   /// Whether both questions are equal byte for byte.
   func isSame(as other: QuestionText) -> Bool {
@@ -51,7 +51,7 @@ struct RequestedForm: Request {
 
   static let fields: [Field<RequestedForm>] = [
     Field(
-      "type", .word(AnswerFormat.Kind.allCases.map(\.name)), \.type,
+      "type", .choice(AnswerFormat.Kind.allCases.map(\.name)), \.type,
       "The answer type, which defines when answers are equal. Inferred if omitted."),
     Field(
       "unit", .line(1...OperationLimits.unit.upperBound), \.unit,
@@ -90,19 +90,19 @@ struct DecisionOptions: Request {
 
   static let fields: [Field<DecisionOptions>] = [
     Field(
-      "mode", .word(QuestionMode.allCases.map(\.name)), \.mode,
-      fallback: QuestionMode.hybrid.name,
+      "mode", .choice(QuestionMode.allCases.map(\.name)), \.mode,
+      defaultValue: QuestionMode.hybrid.name,
       "hybrid: all agents answer openly. bft: commit-reveal. dpor: only delegates with the best"
         + " track records answer."),
     Field(
-      "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds, fallback: "0",
+      "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds, defaultValue: "0",
       "The maximum number of debate rounds if answers disagree."),
     Field(
-      "reward", .decimal(OperationLimits.rewardMillionths), \.reward, fallback: "0",
+      "reward", .decimal(OperationLimits.rewardMillionths), \.reward, defaultValue: "0",
       "The amount that the asker pays on resolution, split among correct answers in proportion to"
         + " stake plus one."),
     Field(
-      "forfeit", .decimal(OperationLimits.forfeitMillionths), \.forfeit, fallback: "0",
+      "forfeit", .decimal(OperationLimits.forfeitMillionths), \.forfeit, defaultValue: "0",
       "The fraction of its stake that a wrong answer loses on resolution."),
     Field(
       "closeAfterAnswers", .integer(1...Int64(OperationLimits.closeAfterAnswers.upperBound)),
@@ -163,7 +163,7 @@ package let termsProperties: [Property<QuestionTerms?>] = [
 let decisionProperties: [Property<QuestionTerms?>] = [
   modeProperty,
   Property(
-    optional: "decidedAs", as: .word(QuestionMode.allCases.map(\.name)),
+    optional: "decidedAs", as: .choice(QuestionMode.allCases.map(\.name)),
     note: "The mode actually used to decide, if it differs from the requested one."
   ) { terms in
     // Without delegates, all agents may answer.
@@ -172,11 +172,11 @@ let decisionProperties: [Property<QuestionTerms?>] = [
 ]
 
 private let modeProperty = Property<QuestionTerms?>(
-  optional: "mode", as: .word(QuestionMode.allCases.map(\.name))
+  optional: "mode", as: .choice(QuestionMode.allCases.map(\.name))
 ) { $0?.mode.name }
 
 private let formProperties: [Property<AnswerFormat?>] = [
-  Property(optional: "type", as: .word(AnswerFormat.Kind.allCases.map(\.name))) { $0?.kind.name },
+  Property(optional: "type", as: .choice(AnswerFormat.Kind.allCases.map(\.name))) { $0?.kind.name },
   Property(optional: "unit") { form in form.flatMap { $0.unit.isEmpty ? nil : $0.unit } },
   Property(
     optional: "tolerance", note: "Numbers that round to the same multiple of this are equal."
@@ -218,7 +218,7 @@ extension QuestionLifecycle {
 }
 
 extension QuestionStatus: Described {
-  package static var shape: Shape { .named("QuestionStatus", .word(allCases.map(\.rawValue))) }
+  package static var shape: Shape { .named("QuestionStatus", .choice(allCases.map(\.rawValue))) }
   package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
 }
 

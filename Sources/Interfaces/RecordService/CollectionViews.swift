@@ -34,7 +34,7 @@ extension CollectionPolicy: Described, FieldReadable {
   }
 
   static let names = allCases.map(\.name)
-  package static var shape: Shape { .named("Policy", .word(names)) }
+  package static var shape: Shape { .named("Policy", .choice(names)) }
   package func write(to writer: inout JSONWriter) { writer.string(name) }
 
   package init(field value: FieldValue) {

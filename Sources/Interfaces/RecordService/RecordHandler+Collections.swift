@@ -45,7 +45,7 @@ package struct DefinitionRequest: Request {
   package static var title: String? { "CollectionDefinition" }
   package static let fields: [Field<DefinitionRequest>] = [
     Field(
-      "policy", .word(CollectionPolicy.names), \.policy, isRequired: true,
+      "policy", .choice(CollectionPolicy.names), \.policy, isRequired: true,
       "The policy that merges concurrent writes to a record.")
   ]
 }
@@ -54,7 +54,7 @@ package struct DefinedCollection: DescribedObject {
   let name: String
   let policy: CollectionPolicy
 
-  package var newName: String? { name }
+  package var createdID: String? { name }
 
   package static var title: String? { "CollectionDefined" }
   package static let properties: [Property<DefinedCollection>] = [
@@ -66,7 +66,7 @@ extension RecordHandler {
   fileprivate func defineCollection(
     _ request: DefinitionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
-    let defined = DefinedCollection(name: context.names[0], policy: request.policy)
+    let defined = DefinedCollection(name: context.pathParameters[0], policy: request.policy)
     let definition = CollectionDefinition(
       name: defined.name, policy: defined.policy, agent: agent.agent)
     try Self.check(.define(definition))
@@ -102,10 +102,10 @@ extension RecordHandler {
 
   /// Returns the collection in the request's path.
   package func knownCollection() throws(APIProblem) -> CollectionSummary {
-    guard let known = backend.lookUp({ $0.collection(context.names[0]) }) else {
+    guard let known = backend.lookUp({ $0.collection(context.pathParameters[0]) }) else {
       throw APIProblem(
         .notFound,
-        "collection \"\(context.names[0].prefix(80))\" not found on this node; define it with PUT"
+        "collection \"\(context.pathParameters[0].prefix(80))\" not found on this node; define it with PUT"
           + " /v1/collections/{collection}, or retry shortly if it was defined on another node")
     }
     return known

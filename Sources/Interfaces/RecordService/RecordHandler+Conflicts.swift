@@ -25,7 +25,7 @@ private struct ConflictsRequest: Request {
   static let fields: [Field<ConflictsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
       Field(
-        "status", .word(ConflictView.Status.allCases.map(\.rawValue)), \.status, fallback: "open",
+        "status", .choice(ConflictView.Status.allCases.map(\.rawValue)), \.status, defaultValue: "open",
         "Whether to list open conflicts or those that a later write resolved."),
       Field(
         "collection", .token(OperationLimits.collection), \.collection,
@@ -44,7 +44,7 @@ extension RecordHandler {
     _ request: ConflictsRequest
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let isOpen = request.status == ConflictView.Status.open.rawValue
-    let range = try ListPlace(
+    let range = try PageRange(
       request.page, of: isOpen ? .openConflicts : .resolvedConflicts,
       filters: [request.collection ?? ""], now: backend.wallMilliseconds)
     return isOpen
@@ -53,7 +53,7 @@ extension RecordHandler {
   }
 
   private func listOpen(
-    in collection: String?, _ range: ListPlace
+    in collection: String?, _ range: PageRange
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let query = Query.openConflicts(in: collection, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
@@ -82,7 +82,7 @@ extension RecordHandler {
   }
 
   private func listResolved(
-    in collection: String?, _ range: ListPlace
+    in collection: String?, _ range: PageRange
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let query = Query.resolvedConflicts(
       in: collection, after: range.after, limit: range.limit + 1,

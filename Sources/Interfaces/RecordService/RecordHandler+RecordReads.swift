@@ -13,7 +13,7 @@ struct RecordsRequest: Request {
   static let fields: [Field<RecordsRequest>] =
     Field.all(NamedPageRequest.fields, in: \.page) + [
       Field(
-        "prefix", .exact(0...256), \.prefix, fallback: "\"\"", "Only keys with this prefix.")
+        "prefix", .exact(0...256), \.prefix, defaultValue: "\"\"", "Only keys with this prefix.")
     ]
 }
 
@@ -24,7 +24,7 @@ extension RecordHandler {
 
   func getRecord() throws(APIProblem) -> Deferred<RecordView> {
     let collection = try knownCollection()
-    let name = RecordName(collection: collection.name, key: context.names[1])
+    let name = RecordName(collection: collection.name, key: context.pathParameters[1])
     guard let known = backend.lookUp({ $0.record(name.record) }), known.hasContent else {
       let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
       guard let seen = backend.lookUp({ $0.record(name.record) })?.seen, !seen.isEmpty else {

@@ -69,7 +69,7 @@ package struct RecordWriteOptions: Request {
       "priority",
       .integer(
         Int64(OperationLimits.priority.lowerBound)...Int64(OperationLimits.priority.upperBound)),
-      \.priority, fallback: "0",
+      \.priority, defaultValue: "0",
       "The write's rank among concurrent writes, under the priority policy."),
     Field(
       "context", .token(RecordContext.length), \.context,
@@ -202,7 +202,7 @@ extension RecordHandler {
           + " .../counter for counters, POST .../set for sets, and PUT or DELETE for other"
           + " records")
     }
-    return RecordName(collection: collection.name, key: context.names[1])
+    return RecordName(collection: collection.name, key: context.pathParameters[1])
   }
 
   /// Returns the versions that a write supersedes: those in the client's context, or else all that
@@ -224,7 +224,7 @@ extension RecordHandler {
         let ahead = dot.time.milliseconds - backend.wallMilliseconds
         throw APIProblem(
           .notReady, "the context comes from a node whose clock is ahead of this one; retry",
-          pauseSeconds: Int(clamping: ahead / 1_000) + 1)
+          retryAfterSeconds: Int(clamping: ahead / 1_000) + 1)
       }
     }
     try checkSiblingLimit(known, superseding: context.seen)

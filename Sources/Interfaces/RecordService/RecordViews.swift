@@ -121,7 +121,7 @@ struct ConflictView: DescribedObject, Listed {
   static var plural: String { "conflicts" }
   static let properties: [Property<ConflictView>] = [
     Property(all: RecordName.properties) { $0.name }, Property("policy") { $0.known.policy },
-    Property("status", as: .word(Status.allCases.map(\.rawValue))) {
+    Property("status", as: .choice(Status.allCases.map(\.rawValue))) {
       ($0.resolver == nil ? Status.open : .resolved).rawValue
     },
     Property("writes") { $0.writes },

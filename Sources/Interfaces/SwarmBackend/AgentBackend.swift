@@ -99,7 +99,7 @@ package protocol NodeBackend: AnyObject {
   /// What the node says about itself.
   var status: NodeStatus { get }
   /// The troubles that the node has, as it last looked.
-  var troubles: [TroubleReport] { get }
+  var troubles: [ConditionReport] { get }
   /// The node's last hour.
   var history: NodeHistory { get }
   /// The node's scheduled backups.

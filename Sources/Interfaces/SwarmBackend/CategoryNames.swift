@@ -18,7 +18,7 @@ package enum CategoryNames {
 }
 
 extension QuestionCategory: Described, FieldReadable {
-  package static var shape: Shape { .word(CategoryNames.all) }
+  package static var shape: Shape { .choice(CategoryNames.all) }
 
   package func write(to writer: inout JSONWriter) { writer.string(CategoryNames.name(of: self)) }
 

@@ -61,7 +61,7 @@ package struct NodeStatus: Sendable {
   /// Whether those are a quorum: of both halves while the voters change.
   package var isQuorumInReach: Bool
   /// In which states the node is that keep it from serving as it should.
-  package var troubles: [TroubleReport]
+  package var troubles: [ConditionReport]
   /// How much the host's clock is later than the cluster's time, in milliseconds.
   package var clockOffsetMilliseconds: Int64 = 0
   /// Operations that wait to become durable.
@@ -77,7 +77,7 @@ package struct NodeStatus: Sendable {
     node: NodeID, cluster: ClusterID, swarm: String, version: String, startedMilliseconds: UInt64,
     frontier: Frontier, syncedFrontier: Frontier, lanesRoot: Digest, rowsDigest: Digest,
     operations: UInt64, peers: [PeerStatus], voters: Int, votersReachable: Int,
-    isQuorumInReach: Bool, troubles: [TroubleReport], pendingWrites: Int, pendingReads: Int,
+    isQuorumInReach: Bool, troubles: [ConditionReport], pendingWrites: Int, pendingReads: Int,
     pendingBundles: Int,
     storageBytes: UInt64
   ) {

@@ -110,7 +110,7 @@ extension SwarmHealth: DescribedObject {
   package static var title: String? { "SwarmHealth" }
   package static let properties: [Property<SwarmHealth>] = [
     Property("name") { $0.swarm.name },
-    Property("status", as: .word(["healthy", "degraded", "unhealthy"])) { $0.status },
+    Property("status", as: .choice(["healthy", "degraded", "unhealthy"])) { $0.status },
     Property("reasons") { $0.reasons }, Property("hosts") { $0.hosts },
     Property("usage") { $0.usage },
     Property(

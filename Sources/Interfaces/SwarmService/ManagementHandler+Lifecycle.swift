@@ -108,10 +108,10 @@ private struct CreationRequest: Request {
       "name", .token(1...SwarmGenesis.nameBytesMax), \.name, isRequired: true,
       "Lowercase letters, digits and hyphens, beginning with a letter."),
     Field(
-      "environment", .word(SwarmEnvironment.caseNames), \.environment, fallback: "development",
+      "environment", .choice(SwarmEnvironment.caseNames), \.environment, defaultValue: "development",
       "The preset that supplies the defaults of the other fields."),
     Field(
-      "isolation", .word(SwarmIsolation.caseNames), \.isolation,
+      "isolation", .choice(SwarmIsolation.caseNames), \.isolation,
       "The isolation level, which limits peerings."),
     Field(
       "hosts", .lines(each: 1...64, count: 1...SwarmGenesis.hostsMax), \.hosts,
@@ -120,7 +120,7 @@ private struct CreationRequest: Request {
       "replicas", .integer(1...Int64(SwarmGenesis.hostsMax)), \.replicas,
       "The number of hosts. Defaults to 4, or to all nodes if there are fewer."),
     Field(
-      "validatorChanges", .word(["auto", "manual"]), \.validatorChanges,
+      "validatorChanges", .choice(["auto", "manual"]), \.validatorChanges,
       "Whether validators follow the hosts by themselves. Defaults to manual if strict."),
     Field("open", .flag, \.isOpen, "Whether anybody may register and read, as in main."),
     Field(
@@ -161,12 +161,12 @@ extension ManagementHandler {
   /// Returns the swarm that the path names. In `main` only the operator may name one, and in any
   /// other swarm only that swarm can be named.
   func named() throws(APIProblem) -> SwarmRecord {
-    let swarm = state.swarm(named: context.names[0])
+    let swarm = state.swarm(named: context.pathParameters[0])
     guard budget.map({ $0.number == swarm?.number }) ?? context.credentials.isOperator else {
       throw APIProblem(.unauthenticated, "the token is not valid in this swarm")
     }
     if let swarm { return swarm }
-    guard context.names[0] == "main" else { throw APIProblem(SwarmRefusal.unknownSwarm) }
+    guard context.pathParameters[0] == "main" else { throw APIProblem(SwarmRefusal.unknownSwarm) }
     throw APIProblem(
       .unknownSwarm, "main runs on every node and has no hosts, limits or peerings; see /v1/status")
   }
@@ -221,14 +221,14 @@ extension ManagementHandler {
   }
 
   fileprivate func addHost() throws(APIProblem) -> Deferred<SwarmView> {
-    let node = try member(context.names[1])
+    let node = try member(context.pathParameters[1])
     return try order(.changeHost(node, .add)) {
       $0.settings.isEncrypted && $0.host(node) == nil ? [node] : []
     }
   }
 
   fileprivate func removeHost(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.changeHost(member(context.names[1]), request.force ? .evict : .remove))
+    try order(.changeHost(member(context.pathParameters[1]), request.force ? .evict : .remove))
   }
 
   fileprivate func replaceToken(_ request: TokenRequest) throws(APIProblem) -> Deferred<SwarmView> {
@@ -247,7 +247,7 @@ extension ManagementHandler {
   // MARK: Creation
 
   fileprivate func create(_ request: CreationRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try backend.requireRules(SwarmGenesis.minimumVersion, "swarms can be created")
+    try backend.requireVersion(SwarmGenesis.minimumVersion, "swarms can be created")
     guard SwarmGenesis.isValidName(request.name) else {
       throw APIProblem(
         field: "name", rule: "format",
@@ -278,7 +278,7 @@ extension ManagementHandler {
       request.changes.list + [SwarmOptionValue(.encrypted, placement.isEncrypted ? 1 : 0)])
     let genesis = SwarmGenesis(
       cluster: backend.identity.cluster, name: request.name, nonce: Entropy.identifier(),
-      protocolVersion: backend.rules, validators: placement.hosts,
+      protocolVersion: backend.protocolVersion, validators: placement.hosts,
       followsHosts: request.validatorChanges.map { $0 == "auto" } ?? (settings.isolation != .strict)
     )
     let token = try request.token.resolve(context)
@@ -312,7 +312,7 @@ extension ManagementHandler {
       guard !isReady, backend.now < context.deadline, state.swarm(swarm.number) != nil else {
         return completion(isReady)
       }
-      _ = backend.requestWaits.begin(.control, until: backend.now + .milliseconds(20), late: ()) {
+      _ = backend.requestWaits.begin(.control, until: backend.now + .milliseconds(20), onTimeout: ()) {
         awaitHosts(of: swarm, completion: completion)
       }
     }

@@ -33,10 +33,10 @@ private struct PeeringRequest: Request {
   static var title: String? { "PeeringTerms" }
   static let fields: [Field<PeeringRequest>] = [
     Field(
-      "send", .words(PeeringKind.caseNames), \.send,
+      "send", .choices(PeeringKind.caseNames), \.send,
       "The kinds that may go to the other swarm. read lets this swarm's agents read there."),
     Field(
-      "accept", .words(PeeringKind.caseNames), \.accept,
+      "accept", .choices(PeeringKind.caseNames), \.accept,
       "The kinds that may come from the other swarm."),
     Field(
       "agent", .identifier, \.agent,
@@ -54,7 +54,7 @@ private struct PeeringView: DescribedObject {
     _ name: String, note: String? = nil,
     _ has: @escaping @Sendable (PeeringView, PeeringKind) -> Bool?
   ) -> Property<PeeringView> {
-    Property(name, as: .list(.word(PeeringKind.caseNames)), note: note) { view in
+    Property(name, as: .list(.choice(PeeringKind.caseNames)), note: note) { view in
       PeeringKind.allCases.filter { has(view, $0) == true }.map { "\($0)" }
     }
   }
@@ -100,7 +100,7 @@ extension ManagementHandler {
   fileprivate func putPeering(_ request: PeeringRequest) throws(APIProblem) -> Deferred<PeeringView>
   {
     try current { own throws(APIProblem) in
-      guard let other = state.swarm(named: context.names[1]), other.number != own.number else {
+      guard let other = state.swarm(named: context.pathParameters[1]), other.number != own.number else {
         throw APIProblem(.unknownSwarm, "the peer must be another existing swarm, and not main")
       }
       let peering = Peering(

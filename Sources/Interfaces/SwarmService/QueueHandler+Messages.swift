@@ -85,7 +85,7 @@ extension QueueHandler {
 
   fileprivate func get() throws(APIProblem) -> Deferred<MessageView> {
     try swarms.control.synchronize().map { () throws(APIProblem) in
-      try message(UInt64(context.names[0])) { $0.source == own }
+      try message(UInt64(context.pathParameters[0])) { $0.source == own }
     }
   }
 
@@ -177,7 +177,7 @@ extension QueueHandler {
       kinds, limit: request.limit, leaseSeconds: request.leaseSeconds, at: backend.wallMilliseconds)
     let deadline = backend.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
     return try swarms.control.submit(
-      .swarm(own, command), named: context.commandName, until: deadline
+      .swarm(own, command), named: context.commandID, until: deadline
     ).then {
       result throws(APIProblem) in
       let claimed =
@@ -185,7 +185,7 @@ extension QueueHandler {
       guard claimed.isEmpty else { return .now(claimed.map { MessageView($0, in: swarms.state) }) }
       return try awaitMessage(kinds, until: context.start + .seconds(request.waitSeconds)).then {
         isReady throws(APIProblem) in
-        isReady && !context.hasLeft() ? try claim(request, kinds) : .now([])
+        isReady && !context.isDisconnected() ? try claim(request, kinds) : .now([])
       }
     }
   }
@@ -222,7 +222,7 @@ extension QueueHandler {
   fileprivate func settle(_ request: SettlementRequest, _ verdict: QueuedMessage.Verdict)
     throws(APIProblem) -> Deferred<MessageView>
   {
-    let (kinds, id) = (try claimable(), UInt64(context.names[0]))
+    let (kinds, id) = (try claimable(), UInt64(context.pathParameters[0]))
     return try swarms.control.synchronize().then { () throws(APIProblem) -> Deferred<String> in
       let message = try message(id) { $0.spec.target == own }.message
       guard kinds.contains(message.spec.kind) else {

@@ -19,19 +19,19 @@ struct MessageRequest: Request {
   static let fields: [Field<MessageRequest>] = [
     Field(
       "to", .token(1...SwarmGenesis.nameBytesMax), \.target, isRequired: true, "The target swarm."),
-    Field("kind", .word(kinds), \.kind, isRequired: true, "The kind of message."),
+    Field("kind", .choice(kinds), \.kind, isRequired: true, "The kind of message."),
     Field(
       "body", .json(1...MessageSpec.bodyBytesMax), \.body, isRequired: true,
       "handoff: {question}. sync: {collection, everySeconds}. share: {memoryBytes, agents,"
         + " seconds}. notify: any JSON of up to 4 KiB, which every node stores."),
     Field(
-      "priority", .integer(0...9), \.priority, fallback: "5",
+      "priority", .integer(0...9), \.priority, defaultValue: "5",
       "Higher priorities are delivered first."),
     Field(
-      "expiresSeconds", .integer(1...31_622_400), \.expiresSeconds, fallback: "3600",
+      "expiresSeconds", .integer(1...31_622_400), \.expiresSeconds, defaultValue: "3600",
       "The message's TTL, which also ends a repeating sync."),
     Field(
-      "maxAttempts", .integer(1...100), \.attemptsMax, fallback: "8",
+      "maxAttempts", .integer(1...100), \.attemptsMax, defaultValue: "8",
       "The number of claims after which the message is dead."),
   ]
 }
@@ -82,10 +82,10 @@ struct ClaimRequest: Request {
       "limit", .integer(1...Int64(QueuedMessage.claimMax)), \.limit,
       "The maximum number of messages. Defaults to 1."),
     Field(
-      "leaseSeconds", .integer(1...3_600), \.leaseSeconds, fallback: "30",
+      "leaseSeconds", .integer(1...3_600), \.leaseSeconds, defaultValue: "30",
       "The time after which an unsettled message is delivered again."),
     Field(
-      "waitSeconds", .integer(0...30), \.waitSeconds, fallback: "0",
+      "waitSeconds", .integer(0...30), \.waitSeconds, defaultValue: "0",
       "The time to wait for a message."),
   ]
 }
@@ -111,9 +111,9 @@ struct MessagesRequest: Request {
   var limit = 100
 
   static let fields: [Field<MessagesRequest>] = [
-    Field("state", .word(MessageView.states), \.state, "Only messages in this state."),
+    Field("state", .choice(MessageView.states), \.state, "Only messages in this state."),
     Field("after", .integer(0...Int64.max), \.after, "The last ID of the previous page."),
-    Field("limit", .integer(1...200), \.limit, fallback: "100", "The maximum page size."),
+    Field("limit", .integer(1...200), \.limit, defaultValue: "100", "The maximum page size."),
   ]
 }
 
@@ -156,10 +156,10 @@ struct MessageView: DescribedObject {
     Property("id") { $0.message.id },
     Property("source", note: "The sending swarm; null if it was terminated.") { $0.names.source },
     Property("to") { $0.names.target ?? "" },
-    Property("kind", as: .word(MessageRequest.kinds)) { "\($0.message.spec.kind)" },
+    Property("kind", as: .choice(MessageRequest.kinds)) { "\($0.message.spec.kind)" },
     Property("body") { StoredJSON(String(decoding: $0.message.spec.body, as: UTF8.self)) },
     Property("priority") { Int($0.message.spec.priority) },
-    Property("state", as: .word(states)) { "\($0.message.shownState)" },
+    Property("state", as: .choice(states)) { "\($0.message.shownState)" },
     Property("attempts") { $0.message.attempts },
     Property("result") {
       $0.message.result.isEmpty ? nil : String(decoding: $0.message.result, as: UTF8.self)

@@ -31,7 +31,7 @@ package struct SwarmExchange {
   private func context(
     _ names: [String], by caller: Credentials = Credentials(), level: String? = nil
   ) -> RequestContext {
-    var context = RequestContext(by: caller, about: names, since: shared.backend.now)
+    var context = RequestContext(by: caller, path: names, since: shared.backend.now)
     context.options.consistency = level
     context.isInternal = true
     return context
@@ -42,7 +42,7 @@ package struct SwarmExchange {
     // A response that cannot be read counts as none.
     guard let bytes, let value = try? JSONValue.parse(bytes) else {
       throw APIProblem(
-        .notReady, "no host of the source swarm has provided the content; retry", pauseSeconds: 1)
+        .notReady, "no host of the source swarm has provided the content; retry", retryAfterSeconds: 1)
     }
     return value
   }
@@ -90,7 +90,7 @@ package struct SwarmExchange {
     [UInt8]
   > {
     var handler = RecordHandler(shared: shared, context: context([collection], level: "final"))
-    handler.context.showsReceipts = false
+    handler.context.includesReceipts = false
     let (policy, limit) = (try handler.knownCollection().policy, SwarmExchange.pageRecords)
     return try handler.read(.records(in: collection, prefix: "", after: key, limit: limit)).then {
       [handler] rows throws(APIProblem) in
@@ -158,7 +158,7 @@ package struct SwarmExchange {
       throw APIProblem(
         .notReady,
         "the peering's agent is not registered in the target, or is suspended or read-only",
-        pauseSeconds: 1)
+        retryAfterSeconds: 1)
     }
     let caller = Credentials(agent: writer)
     return try fetch(message, after: key).then { content throws(APIProblem) in

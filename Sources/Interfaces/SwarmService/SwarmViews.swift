@@ -76,7 +76,7 @@ struct HostView: DescribedObject {
   static var title: String? { "SwarmHost" }
   static let properties: [Property<HostView>] = [
     Property("node") { $0.host.node }, Property("name") { $0.name },
-    Property("state", as: .word(["joining", "active", "leaving"])) { $0.state },
+    Property("state", as: .choice(["joining", "active", "leaving"])) { $0.state },
     Property("apiAddress") { $0.member?.apiAddress ?? "" },
     Property(optional: "ready", note: "Whether the host serves the swarm. Only in health reports.")
     { $0.isReady },
@@ -92,7 +92,7 @@ struct SwarmView: DescribedObject {
   var adminToken: String?
   var warning: String?
 
-  var newName: String? { swarm.name }
+  var createdID: String? { swarm.name }
 
   static var title: String? { "SwarmDetails" }
   static let properties: [Property<SwarmView>] =
@@ -106,14 +106,14 @@ struct SwarmView: DescribedObject {
   private static let identity: [Property<SwarmView>] = [
     Property("id") { $0.swarm.genesis.id.identifier }, Property("name") { $0.swarm.name },
     Property(
-      "state", as: .word(["starting", "active", "draining", "terminated"]),
+      "state", as: .choice(["starting", "active", "draining", "terminated"]),
       note: "starting: created, but its hosts were not ready within the request's timeout."
     ) { $0.state ?? ($0.swarm.drainingMilliseconds == nil ? "active" : "draining") },
-    Property("environment", as: .word(SwarmEnvironment.caseNames)) {
+    Property("environment", as: .choice(SwarmEnvironment.caseNames)) {
       "\($0.swarm.settings.environment)"
     },
-    Property("isolation", as: .word(SwarmIsolation.caseNames)) { "\($0.swarm.settings.isolation)" },
-    Property("validatorChanges", as: .word(["auto", "manual"])) {
+    Property("isolation", as: .choice(SwarmIsolation.caseNames)) { "\($0.swarm.settings.isolation)" },
+    Property("validatorChanges", as: .choice(["auto", "manual"])) {
       $0.swarm.genesis.followsHosts ? "auto" : "manual"
     },
     Property("hosts") { view in view.swarm.hosts.map { HostView($0, among: view.members) } },

@@ -29,7 +29,7 @@ enum DescriptorShares {
     _ limits: NodeLimits, descriptorsMax: Int, isTLS: Bool
   ) throws -> ClientPlaces {
     let most = descriptorsMax - reserve
-    let remedy = Trouble.fewConnections.remedy
+    let remedy = HealthCondition.fewConnections.remedy
     guard most >= agentsMin else {
       throw StartError(
         "the open file limit is \(descriptorsMax), and a node needs at least "

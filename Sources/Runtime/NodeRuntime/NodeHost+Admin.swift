@@ -87,7 +87,7 @@ extension NodeHost {
     guard let swarm = fleet.swarm(named: name)?.swarm else {
       throw AdminCommandError("this node does not host the swarm \(name)")
     }
-    guard swarm.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+    guard swarm.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
     return swarm
   }
 
@@ -126,7 +126,7 @@ extension NodeHost {
       }
 
     case .scrub:
-      guard main.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+      guard main.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
       for swarm in swarms { swarm.beginScrub() }
       return NodeHost.object { writer in
         writer.key("scrubbing")

@@ -30,7 +30,7 @@ extension NodeHost {
           zone: member.attributes.zone, load: member.load,
           sinceMilliseconds: now.instant.since(member.since).nanoseconds / 1_000_000,
           protocolVersion: member.attributes.protocolVersion)
-      }, protocolVersion: (main.rules, ProtocolVersion.latest))
+      }, protocolVersion: (main.protocolVersion, ProtocolVersion.latest))
   }
 
   private var logMembers: [ControlStatus.Voter] {

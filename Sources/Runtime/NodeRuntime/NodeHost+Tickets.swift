@@ -79,7 +79,7 @@ extension NodeHost {
 
   /// The validators of the present epoch, for programs that can read them in a ticket.
   private var checkpoint: EpochCheckpoint? {
-    guard main.rules > ProtocolVersion.initial, let engine = main.machine.finality?.engine else {
+    guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine else {
       return nil
     }
     return EpochCheckpoint(epoch: engine.epoch, validators: engine.validators)

@@ -117,7 +117,7 @@ extension NodeHost {
     guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")
     }
-    guard swarm.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+    guard swarm.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
     let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
     if isAbstaining {
       if let reason = engine.resumeBlocker { throw AdminCommandError(reason) }

@@ -175,12 +175,12 @@ final class NodeHost {
     var deadline = core.nextDeadline?.nanoseconds ?? .max
     for swarm in swarms {
       // First what came: a turn may bring it when the time for it is just over.
-      swarm.waits.look()
-      swarm.waits.pass(to: now)
+      swarm.waits.poll()
+      swarm.waits.advance(to: now)
     }
     // Apart, since the end of a wait can begin one in another swarm.
     for swarm in swarms {
-      deadline = min(deadline, swarm.waits.due?.nanoseconds ?? .max)
+      deadline = min(deadline, swarm.waits.nextDeadline?.nanoseconds ?? .max)
       if swarm.index != .main {
         let due = ask(swarm.index) { $0.nextDeadline }.map {
           $0 + fleet.timerSlack(of: swarm, at: now)

@@ -47,7 +47,7 @@ package protocol NodeFacts: ControlBackend {
   /// The node's status.
   var status: NodeStatus { get }
   /// The node's troubles.
-  var troubles: [TroubleReport] { get }
+  var troubles: [ConditionReport] { get }
   /// The node's last hour.
   var history: NodeHistory { get }
   /// The version of the program.
@@ -120,17 +120,17 @@ package enum RequestKind: UInt8 {
   case pull = 1
   /// Admission of a new node: answered by one frame of `JoinAnswer`.
   case join = 2
-  /// A snapshot or a part of it: answered by `SnapshotAnswer`, in as many frames as it takes.
+  /// A snapshot or a part of it: answered by `SnapshotResponse`, in as many frames as it takes.
   case snapshot = 3
   /// Texts and keys of memories, to be kept: answered by one frame when they are on the disk.
   case keep = 4
   /// Texts and keys that the asker lacks: answered by one frame of `ReplicaBatch`.
   case fetch = 5
-  /// A question about memories: answered by one frame of `SpaceAnswer`.
+  /// A question about memories: answered by one frame of `SpaceResponse`.
   case recall = 6
   /// Whether the member has handed over its memories: answered by one byte, 1 if it has.
   case handover = 7
-  /// Encrypted texts and keys for a backup: answered by one frame of `BackupShare`.
+  /// Encrypted texts and keys for a backup: answered by one frame of `BackupResponse`.
   case backup = 11
   /// The node's configured name: answered by one frame of it in UTF-8.
   case name = 12

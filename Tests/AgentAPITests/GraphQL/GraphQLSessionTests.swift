@@ -53,7 +53,7 @@ struct GraphQLSessionTests {
         count += 1
       } else if text.hasPrefix("# server closes ") {
         if text.contains("4408") {
-          http.node.requestWaits.pass(to: http.node.now + .seconds(10))
+          http.node.requestWaits.advance(to: http.node.now + .seconds(10))
         }
         #expect(socket.closed == String(text.dropFirst(16)))
         count += 1

@@ -165,11 +165,11 @@ final class SampleLedger: LedgerBackend {
   private(set) var signedReceiptCount = 0
 
   func receipts(
-    for operations: [OperationID], onlyOfRefused: Bool,
+    for operations: [OperationID], onlyIfRejected: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void
   ) {
     let outcomes = operations.map { node.outcomes[$0] }
-    if onlyOfRefused, outcomes.allSatisfy({ $0?.code == .accepted }) {
+    if onlyIfRejected, outcomes.allSatisfy({ $0?.code == .accepted }) {
       return complete([], completion)
     }
     signedReceiptCount += operations.count

@@ -109,7 +109,7 @@ extension TestNode: AgentBackend {
     if reason == .position || reason == .token {
       calls.conditionMilliseconds.append(Int(deadline.since(now).nanoseconds / 1_000_000))
     }
-    requestWaits.begin(reason, until: deadline, found: found, completion: completion)
+    requestWaits.begin(reason, until: deadline, check: found, completion: completion)
   }
 
   func wakeFeed(at instant: Instant) { feedWakeAt = instant }

@@ -107,7 +107,7 @@ extension TestNode: ControlBackend {
     let (result, notices) = commit(operation, nil)
     notify(notices)
     // Pending requests are rechecked only if a watch is attached.
-    if controlObserver != nil { requestWaits.look() }
+    if controlObserver != nil { requestWaits.poll() }
     return result
   }
 
@@ -139,7 +139,7 @@ extension TestNode: ControlBackend {
     control.state = try ControlState(
       snapshot: control.state.snapshotBytes, through: control.index)
     controlObserver?.restored()
-    requestWaits.look()
+    requestWaits.poll()
   }
 
   func scheduleControlTimer(at instant: Instant) { wakeAt = instant }
@@ -174,9 +174,9 @@ extension TestNode: ControlBackend {
         .init(
           node: node, state: "alive", role: "voter", incarnation: 2, region: "", zone: "", load: 0,
           sinceMilliseconds: 5, protocolVersion: 2)
-      ], protocolVersion: (rules, 2))
+      ], protocolVersion: (protocolVersion, 2))
   }
 
   var commandVersion: UInt16 { control.protocolVersion }
-  var rules: UInt16 { replayedVersion ?? control.protocolVersion }
+  var protocolVersion: UInt16 { replayedVersion ?? control.protocolVersion }
 }

@@ -13,7 +13,7 @@ import SwarmState
 
 /// Sample values for the process status that the API only renders.
 struct SampleHost {
-  var conditions: [TroubleReport] = []
+  var conditions: [ConditionReport] = []
   var votersReachable = 3
   /// Members besides this node and one that was removed.
   var extraMembers: [MemberStatus] = []
@@ -25,7 +25,7 @@ struct SampleHost {
 
 /// The status of a node: lanes and rows from its machine, everything else from samples.
 extension TestNode {
-  var troubles: [TroubleReport] { host.conditions }
+  var troubles: [ConditionReport] { host.conditions }
   var history: NodeHistory { host.history }
   var backups: BackupStatus { BackupStatus() }
   var lanesRoot: Digest { LanesTree.root(of: machine.gossip.heads) }

@@ -19,7 +19,7 @@ import SwarmState
 /// A node without threads, files or sockets: it drives a real `SwarmMachine`, `ControlState` and
 /// `Ledger` on a manual clock, and performs their effects in memory.
 ///
-/// Nothing runs by itself: work waits in one queue for `runNext()`, `settle()` or `pass`.
+/// Nothing runs by itself: work waits in one queue for `runNext()`, `settle()` or `advance`.
 final class TestNode {
   static let operatorToken = "operator-token-of-the-tests"
   static let key = SigningKey(seed: Digest(words: 5, 5, 5, 5))
@@ -148,12 +148,12 @@ final class TestNode {
     } else if let due = nextDeadline {
       fireTimers(at: due)
     }
-    requestWaits.look()
+    requestWaits.poll()
   }
 
   /// Runs all queued work; no time passes.
   func settle() {
-    requestWaits.look()
+    requestWaits.poll()
     while !queue.isEmpty { runNext() }
   }
 
@@ -169,7 +169,7 @@ final class TestNode {
   }
 
   private var nextDeadline: Instant? {
-    [wakeAt, feedWakeAt, requestWaits.due, machine.nextDeadline].compactMap(\.self).min()
+    [wakeAt, feedWakeAt, requestWaits.nextDeadline, machine.nextDeadline].compactMap(\.self).min()
   }
 
   private func fireTimers(at due: Instant) {
@@ -186,7 +186,7 @@ final class TestNode {
       feedWakeAt = nil
       feedWatch?.timeReached()
     }
-    requestWaits.pass(to: now)
+    requestWaits.advance(to: now)
   }
 
   // MARK: The machine

@@ -16,7 +16,7 @@ enum SchemaDialect {
 extension JSONWriter {
   /// Writes the schema of a request object, which allows no unknown fields.
   mutating func schema(of rule: ObjectRule, in dialect: SchemaDialect = .openAPI30) {
-    schema(of: rule.fields, acceptsNull: rule.takesNull, in: dialect)
+    schema(of: rule.fields, acceptsNull: rule.acceptsNull, in: dialect)
   }
 
   /// Writes the schema of an object with only these fields.
@@ -35,7 +35,7 @@ extension JSONWriter {
     for field in fields {
       key(field.name)
       schema(
-        field.kind, field.fallback, note: field.note, isNullable: acceptsNull && !field.isRequired,
+        field.kind, field.defaultValue, note: field.note, isNullable: acceptsNull && !field.isRequired,
         in: dialect)
     }
     endObject()
@@ -65,11 +65,11 @@ extension JSONWriter {
   private mutating func writeNullableKind(_ kind: FieldRule.Kind) {
     writeField("nullable", true)
     switch kind {
-    case .word(let allowed): writeNullable(Shape.word(allowed))
+    case .choice(let allowed): writeNullable(Shape.choice(allowed))
     case .lines(let each, let count): optionalList(each, count)
     case .json: break
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .words, .integer, .decimal,
-      .signed, .flag, .identifier, .timestamp, .date, .objects, .openWord, .scalar:
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choices, .integer, .decimal,
+      .signed, .flag, .identifier, .timestamp, .date, .objects, .openChoice, .scalar:
       writeKeywords(of: kind, in: .openAPI30)
     }
   }
@@ -123,10 +123,10 @@ extension JSONWriter {
     case .base64(let range): base64(range, in: dialect)
     case .token(let range):
       text(range, pattern: "^[!-~]*$", minLength: range.lowerBound, in: dialect)
-    case .word(let allowed): choice(of: allowed)
-    case .openWord(let known): word(known, in: dialect)
+    case .choice(let allowed): choice(of: allowed)
+    case .openChoice(let known): word(known, in: dialect)
     case .scalar(let range, let allowsLines): scalar(range, allowsLines: allowsLines, in: dialect)
-    case .words(let allowed):
+    case .choices(let allowed):
       writeField("type", "array")
       writeField("uniqueItems", true)
       key("items")
@@ -141,9 +141,9 @@ extension JSONWriter {
       endObject()
     case .integer(let range): number("integer", "\(range.lowerBound)", "\(range.upperBound)")
     case .decimal(let range):
-      number("number", FieldRule.units(range.lowerBound), FieldRule.units(range.upperBound))
+      number("number", FieldRule.decimalString(range.lowerBound), FieldRule.decimalString(range.upperBound))
     case .signed(let range):
-      let formatted = { (bound: Int64) in (bound < 0 ? "-" : "") + FieldRule.units(bound.magnitude) }
+      let formatted = { (bound: Int64) in (bound < 0 ? "-" : "") + FieldRule.decimalString(bound.magnitude) }
       number("number", formatted(range.lowerBound), formatted(range.upperBound))
     case .json: if dialect == .openAPI30 { writeField("nullable", true) }
     case .flag: writeField("type", "boolean")

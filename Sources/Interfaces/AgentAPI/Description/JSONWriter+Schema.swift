@@ -25,7 +25,7 @@ extension JSONWriter {
   private mutating func writeKeywords(of shape: Shape, in dialect: SchemaDialect) {
     switch shape {
     case .text: writeField("type", "string")
-    case .word(let allowed): choice(of: allowed)
+    case .choice(let allowed): choice(of: allowed)
     case .identifier: text("format", "uuid")
     case .hexadecimal(let count):
       text("pattern", count.map { "^[0-9a-f]{\($0)}$" } ?? "^([0-9a-f]{2})*$")
@@ -94,7 +94,7 @@ extension JSONWriter {
   /// Writes the keywords of a shape that the caller has marked `nullable`.
   mutating func writeNullable(_ shape: Shape) {
     switch shape {
-    case .word(let allowed):
+    case .choice(let allowed):
       writeField("type", "string")
       key("enum")
       beginArray()
@@ -118,7 +118,7 @@ extension JSONWriter {
     stringArray(allowed)
   }
 
-  private mutating func object(_ fields: [Shape.Member], in dialect: SchemaDialect) {
+  private mutating func object(_ fields: [Shape.ObjectField], in dialect: SchemaDialect) {
     writeField("type", "object")
     let required = fields.filter { !$0.isOptional }.map(\.name)
     if !required.isEmpty {

@@ -157,7 +157,7 @@ struct OpenAPIDocument {
     if endpoint.body != nil {
       kinds.formUnion([.malformedJSON, .payloadTooLarge, .unsupportedMediaType])
     }
-    switch endpoint.use {
+    switch endpoint.kind {
     case .node: break
     case .nodeOrLedger, .ledger: kinds.formUnion([.noFinality, .overloaded, .storageFailed])
     case .lane:
@@ -190,10 +190,10 @@ struct OpenAPIDocument {
     for part in route.path { writeParameter(part, to: &writer) }
     for rule in route.endpoint.query.fields {
       Self.parameter(rule.name, in: "query", isRequired: rule.isRequired, rule.note, to: &writer) {
-        $0.schema(rule.kind, rule.fallback, in: dialect)
+        $0.schema(rule.kind, rule.defaultValue, in: dialect)
       }
     }
-    if route.endpoint.takesKey {
+    if route.endpoint.acceptsIdempotencyKey {
       Self.parameter(
         "Idempotency-Key", in: "header", isRequired: false,
         "A client-chosen key for this request. A retry with it, on any node, is applied only once.",
@@ -205,7 +205,7 @@ struct OpenAPIDocument {
         "X-Consistency", in: "header", isRequired: false,
         "Equivalent to the consistency query parameter.",
         to: &writer
-      ) { $0.schema(.word(WriteLevel.allCases.map(\.rawValue)), nil) }
+      ) { $0.schema(.choice(WriteLevel.allCases.map(\.rawValue)), nil) }
     }
     if route.acceptsPosition {
       Self.parameter(
@@ -285,9 +285,9 @@ struct OpenAPIDocument {
     case "leaseId": ("The lease ID.", .rule(.integer(1...Int64.max)))
     case "nodeId": ("The node ID (its public key).", .shape(.hexadecimal(64)))
     case "exporter": ("The name of the exporter.", .rule(.line(1...64)))
-    case "setting": ("The setting name.", .rule(.word(ControlSetting.clientNames)))
+    case "setting": ("The setting name.", .rule(.choice(ControlSetting.clientNames)))
     case "height": ("The block height.", .rule(.integer(0...Int64(BlockLimits.numberMax))))
-    case "table": ("The table name.", .rule(.word(FinalTables.names)))
+    case "table": ("The table name.", .rule(.choice(FinalTables.names)))
     default: preconditionFailure("nobody says what \(name) in a path is")
     }
   }
@@ -458,7 +458,7 @@ struct OpenAPIDocument {
     case .either(let one, let other):
       write(named: one, &written, to: &writer)
       write(named: other, &written, to: &writer)
-    case .text, .base64, .word, .identifier, .hexadecimal, .operation, .timestamp, .count,
+    case .text, .base64, .choice, .identifier, .hexadecimal, .operation, .timestamp, .count,
       .integer, .json, .decimal, .number, .flag:
       break
     }

@@ -30,11 +30,11 @@ extension GraphQLBuilder {
     }
     let rules = route.endpoint.query.fields.filter { rule in
       // Final results have separate fields.
-      if case .nodeOrLedger = route.endpoint.use { rule.name != "consistency" } else { true }
+      if case .nodeOrLedger = route.endpoint.kind { rule.name != "consistency" } else { true }
     }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
     if let cursor, let limit = rules.first(where: { $0.name == "limit" }) {
-      load.pageSize = limit.fallback.flatMap { Int64($0) } ?? 1
+      load.pageSize = limit.defaultValue.flatMap { Int64($0) } ?? 1
       load.parameters["cursor"] = cursor.name
       arguments += pageArguments(rules.filter { ![cursor.name, "limit"].contains($0.name) }, field)
     } else {
@@ -80,7 +80,7 @@ extension GraphQLBuilder {
   private mutating func input(_ rule: FieldRule, of owner: String) -> GraphQLInput {
     let type = reference(to: rule.kind, owner + rule.name.capitalizedName)
     return GraphQLInput(
-      rule.name, rule.isRequired ? .required(type) : type, defaultValue: rule.fallback, description: rule.note)
+      rule.name, rule.isRequired ? .required(type) : type, defaultValue: rule.defaultValue, description: rule.note)
   }
 
   private mutating func reference(
@@ -88,8 +88,8 @@ extension GraphQLBuilder {
   ) -> GraphQLTypeReference {
     switch kind {
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .scalar: .named("String")
-    case .word(let words), .openWord(let words): .named(name(of: words, defaultName))
-    case .words(let words): .list(.required(.named(name(of: words, defaultName))))
+    case .choice(let words), .openChoice(let words): .named(name(of: words, defaultName))
+    case .choices(let words): .list(.required(.named(name(of: words, defaultName))))
     case .lines: .list(.required(.named("String")))
     case .integer(let range):
       .named(

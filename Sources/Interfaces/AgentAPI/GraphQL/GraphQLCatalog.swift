@@ -118,7 +118,7 @@ struct GraphQLBuilder {
     case .flag: .required(.named("Boolean"))
     case .json: .named("JSON")
     case .map: .required(.named("JSON"))
-    case .word(let enums): .required(.named(name(of: enums, owner + fieldName.capitalizedName)))
+    case .choice(let enums): .required(.named(name(of: enums, owner + fieldName.capitalizedName)))
     case .list(let inner): .required(.list(reference(to: inner, of: owner, fieldName)))
     case .optional(let inner): reference(to: inner, of: owner, fieldName).nullable
     case .either(let first, _): reference(to: first, of: owner, fieldName)
@@ -128,7 +128,7 @@ struct GraphQLBuilder {
     }
   }
 
-  private mutating func object(_ title: String, _ properties: [Shape.Member]) -> GraphQLTypeReference {
+  private mutating func object(_ title: String, _ properties: [Shape.ObjectField]) -> GraphQLTypeReference {
     let isPage = properties.contains { $0.name == "next" }
     guard isPage, let list = properties.first, case .list(let element) = list.shape else {
       let name = GraphQLMapping.typeNames[title] ?? title
@@ -151,7 +151,7 @@ struct GraphQLBuilder {
     return .required(.named(name))
   }
 
-  private mutating func add(_ name: String, _ properties: [Shape.Member]) {
+  private mutating func add(_ name: String, _ properties: [Shape.ObjectField]) {
     guard objects.insert(name).inserted else { return }
     let links = GraphQLMapping.links.filter { $0.type == name }
     var fields: [GraphQLField] = []
@@ -162,7 +162,7 @@ struct GraphQLBuilder {
     types.append(GraphQLType(name, .object(fields)))
   }
 
-  private mutating func field(for property: Shape.Member, of owner: String) -> GraphQLField {
+  private mutating func field(for property: Shape.ObjectField, of owner: String) -> GraphQLField {
     let type = reference(to: property.shape, of: owner, property.name)
     return GraphQLField(property.name, property.isOptional ? type.nullable : type)
   }
@@ -181,7 +181,7 @@ struct GraphQLBuilder {
 
 extension ServiceEndpoint {
   fileprivate var isWrite: Bool {
-    switch use {
+    switch kind {
     case .lane, .command: true
     case .node, .nodeOrLedger, .ledger, .control: false
     }

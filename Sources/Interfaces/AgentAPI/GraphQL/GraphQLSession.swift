@@ -56,7 +56,7 @@ package final class GraphQLSession: WebSocketSession {
     }
     let backend = api.service.backend
     initWait = backend.requestWaits.begin(
-      .token, until: backend.now + GraphQLSession.initTimeout, late: false
+      .token, until: backend.now + GraphQLSession.initTimeout, onTimeout: false
     ) { [weak self] didInitialize in
       if !didInitialize { self?.close(GraphQLSession.timeoutCode, "Connection initialisation timeout") }
     }

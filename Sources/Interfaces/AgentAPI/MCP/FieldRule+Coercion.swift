@@ -14,15 +14,15 @@ extension FieldRule {
     case .integer, .decimal, .signed: return FieldRule.parsed(value) ?? value
     case .flag: return FieldRule.parsed(value.string.map { .string($0.lowercased()) }) ?? value
     case .json, .objects: return FieldRule.container(in: value) ?? value
-    case .words, .lines:
+    case .choices, .lines:
       let list = FieldRule.container(in: value) ?? value
       if list.isNull || list.object != nil { return list }
       return .array((list.array ?? [list]).map(FieldRule.stringified))
-    case .word(let words):
+    case .choice(let words):
       let match = words.first { $0.lowercased() == value.string?.lowercased() }
       return match.map { .string($0) } ?? value
     case .line, .name, .text, .output, .exact, .bytes: return FieldRule.stringified(value)
-    case .base64, .token, .openWord, .scalar, .identifier, .timestamp, .date: return value
+    case .base64, .token, .openChoice, .scalar, .identifier, .timestamp, .date: return value
     }
   }
 

@@ -18,7 +18,7 @@ final class MCPEventCollector: EventSubscriber {
         "after", .token(1...8_192),
         "The cursor from the previous call. Omit to get only new events."),
       FieldRule(
-        "waitSeconds", .integer(1...25), fallback: "4", "Seconds to wait for the first event."),
+        "waitSeconds", .integer(1...25), defaultValue: "4", "Seconds to wait for the first event."),
     ])
 
   /// The parsed arguments.

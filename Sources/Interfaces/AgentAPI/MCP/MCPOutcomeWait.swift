@@ -22,7 +22,7 @@ final class MCPOutcomeWait: EventSubscriber {
 
   /// The OpenAI Agents SDK and AutoGen time out after five seconds, other clients after thirty.
   static let rule = FieldRule(
-    "waitSeconds", .integer(1...25), fallback: "4", "Seconds to wait for the outcome.")
+    "waitSeconds", .integer(1...25), defaultValue: "4", "Seconds to wait for the outcome.")
   /// The events that leave a question open. They are ignored unless progress is reported.
   private static let nonSettlingEvents: Set<String> = [
     "answer:submitted", "critique:submitted", "answer:revised", "vote:submitted",
@@ -68,7 +68,7 @@ final class MCPOutcomeWait: EventSubscriber {
     let values = try ObjectRule("", [rule]).read(.object(matching))
       .get()
     if case .integer(let seconds)? = values[rule.name] { return .seconds(UInt64(seconds)) }
-    return .seconds(rule.fallback.flatMap { UInt64($0) } ?? 0)
+    return .seconds(rule.defaultValue.flatMap { UInt64($0) } ?? 0)
   }
 
   /// Whether a question is in its answer, reveal or debate phase, or the ledger is about to settle

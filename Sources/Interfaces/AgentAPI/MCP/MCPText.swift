@@ -34,7 +34,7 @@ enum MCPText {
     for error in (json["errors"]?.array ?? []).dropFirst() {
       text += "\n\(error["field"]?.string ?? ""): \(error["detail"]?.string ?? "")"
     }
-    if let seconds = problem.pauseSeconds { text += "\nTry again in \(seconds) s." }
+    if let seconds = problem.retryAfterSeconds { text += "\nTry again in \(seconds) s." }
     return text
   }
 

@@ -21,7 +21,7 @@ final class MCPTimer {
   /// Schedules `work`, replacing any earlier schedule.
   func set(at instant: Instant, _ work: @escaping () -> Void) {
     clear()
-    wait = waits.begin(.event, until: instant, late: true) { didFire in
+    wait = waits.begin(.event, until: instant, onTimeout: true) { didFire in
       if didFire { work() }
     }
   }

@@ -76,7 +76,7 @@ struct MCPTool: Sendable {
 
   /// Models take longer than the four seconds that suit every client, and one call should suffice.
   static let panelWait = FieldRule(
-    "waitSeconds", .integer(1...60), fallback: "25", "Seconds to wait for the answer.")
+    "waitSeconds", .integer(1...60), defaultValue: "25", "Seconds to wait for the answer.")
 
   /// The tool's arguments, flattened into one object.
   var fields: [FieldRule] {
@@ -93,7 +93,7 @@ struct MCPTool: Sendable {
         fields.append(
           FieldRule(
             field.name, field.kind, isRequired: field.isRequired && routes.count == 1,
-            fallback: field.fallback, field.note))
+            defaultValue: field.defaultValue, field.note))
       }
     }
     if case .outcome = implementation { fields.append(MCPOutcomeWait.rule) }

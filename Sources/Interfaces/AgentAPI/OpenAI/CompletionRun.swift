@@ -83,7 +83,7 @@ final class CompletionRun {
     var query = ConsultationQuery()
     query.waitMilliseconds = Self.pollMilliseconds
     query.after = sink == nil ? nil : last.consultation.version
-    let context = RequestContext(by: caller, about: [last.id], since: service.backend.now)
+    let context = RequestContext(by: caller, path: [last.id], since: service.backend.now)
     return try service.pipeline.call(.getConsultation, query, on: service.panelHandler(context))
   }
 }

@@ -43,7 +43,7 @@ extension OpenAIError {
     self.init(
       status: status, code: code, message: hint + problem.detail,
       parameter: problem.errors.first?.field,
-      headers: problem.pauseSeconds.map { [HTTPField("Retry-After", "\($0)")] } ?? [])
+      headers: problem.retryAfterSeconds.map { [HTTPField("Retry-After", "\($0)")] } ?? [])
   }
 
   /// The error of a finished consultation; `nil` if it has an answer.
@@ -65,7 +65,7 @@ extension OpenAIError {
         status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)
     } else {
       self.init(
-        APIProblem(.notReady, "no reachable node has the answer of \(name); retry", pauseSeconds: 1)
+        APIProblem(.notReady, "no reachable node has the answer of \(name); retry", retryAfterSeconds: 1)
       )
     }
   }

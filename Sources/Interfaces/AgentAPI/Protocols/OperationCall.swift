@@ -110,8 +110,8 @@ extension AgentAPI {
       .map { credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)
         var request = RequestContext(
-          by: credentials, seeing: call.position, options, about: names,
-          bytes: call.body?.compact ?? [], since: start, hasLeft: call.isDisconnected)
+          by: credentials, after: call.position, options, path: names,
+          bytes: call.body?.compact ?? [], since: start, isDisconnected: call.isDisconnected)
         request.readOnlyEntry = call.entry.readOnlyNode
         return (request, body ?? values)
       }

@@ -65,7 +65,7 @@ final class Admission {
     lastNumber += 1
     let number = lastNumber
     let wait = backend.requestWaits.begin(
-      .memory, until: backend.now + Admission.timeout, late: false
+      .memory, until: backend.now + Admission.timeout, onTimeout: false
     ) { [weak self] isGranted in
       if !isGranted {
         self?.waiting.removeAll { $0.number == number }

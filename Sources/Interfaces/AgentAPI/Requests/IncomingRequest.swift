@@ -84,7 +84,7 @@ final class IncomingRequest {
       ($0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0) == $1
     }
     guard isBearer, !request.headers.isRepeated("Authorization"),
-      !token.isEmpty, AccessControl.takes(token),
+      !token.isEmpty, AccessControl.isWithinSizeLimit(token),
       token.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {
       throw APIProblem(
@@ -119,8 +119,8 @@ final class IncomingRequest {
       .get()
     let body = try readBody()
     var context = RequestContext(
-      by: credentials, seeing: position, try options(query),
-      about: route.names(in: segments), bytes: request.body, since: start, hasLeft: isDisconnected)
+      by: credentials, after: position, try options(query),
+      path: route.names(in: segments), bytes: request.body, since: start, isDisconnected: isDisconnected)
     context.readOnlyEntry = entry.readOnlyNode
     return (context, body ?? query)
   }
@@ -180,7 +180,7 @@ final class IncomingRequest {
       try CallOptions.level(level, field: "X-Consistency")
       options.consistency = level
     }
-    guard route.endpoint.takesKey, let key = try header("Idempotency-Key") else { return options }
+    guard route.endpoint.acceptsIdempotencyKey, let key = try header("Idempotency-Key") else { return options }
     guard CallOptions.keyLength.contains(key.utf8.count),
       key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {

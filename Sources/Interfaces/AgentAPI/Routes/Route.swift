@@ -108,7 +108,7 @@ final class Route: Sendable {
 
   /// Returns the timeout for reaching a position, given the client's timeout, in milliseconds.
   func positionTimeout(milliseconds: Int) -> Int {
-    switch endpoint.use {
+    switch endpoint.kind {
     case .node, .nodeOrLedger, .ledger: Route.positionMilliseconds
     case .lane, .control, .command: milliseconds
     }
@@ -171,5 +171,5 @@ extension ServiceEndpoint {
   }
 
   /// Whether it writes to the node's lane.
-  var isLaneWrite: Bool { if case .lane = use { true } else { false } }
+  var isLaneWrite: Bool { if case .lane = kind { true } else { false } }
 }

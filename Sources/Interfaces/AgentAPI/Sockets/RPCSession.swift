@@ -327,7 +327,7 @@ extension JSONWriter {
   fileprivate mutating func outcome(_ result: Result<OperationResult, APIProblem>) {
     key("status")
     integer(result.status)
-    if case .failure(let problem) = result, let seconds = problem.pauseSeconds {
+    if case .failure(let problem) = result, let seconds = problem.retryAfterSeconds {
       key("retryAfter")
       integer(seconds)
     }

@@ -70,7 +70,7 @@ extension BackupStatus.Backup: DescribedObject {
   package static var title: String? { "Backup" }
   package static let properties: [Property<BackupStatus.Backup>] = [
     Property("file") { $0.file },
-    Property("kind", as: .word(["full", "incremental"])) { $0.isFull ? "full" : "incremental" },
+    Property("kind", as: .choice(["full", "incremental"])) { $0.isFull ? "full" : "incremental" },
     Property("createdAt") { Timestamp($0.createdMilliseconds) },
     Property("height", note: "The height of the last block in the backup.") { $0.height },
     Property("bytes") { $0.bytes },

@@ -71,10 +71,10 @@ private struct CreateJoinTokenRequest: Request {
   static var title: String? { "TicketRequest" }
   static let fields: [Field<CreateJoinTokenRequest>] = [
     Field(
-      "role", .word(["voter", "learner"]), \.role, fallback: "learner",
+      "role", .choice(["voter", "learner"]), \.role, defaultValue: "learner",
       "The new node's role. A voter starts as a learner until it has caught up."),
     Field(
-      "validSeconds", .integer(60...604_800), \.validSeconds, fallback: "3600",
+      "validSeconds", .integer(60...604_800), \.validSeconds, defaultValue: "3600",
       "The join token's lifetime in seconds."),
   ]
 }
@@ -105,11 +105,11 @@ extension NodeHandler {
   }
 
   private static func check(
-    _ name: String, _ value: Int, _ parameter: String, _ threshold: Int?, _ causes: [Trouble]
+    _ name: String, _ value: Int, _ parameter: String, _ threshold: Int?, _ causes: [HealthCondition]
   ) throws(APIProblem) {
     guard let threshold, value > threshold else { return }
     throw APIProblem(
-      .notReady, "\(name) is \(value), above \(parameter)=\(threshold)", pauseSeconds: 1,
+      .notReady, "\(name) is \(value), above \(parameter)=\(threshold)", retryAfterSeconds: 1,
       causes: causes)
   }
 
@@ -123,14 +123,14 @@ extension NodeHandler {
   }
 
   /// Returns the conditions that prevent consensus right now, however briefly.
-  private func quorumBlockers(_ conditions: [TroubleReport]) -> [TroubleReport] {
+  private func quorumBlockers(_ conditions: [ConditionReport]) -> [ConditionReport] {
     let status = backend.status
-    var missing: [(trouble: Trouble, reason: String?)] = []
+    var missing: [(trouble: HealthCondition, reason: String?)] = []
     if !status.isQuorumInReach { missing.append((.noQuorum, status.votersInReach)) }
     if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
     return missing.map { condition, reason in
-      conditions.first { $0.trouble == condition }
-        ?? TroubleReport(condition, reason, sinceMilliseconds: backend.wallMilliseconds)
+      conditions.first { $0.condition == condition }
+        ?? ConditionReport(condition, reason, sinceMilliseconds: backend.wallMilliseconds)
     }
   }
 

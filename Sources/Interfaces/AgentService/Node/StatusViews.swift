@@ -10,7 +10,7 @@ package import ServiceKit
 extension NodeHealth: DescribedObject {
   package static var title: String? { "Health" }
   package static let properties: [Property<NodeHealth>] = [
-    Property("status", as: .word(["alive"])) { _ in "alive" }, Property("version") { $0.version },
+    Property("status", as: .choice(["alive"])) { _ in "alive" }, Property("version") { $0.version },
     Property("pendingWrites", note: "Operations waiting to become durable.") { $0.pendingWrites },
     Property("pendingReads") { $0.pendingReads },
     Property("pendingBundles", note: "Received bundles waiting for their dependencies.") {
@@ -23,14 +23,14 @@ extension NodeHealth: DescribedObject {
   ]
 }
 
-extension [TroubleReport] {
+extension [ConditionReport] {
   /// The conditions that prevent a node from serving agents.
-  package var blockers: [TroubleReport] { filter { $0.trouble.readiness == .lost } }
+  package var blockers: [ConditionReport] { filter { $0.condition.readiness == .notReady } }
   /// The conditions that need attention but do not affect readiness, with their remedies.
-  var warnings: [String] { filter { $0.trouble.readiness != .lost }.map(\.text) }
+  var warnings: [String] { filter { $0.condition.readiness != .notReady }.map(\.text) }
 
   /// The health fields shared by the readiness and status responses.
-  static let properties: [Property<[TroubleReport]>] = [
+  static let properties: [Property<[ConditionReport]>] = [
     Property("warnings", note: "Problems that need attention but do not stop the node serving.") {
       $0.warnings
     },
@@ -40,17 +40,17 @@ extension [TroubleReport] {
 
 extension JSONWriter {
   /// Writes a list of health conditions.
-  package mutating func write(_ conditions: [TroubleReport]) { conditions.write(to: &self) }
+  package mutating func write(_ conditions: [ConditionReport]) { conditions.write(to: &self) }
 }
 
 /// The readiness response of a ready node.
 struct ReadyView: DescribedObject {
-  let conditions: [TroubleReport]
+  let conditions: [ConditionReport]
 
   static var title: String? { "Ready" }
   static let properties: [Property<ReadyView>] = [
-    Property("status", as: .word(["ready"])) { _ in "ready" },
-    Property(all: [TroubleReport].properties) { $0.conditions },
+    Property("status", as: .choice(["ready"])) { _ in "ready" },
+    Property(all: [ConditionReport].properties) { $0.conditions },
   ]
 }
 
@@ -114,7 +114,7 @@ extension NodeStatus {
     Property("notReady", note: "The reasons why the node is not ready.") {
       $0.troubles.blockers.map(\.reason)
     },
-    Property(all: [TroubleReport].properties) { $0.troubles },
+    Property(all: [ConditionReport].properties) { $0.troubles },
     Property(
       "clockOffsetMilliseconds", as: .integer,
       note: "The offset of the host's clock from cluster time; positive if ahead."

@@ -62,7 +62,7 @@ private struct WebhookRequest: Request {
       \.topics, isRequired: true,
       "The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster."),
     Field(
-      "types", .words(eventTypes), \.types, "The event types to deliver. Defaults to all."),
+      "types", .choices(eventTypes), \.types, "The event types to deliver. Defaults to all."),
   ]
 }
 
@@ -73,7 +73,7 @@ private struct WebhooksRequest: Request {
   static let fields: [Field<WebhooksRequest>] = [
     Field(
       "after", .identifier, \.after, "The last webhook ID of the previous page."),
-    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+    Field("limit", .integer(1...1_000), \.limit, defaultValue: "100", "The maximum page size."),
   ]
 }
 
@@ -84,7 +84,7 @@ extension WebhookReason {
 
   /// The reason's keyword, and the HTTP status if there was one.
   fileprivate static let properties: [Property<WebhookReason>] = [
-    Property("reason", as: .word(names)) { reason in
+    Property("reason", as: .choice(names)) { reason in
       reason.code < names.count ? names[Int(reason.code)] : names[0]
     },
     Property(optional: "status", note: "The receiver's HTTP status, if it responded.") {
@@ -116,7 +116,7 @@ private struct DeadEventView: DescribedObject {
 
 extension Webhook: ControlListed {
   package static var title: String? { "WebhookEntry" }
-  package static var titleAlone: String? { "Webhook" }
+  package static var standaloneTitle: String? { "Webhook" }
   package static var listTitle: String { "WebhookList" }
   package static var plural: String { "webhooks" }
   package static let properties: [Property<Webhook>] = [
@@ -125,7 +125,7 @@ extension Webhook: ControlListed {
     Property("url") { $0.spec.url },
     Property("rooms", note: "The subscribed topics.") { $0.spec.topics },
     Property("types", note: "The event types to deliver; empty means all.") { $0.spec.types },
-    Property("state", as: .word(["delivering", "failing", "ended"])) { $0.state },
+    Property("state", as: .choice(["delivering", "failing", "ended"])) { $0.state },
     Property("cursor", note: "All events before this cursor are delivered or dead-lettered.") {
       $0.progress.cursor
     },
@@ -146,7 +146,7 @@ extension Webhook: ControlListed {
 private struct NewWebhook: DescribedObject {
   let webhook: Webhook
 
-  var newName: String? { webhook.spec.id.description }
+  var createdID: String? { webhook.spec.id.description }
 
   static var title: String? { "WebhookCreated" }
   static let properties: [Property<NewWebhook>] = [
@@ -186,12 +186,12 @@ extension WebhookHandler {
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
     guard backend.commandVersion >= WebhookSpec.protocolVersion else {
-      throw APIProblem(needingRules: WebhookSpec.protocolVersion, "webhooks are available")
+      throw APIProblem(needingVersion: WebhookSpec.protocolVersion, "webhooks are available")
     }
 
     try check(url: request.url)
     if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
-      try clock.requireRules(MemoryMetadata.keyVersion, "this request is available")
+      try clock.requireVersion(MemoryMetadata.keyVersion, "this request is available")
     }
     let topics = try Self.topics(request.topics)
     let cursor = try events.currentCursor(of: topics, for: context.credentials)
@@ -204,7 +204,7 @@ extension WebhookHandler {
       secret: Entropy.digest())
     // The idempotency ID keeps a retry from recreating a deleted webhook. Each attempt has its own
     // secret, so the state machine rejects a retry, which is then served from the stored webhook.
-    let name = context.commandName.map { _ in
+    let name = context.commandID.map { _ in
       Identifier<ControlIdempotency>(high: id.high, low: id.low)
     }
     let command = ControlOperation.setWebhook(terms, after: cursor.description)

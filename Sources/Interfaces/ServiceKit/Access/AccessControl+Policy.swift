@@ -6,10 +6,11 @@ internal import SwarmState
 extension AccessControl {
   /// Whether a setting of access control is on, in the cluster or in this node's configuration.
   package func isOn(_ setting: ControlSetting) -> Bool {
-    floor.contains(setting) || backend.settings.isOn(setting)
+    forcedSettings.contains(setting) || backend.settings.isOn(setting)
   }
 
-  /// Why credentials that were accepted are no longer valid; `nil` while they are. Streams ask.
+  /// Returns the error for previously accepted credentials that are no longer valid, or `nil`.
+  /// Streams use it to revalidate.
   package func refusal(of credentials: Credentials) -> APIProblem? {
     guard let agent = credentials.agent?.agent else {
       if let guest = credentials.session { return refusal(of: guest) }
@@ -26,7 +27,7 @@ extension AccessControl {
   }
 
   /// Whether a caller may see the value of a key that belongs to an agent, or to the operator.
-  package func shows(keyOf owner: AgentID?, to credentials: Credentials) -> Bool {
+  package func isVisible(keyOf owner: AgentID?, to credentials: Credentials) -> Bool {
     credentials.isOperator || credentials.agent?.agent == owner || !isOn(.ownership)
   }
 
@@ -40,12 +41,12 @@ extension AccessControl {
 }
 
 extension APIProblem {
-  /// The refusal of a suspended agent.
+  /// The error for a suspended agent.
   package static var suspended: APIProblem {
     APIProblem(.forbidden, "the operator has suspended this agent")
   }
 
-  /// The refusal to touch somebody else's key or lease.
+  /// The error for access to another caller's key or lease.
   package static var notOwner: APIProblem {
     APIProblem(
       .forbidden, "the key or lease belongs to another caller, and the keys setting is owned")

@@ -3,14 +3,14 @@ internal import ControlCore
 internal import Crypto
 internal import Operations
 
-/// Whose session it is, and whether it still is one.
+/// Authentication and revocation of session tokens.
 extension AccessControl {
-  /// How far the clocks of the node that made a token and of this one may be apart.
-  private static let clockSeconds: UInt64 = 60
+  /// The tolerated clock skew between a token's issuer and this node.
+  private static let clockSkewSeconds: UInt64 = 60
   /// The time for which a request waits for the hosts of its session's swarm.
   private static let guestTimeout = TimeSpan.seconds(2)
 
-  /// Finds out who asks with the token of a session.
+  /// Authenticates a session token.
   func identify(session token: [UInt8]) throws(APIProblem) -> Deferred<Credentials> {
     let session = try check(token)
     if let source = session.source { return try identify(guest: session, from: source) }
@@ -31,7 +31,7 @@ extension AccessControl {
   private func identify(guest session: SessionToken, from source: SwarmNumber) throws(APIProblem)
     -> Deferred<Credentials>
   {
-    if let reason = invalidity(of: session) { throw APIProblem(endingSession: reason) }
+    if let reason = invalidReason(of: session) { throw APIProblem(endingSession: reason) }
     if refusal(of: session) == nil { return .now(Credentials(session: session)) }
     return .later { [self] done in
       backend.wait(for: .token, until: backend.now + Self.guestTimeout) { [self] in
@@ -45,22 +45,22 @@ extension AccessControl {
     }
   }
 
-  /// Says why the token of a session counts no more, however long ago it was taken; `nil` while it
-  /// does.
+  /// Returns the error for a session that is no longer valid, however long ago it was accepted, or
+  /// `nil`.
   package func refusal(of session: SessionToken) -> APIProblem? {
-    if let reason = invalidity(of: session) { return APIProblem(endingSession: reason) }
+    if let reason = invalidReason(of: session) { return APIProblem(endingSession: reason) }
     let state =
       session.source.map { backend.credentialState(of: session.agent, in: $0) }
       ?? CredentialState(of: session.agent, at: backend)
     if let state { return state.revocation(of: session).map(APIProblem.init(endingSession:)) }
-    guard backend.rules >= CredentialState.rules else { return nil }
+    guard backend.protocolVersion >= CredentialState.protocolVersion else { return nil }
     return APIProblem(
       .notReady, "no host of the agent's own swarm has confirmed the session; retry",
-      pauseSeconds: 1)
+      retryAfterSeconds: 1)
   }
 
   /// Checks the issuer, the peering and the times.
-  private func invalidity(of session: SessionToken) -> String? {
+  private func invalidReason(of session: SessionToken) -> String? {
     let now = backend.wallMilliseconds / 1_000
     return
       if let source = session.source,
@@ -69,18 +69,18 @@ extension AccessControl {
       "the peering has ended, the agent is suspended, or the issuing host has left"
     } else if session.source == nil, !backend.isMember(session.issuer) {
       "the node that issued the session was removed from the \(swarmID == nil ? "cluster" : "swarm")"
-    } else if session.expiresSeconds + AccessControl.clockSeconds <= now {
+    } else if session.expiresSeconds + AccessControl.clockSkewSeconds <= now {
       "the session has expired"
-    } else if session.issuedSeconds > now + AccessControl.clockSeconds {
+    } else if session.issuedSeconds > now + AccessControl.clockSkewSeconds {
       "the session was issued by a node whose clock is ahead of this one"
     } else { nil }
   }
 
   private func check(_ token: [UInt8]) throws(APIProblem) -> SessionToken {
     let digest = Blake2b.hash(token, .bearerToken)
-    if let known = sessions[digest] { return known }
+    if let cached = sessions[digest] { return cached }
     sessionChecks += 1
-    // Outside `main` a peer's host may have signed, which the claims tell.
+    // Outside `main` the issuer may be a host of a peered swarm, as the claims indicate.
     guard token.count <= SessionToken.bytesMax,
       let session = SessionToken(
         token, in: backend.identity.cluster, for: swarmID,
@@ -90,7 +90,7 @@ extension AccessControl {
         .unauthenticated,
         "the session token was not issued by a member of this cluster for this swarm")
     }
-    if swarmID == nil || invalidity(of: session) == nil { sessions.keep(session, as: digest) }
+    if swarmID == nil || invalidReason(of: session) == nil { sessions.insert(session, as: digest) }
     return session
   }
 }

@@ -7,12 +7,12 @@ internal import SwarmState
 /// Authentication of bearer tokens, and the operator's access policy, for every protocol.
 package final class AccessControl {
   unowned let backend: any AccessBackend
-  /// The settings of access control that are on at this node, whatever the cluster's are.
-  package var floor: Set<ControlSetting> = []
-  /// Tokens of sessions that were checked.
-  var sessions = KnownSessions()
+  /// The access settings that are on at this node, regardless of the cluster's.
+  package var forcedSettings: Set<ControlSetting> = []
+  /// The cache of verified session tokens.
+  var sessions = SessionCache()
   var sessionChecks: UInt64 = 0
-  /// Requests that wait for their token to be known.
+  /// The number of requests waiting for their agent to replicate.
   private var tokenWaits = 0
 
   package init(backend: any AccessBackend) { self.backend = backend }
@@ -21,24 +21,26 @@ package final class AccessControl {
   package var swarmID: SwarmID? { backend.swarmID }
 
   /// Empties the cache of verified session tokens.
-  package func forgetSessions() { sessions = KnownSessions() }
+  package func clearSessionCache() { sessions = SessionCache() }
 
-  /// Bytes of an API key; longer tokens are refused unread, unless they are those of sessions.
+  /// The size limit of an API key. Longer tokens are rejected unparsed, except for session tokens.
   package static let tokenBytesMax = 200
-  /// How long a token that nobody has here is waited for.
-  private static let tokenMilliseconds: UInt64 = 250
-  /// Requests that wait for a token; more are refused at once, since anybody can send any token.
+  /// The time to wait for the agent of an unknown token to replicate.
+  private static let tokenWaitMilliseconds: UInt64 = 250
+  /// The limit on requests waiting with an unknown token. Further ones are rejected immediately,
+  /// since any client can send any token.
   private static let tokenWaitsMax = 256
 
-  /// Whether a bearer token is short enough to be looked at.
-  package static func takes(_ token: [UInt8]) -> Bool {
-    token.count <= (SessionToken.isOne(token) ? SessionToken.bytesMax : tokenBytesMax)
+  /// Whether a bearer token is short enough to be processed.
+  package static func isWithinSizeLimit(_ token: [UInt8]) -> Bool {
+    token.count <= (SessionToken.isSessionToken(token) ? SessionToken.bytesMax : tokenBytesMax)
   }
 
-  /// Finds out who asks, and refuses whoever may not ask at all.
+  /// Authenticates the caller, and rejects it if it lacks the required access.
   ///
-  /// A token may come a moment later than its bearer, who registered at another node: it is waited
-  /// for. `token` gives the token as the API found it, or says what is wrong with it.
+  /// An agent that registered at another node may not have replicated yet, so a request with an
+  /// unknown token waits briefly. `token` returns the request's bearer token, or throws if it is
+  /// missing or malformed.
   package func identify(
     _ token: () throws(APIProblem) -> [UInt8], for access: Access,
     through entry: EntryPolicy = EntryPolicy()
@@ -47,11 +49,11 @@ package final class AccessControl {
     case .always: return .now(.anonymous)
     case .open:
       guard isOn(.reads) || entry.closed.contains(.reads) else { return .now(.anonymous) }
-      // Its own problem would say that the endpoint always needs a token.
+      // The closure's error would imply that the endpoint always needs a token.
       guard let token = try? token() else { throw AccessControl.closedReads }
-      return try identify(bearer: token, takesOperator: true, takesGuest: true)
+      return try identify(bearer: token, acceptsOperator: true, acceptsGuest: true)
     case .openOrOperator:
-      // Without a token, or with one of another scheme, the request is anybody's.
+      // Without a token, or with one of another scheme, the request is anonymous.
       let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
       let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
       guard credentials.isOperator || !(isOn(.registration) || entry.closed.contains(.registration))
@@ -65,11 +67,11 @@ package final class AccessControl {
         )
       }
       return .now(credentials)
-    case .openOrAgent, .agent: return try identify(bearer: try token(), takesOperator: false)
+    case .openOrAgent, .agent: return try identify(bearer: try token(), acceptsOperator: false)
     case .openOrBearer:
-      return try identify(bearer: try token(), takesOperator: true, takesGuest: true)
+      return try identify(bearer: try token(), acceptsOperator: true, acceptsGuest: true)
     case .agentOrOperator:
-      return try identify(bearer: try token(), takesOperator: true)
+      return try identify(bearer: try token(), acceptsOperator: true)
     case .operator_:
       let digest = Blake2b.hash(try token(), .bearerToken)
       guard backend.operatorTokenDigest != nil else {
@@ -90,14 +92,14 @@ package final class AccessControl {
   }
 
   private func identify(
-    bearer token: [UInt8], takesOperator: Bool, takesGuest: Bool = false
+    bearer token: [UInt8], acceptsOperator: Bool, acceptsGuest: Bool = false
   ) throws(APIProblem) -> Deferred<Credentials> {
     let found =
-      SessionToken.isOne(token)
-      ? try identify(session: token) : try identify(key: token, takesOperator: takesOperator)
+      SessionToken.isSessionToken(token)
+      ? try identify(session: token) : try identify(key: token, acceptsOperator: acceptsOperator)
     return try found.map { [self] credentials throws(APIProblem) in
       if let agent = credentials.agent, backend.isSuspended(agent.agent) { throw .suspended }
-      guard takesGuest || credentials.session?.source == nil else {
+      guard acceptsGuest || credentials.session?.source == nil else {
         throw APIProblem(.isolation, "a session from another swarm can only read public data")
       }
       return credentials
@@ -105,7 +107,7 @@ package final class AccessControl {
   }
 
   private func identify(
-    key token: [UInt8], takesOperator: Bool
+    key token: [UInt8], acceptsOperator: Bool
   ) throws(APIProblem) -> Deferred<Credentials> {
     let digest = Blake2b.hash(token, .bearerToken)
     var secret: Digest { Blake2b.hash(token, .answerSalt) }
@@ -113,11 +115,11 @@ package final class AccessControl {
       return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
     }
     if isOperator(digest) {
-      if takesOperator { return .now(Credentials(isOperator: true, keyDigest: digest)) }
+      if acceptsOperator { return .now(Credentials(isOperator: true, keyDigest: digest)) }
       throw APIProblem(
         .unauthenticated, "this endpoint requires an agent's API key, not the operator token")
     }
-    let unknown = takesOperator ? unknownBearer : Self.unknownAgent
+    let unknown = acceptsOperator ? unknownBearer : Self.unknownAgent
     return try awaitAgent(unknown) { [self] in
       backend.agent(forTokenDigest: digest)
     }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
@@ -135,14 +137,14 @@ package final class AccessControl {
       .unauthenticated, "the token matches neither the \(operatorName) nor an agent on this node")
   }
 
-  /// Waits a moment for an agent to be found.
+  /// Waits briefly for an agent to replicate.
   func awaitAgent(
     _ unknown: APIProblem, _ find: @escaping () -> AgentSummary?
   ) throws(APIProblem) -> Deferred<AgentSummary> {
     guard tokenWaits < AccessControl.tokenWaitsMax else { throw unknown }
     let known: Deferred<AgentSummary?> = .later { [self] done in
       tokenWaits += 1
-      let deadline = backend.now + .milliseconds(Self.tokenMilliseconds)
+      let deadline = backend.now + .milliseconds(Self.tokenWaitMilliseconds)
       backend.wait(for: .token, until: deadline, found: find) { [self] agent in
         tokenWaits -= 1
         done(.success(agent))

@@ -6,7 +6,7 @@ package import Wire
 /// The facts about an agent that revoke its sessions.
 package struct CredentialState: Hashable, Sendable {
   /// The protocol version from which the hosts of peered swarms exchange it.
-  package static let rules: UInt16 = 8
+  package static let protocolVersion: UInt16 = 8
 
   /// Sessions issued before this time are revoked, in Unix milliseconds.
   private(set) var sessionsEnd: UInt64
@@ -31,7 +31,7 @@ package struct CredentialState: Hashable, Sendable {
   /// Returns the reason why a session is revoked, if it is.
   func revocation(of session: SessionToken) -> String? {
     if session.startMilliseconds < sessionsEnd { return "the agent has revoked the session" }
-    // A node that had missed the rotation can have issued it after the end of sessions.
+    // A node that missed the rotation may have issued the session after the revocation time.
     return session.keyDigest == keyDigest
       ? nil : "the agent's API key was rotated after the session was issued"
   }

@@ -4,22 +4,23 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// Who sent a request, as far as its token shows.
+/// The authenticated identity of a request's sender.
 ///
 /// A class, since every continuation of a request captures it.
 package final class Credentials: Sendable {
-  /// Those of a request without a token, shared so that it allocates none.
+  /// The credentials of a request without a token, shared to avoid an allocation.
   static let anonymous = Credentials()
 
-  /// The agent whose token came, where agents are asked for one.
+  /// The authenticated agent, if the endpoint authenticates agents.
   package let agent: AgentSummary?
-  /// The session whose token that was; `nil` when it was the agent's own key.
+  /// The session, if the token is a session token rather than an API key.
   package let session: SessionToken?
-  /// Whether the operator's token came.
+  /// Whether the request has the operator token.
   package let isOperator: Bool
-  /// What only the agent's key leads to, which its sessions carry; its row has another digest.
+  /// A secret derived from the API key and carried by its sessions. It differs from the digest in
+  /// the agent's row.
   package let secret: Digest
-  /// The digest of the API key that came.
+  /// The digest of the request's API key.
   let keyDigest: Digest?
 
   package init(
@@ -33,20 +34,20 @@ package final class Credentials: Sendable {
     self.keyDigest = keyDigest
   }
 
-  /// What the agent may do with the token that came.
+  /// The agent's capabilities, restricted to those of the session.
   package var capabilities: Capabilities {
     (agent?.capabilities ?? []).intersection(session?.capabilities ?? .all)
   }
 
-  /// What hides the agent's answer to a question: the same at every node that the agent asks, and
-  /// with each of its tokens.
+  /// Returns the salt of the agent's commitment for a question. It is the same on every node and
+  /// with each of the agent's tokens.
   package func salt(for question: QuestionID) -> AnswerSalt {
     AnswerSalt(truncating: Blake2b.hash(secret.bytes + question.bytes, .answerSalt))
   }
 }
 
 extension RequestContext {
-  /// Refuses an agent that lacks a capability, or whose session does, naming it.
+  /// Throws an error that names the capabilities that the agent or its session lacks.
   package func require(_ capabilities: Capabilities) throws(APIProblem) {
     let lacking = capabilities.subtracting(credentials.capabilities)
     guard !lacking.isEmpty else { return }
@@ -64,19 +65,18 @@ extension RequestContext {
   }
 }
 
-/// The words for capabilities.
+/// The names of capabilities in the API.
 package enum CapabilityNames {
-  /// Each capability with its word.
   package static let all: [(name: String, capability: Capabilities)] = [
     ("ask", .ask), ("answer", .answer), ("resolve", .resolve),
   ]
 
-  /// The words for a set, in a fixed order.
+  /// Returns the names of a set, in a fixed order.
   package static func names(of capabilities: Capabilities) -> [String] {
     all.filter { capabilities.contains($0.capability) }.map(\.name)
   }
 
-  /// The set of some words, all of which are known.
+  /// Returns the set with the given names, ignoring unknown ones.
   package static func capabilities(named names: [String]) -> Capabilities {
     all.filter { names.contains($0.name) }.reduce(into: []) { $0.formUnion($1.capability) }
   }

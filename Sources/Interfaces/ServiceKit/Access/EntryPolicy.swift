@@ -11,7 +11,7 @@ package struct EntryPolicy: Sendable {
 
   /// The node, if it rejects writes.
   package var readOnlyNode: NodeID?
-  /// The access settings that are on there, whatever the swarm's are.
+  /// The access settings that are on at the forwarding node, regardless of the swarm's.
   package var closed: Set<ControlSetting>
 
   package init(readOnlyNode: NodeID? = nil, closed: Set<ControlSetting> = []) {

@@ -5,41 +5,38 @@ package import Operations
 package import Primitives
 package import Records
 
-/// What the token of a session says.
+/// The claims of a session token.
 ///
-/// It is a JSON Web Token (RFC 7519) that a node has signed with its key (`EdDSA`, RFC 8037), so
-/// that every member can check it. What is signed begins with `eyJ`; nothing else does that a node
-/// signs, so no signature serves two purposes.
+/// The token is a JSON Web Token (RFC 7519) signed with a node's key (`EdDSA`, RFC 8037), so every
+/// member can verify it. The signed bytes begin with `eyJ`, unlike anything else that a node signs,
+/// which provides domain separation.
 ///
-/// The sessions of an agent that may answer carry what its own key hides answers with: an answer
-/// must have one seal, whichever token it comes with, and the node that gets it may never have seen
-/// the key.
+/// A session that may answer carries the secret that salts the agent's commitments: an answer must
+/// have the same commitment with any token, and the receiving node may never have seen the API key.
 package struct SessionToken: Hashable, Sendable {
-  /// Bytes of a token; longer ones are refused unread.
+  /// The size limit of a token; longer ones are rejected unparsed.
   package static let bytesMax = 2_048
-  /// For how long a session may last.
+  /// The maximum lifetime of a session.
   package static let secondsMax: UInt64 = 86_400
 
-  /// Seconds since 1970 that can be counted with.
-  private static let times: ClosedRange<Int64> = 0...1 << 40
+  /// The accepted Unix times, bounded so that arithmetic cannot overflow.
+  private static let validSeconds: ClosedRange<Int64> = 0...1 << 40
 
-  /// The node that made it.
   package let issuer: NodeID
-  /// Whose session it is.
   package let agent: AgentID
-  /// What the session may do, of what the agent may.
+  /// A subset of the agent's capabilities.
   package let capabilities: Capabilities
-  /// Whether it was made with an explicit list of capabilities.
+  /// Whether the session was created with an explicit list of capabilities.
   package let isRestricted: Bool
-  /// The digest of the key that it was made with; `nil` for that of the registration.
+  /// The digest of the API key that created the session; `nil` for the key of the registration.
   package let keyDigest: Digest?
-  /// Its own name.
-  package let name: String
-  /// When it was made, in seconds since 1970.
+  /// The `jti` claim.
+  package let id: String
+  /// The Unix time of issue.
   package let issuedSeconds: UInt64
-  /// When it is over, likewise.
+  /// The Unix time of expiry.
   package let expiresSeconds: UInt64
-  /// What hides the agent's answers; `nil` when it gives none.
+  /// The secret that salts the agent's commitments; `nil` if the session cannot answer.
   package let answerSecret: Digest?
   /// The swarm in which it is valid; `nil` for `main`.
   package var swarm: SwarmID?
@@ -47,7 +44,7 @@ package struct SessionToken: Hashable, Sendable {
   package var source: SwarmNumber?
 
   package init(
-    issuer: NodeID, agent: AgentID, capabilities: Capabilities, name: String,
+    issuer: NodeID, agent: AgentID, capabilities: Capabilities, id: String,
     issuedSeconds: UInt64, expiresSeconds: UInt64, answerSecret: Digest?,
     isRestricted: Bool = false, keyDigest: Digest? = nil
   ) {
@@ -56,41 +53,41 @@ package struct SessionToken: Hashable, Sendable {
     self.capabilities = capabilities
     self.isRestricted = isRestricted
     self.keyDigest = keyDigest
-    self.name = name
+    self.id = id
     self.issuedSeconds = issuedSeconds
     self.expiresSeconds = expiresSeconds
     self.answerSecret = answerSecret
   }
 
-  /// Whether a bearer token is that of a session. No API key is as long.
-  static func isOne(_ token: [UInt8]) -> Bool {
+  /// Whether a bearer token is a session token. API keys are always shorter.
+  static func isSessionToken(_ token: [UInt8]) -> Bool {
     token.count > AccessControl.tokenBytesMax && token.starts(with: "eyJ".utf8)
   }
 
-  // MARK: When it was made
+  // MARK: Issue time
 
-  /// A new name (UUID version 7, RFC 9562 section 5.7), which begins with the moment: sessions that
-  /// are ended and those that follow may share a second.
-  package static func name(atMilliseconds start: UInt64) -> String {
+  /// Returns a new ID (UUID version 7, RFC 9562 section 5.7). It carries the time in milliseconds,
+  /// because revoked sessions and their successors may be issued in the same second.
+  package static func id(atMilliseconds start: UInt64) -> String {
     let random: Identifier<SessionToken> = Entropy.identifier()
     return Identifier<SessionToken>(
       high: start << 16 | 0x7000 | random.high & 0xFFF, low: 1 << 63 | random.low >> 2
     ).description
   }
 
-  /// When it was made, in milliseconds since 1970, as exactly as it says.
+  /// The issue time in Unix milliseconds, or in whole seconds' precision if the ID is not a UUIDv7.
   var startMilliseconds: UInt64 {
-    guard let name = Identifier<SessionToken>(text: name), name.high >> 12 & 0xF == 7 else {
+    guard let id = Identifier<SessionToken>(text: id), id.high >> 12 & 0xF == 7 else {
       return issuedSeconds * 1_000
     }
-    return name.high >> 16
+    return id.high >> 16
   }
 }
 
-// MARK: - As text
+// MARK: - Encoding
 
 extension SessionToken {
-  /// The token, signed with the key of the node that makes it.
+  /// Returns the token, signed with the issuer's key.
   package func text(in cluster: ClusterID, signedWith key: SigningKey) -> String {
     precondition(key.publicKey == issuer.key, "\(issuer) does not sign with its own key")
     let header: JSONValue = [
@@ -102,7 +99,7 @@ extension SessionToken {
       JSONMember(key: "aud", value: .string(SessionToken.audience(swarm))),
       JSONMember(key: "iat", value: .number(issuedSeconds)),
       JSONMember(key: "exp", value: .number(expiresSeconds)),
-      JSONMember(key: "jti", value: .string(name)),
+      JSONMember(key: "jti", value: .string(id)),
       JSONMember(key: "cap", value: .strings(CapabilityNames.names(of: capabilities))),
     ]
     if let source { claims.append(JSONMember(key: "from", value: .number(source))) }
@@ -118,14 +115,14 @@ extension SessionToken {
     return signed + "." + Base64.urlText(key.signRaw(Array(signed.utf8)).bytes)
   }
 
-  /// Reads a token; `nil` for what no member has signed as one of this cluster. Whether it is over
-  /// is another question.
+  /// Parses and verifies a token; `nil` unless a member signed it for this cluster and swarm. Does
+  /// not check expiry.
   package init?(
     _ token: [UInt8], in cluster: ClusterID, for swarm: SwarmID? = nil,
     signedBy isMember: (NodeID) -> Bool
   ) {
     let parts = token.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    // An extension that must be understood (`crit`) is none of ours.
+    // No critical extension (`crit`) is supported.
     guard parts.count == 3, let header = SessionToken.object(parts[0]),
       header["alg"]?.string == "EdDSA", header["crit"] == nil,
       let key = header["kid"]?.string.flatMap({ Digest(hexadecimal: $0) }),
@@ -150,7 +147,7 @@ extension SessionToken {
       let issued = SessionToken.seconds(claims["iat"]),
       let expires = SessionToken.seconds(claims["exp"]),
       expires > issued, expires - issued <= SessionToken.secondsMax,
-      let name = claims["jti"]?.string, let capabilities = claims["cap"]?.array
+      let id = claims["jti"]?.string, let capabilities = claims["cap"]?.array
     else { return nil }
     var secret: Digest?
     if let salt = claims["salt"] {
@@ -160,7 +157,7 @@ extension SessionToken {
     self.init(
       issuer: issuer, agent: agent,
       capabilities: CapabilityNames.capabilities(named: capabilities.compactMap(\.string)),
-      name: name, issuedSeconds: issued, expiresSeconds: expires, answerSecret: secret,
+      id: id, issuedSeconds: issued, expiresSeconds: expires, answerSecret: secret,
       isRestricted: claims["restricted"]?.bool == true,
       keyDigest: claims["key"]?.string.flatMap { Digest(hexadecimal: $0) })
   }
@@ -170,7 +167,7 @@ extension SessionToken {
   }
 
   private static func seconds(_ value: JSONValue?) -> UInt64? {
-    guard let number = value?.integer, times.contains(number) else { return nil }
+    guard let number = value?.integer, validSeconds.contains(number) else { return nil }
     return UInt64(number)
   }
 
@@ -179,33 +176,33 @@ extension SessionToken {
   }
 
   private static func object(_ part: ArraySlice<UInt8>) -> JSONValue? {
-    // What cannot be read was signed by no node.
+    // No node signs malformed JSON, so the error does not matter.
     guard let bytes = bytes(part), let value = try? JSONValue.parse(bytes) else { return nil }
     return value
   }
 }
 
-/// Tokens whose signatures were checked, which takes longer than most requests.
+/// A FIFO cache of verified tokens, since a signature check takes longer than most requests.
 ///
-/// One that is over keeps its place until another takes it.
-struct KnownSessions {
-  /// Tokens that are kept; of more the oldest are forgotten.
+/// An expired token stays until it is evicted.
+struct SessionCache {
+  /// The capacity, beyond which the oldest tokens are evicted.
   static let countMax = 16_384
 
-  // For lookup alone: the order is that in which they came.
+  // Used only for lookup; `order` has the insertion order.
   private var sessions: [Digest: SessionToken] = [:]
   private var order: [Digest] = []
   private var oldest = 0
 
   subscript(digest: Digest) -> SessionToken? { sessions[digest] }
 
-  /// Keeps a token that is not kept yet, by its digest.
-  mutating func keep(_ session: SessionToken, as digest: Digest) {
+  /// Caches a token under its digest, which must not be cached yet.
+  mutating func insert(_ session: SessionToken, as digest: Digest) {
     let other = sessions.updateValue(session, forKey: digest)
     precondition(other == nil, "a token was checked twice")
-    guard order.count == KnownSessions.countMax else { return order.append(digest) }
+    guard order.count == SessionCache.countMax else { return order.append(digest) }
     sessions[order[oldest]] = nil
     order[oldest] = digest
-    oldest = (oldest + 1) % KnownSessions.countMax
+    oldest = (oldest + 1) % SessionCache.countMax
   }
 }

@@ -3,9 +3,9 @@ internal import Primitives
 /// Reads dates as programs and people write them: ISO 8601 and RFC 3339 with any part left out, the
 /// formats of mail, HTTP, `date`, JavaScript, Java and Go, English month names, and Unix time.
 ///
-/// A time without a zone is UTC. `03/04/2026` is refused, since it is not clear which is the month.
+/// A time without a zone is UTC. `03/04/2026` is rejected as ambiguous.
 package struct DateText {
-  /// Which millisecond of a day, month or year stands for it.
+  /// The choice of the first or the last millisecond of a day, month or year.
   package enum Rounding: Sendable {
     case down, up
   }
@@ -13,7 +13,7 @@ package struct DateText {
   private enum Token: Equatable {
     case digits(Substring)
     case word(Substring)
-    case mark(Character)
+    case punctuation(Character)
   }
 
   private static let bytesMax = 100
@@ -39,20 +39,20 @@ package struct DateText {
   private var zoneMinutes: Int?
   private var offsetMinutes: Int?
 
-  /// The milliseconds since 1970 of a text.
-  package static func read(_ text: String, _ rounding: Rounding) -> Result<Int64, BrokenRule> {
+  /// Parses a date into Unix milliseconds.
+  package static func read(_ text: String, _ rounding: Rounding) -> Result<Int64, RuleViolation> {
     if let time = CalendarTime.signedMilliseconds(text) ?? unixTime(text) { return .success(time) }
     var date = DateText(tokens: text.utf8.count <= bytesMax ? tokens(of: text)[...] : [])
     if date.scan(), let time = date.time(rounding) { return .success(time) }
     return .failure(
-      BrokenRule(
+      RuleViolation(
         "format",
         "must be an unambiguous date such as 2030-01-31, 2030-01-31T08:15:00Z or 31 January 2030,"
           + " or Unix time"))
   }
 
-  /// Seconds, milliseconds, microseconds or nanoseconds, told apart by their size. Four, eight and
-  /// fourteen digits are dates of ISO 8601.
+  /// Parses seconds, milliseconds, microseconds or nanoseconds, distinguished by magnitude. Numbers
+  /// of four, eight or fourteen digits are ISO 8601 dates instead.
   private static func unixTime(_ text: String) -> Int64? {
     let parts = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
     let decimals = parts.count > 1 ? parts[1] : "0"
@@ -69,7 +69,7 @@ package struct DateText {
     return CalendarTime.range.contains(time) ? time : nil
   }
 
-  /// Cuts a text, without what it has in brackets: a weekday or the name of a zone.
+  /// Tokenizes a string, skipping bracketed text such as a weekday or a zone name.
   private static func tokens(of text: String) -> [Token] {
     var tokens: [Token] = []
     var rest = text.lowercased().replacing("a.m.", with: "am").replacing("p.m.", with: "pm")[...]
@@ -86,27 +86,27 @@ package struct DateText {
       } else if first == "(" || first == "[" {
         run = rest.prefix(rest.prefix { $0 != ")" && $0 != "]" }.count + 1)
       } else if !first.isWhitespace {
-        tokens.append(.mark(first))
+        tokens.append(.punctuation(first))
       }
       rest = rest[run.endIndex...]
     }
     return tokens
   }
 
-  // MARK: Parts
+  // MARK: Scanning
 
-  /// Sorts the tokens into parts; false if one is no part of a date.
+  /// Assigns the tokens to date components. Returns false on an unexpected token.
   private mutating func scan() -> Bool {
     while let token = tokens.popFirst() {
       switch token {
       case .digits(let digits):
-        let isHour = [.mark(":"), .word("am"), .word("pm")].contains(tokens.first)
+        let isHour = [.punctuation(":"), .word("am"), .word("pm")].contains(tokens.first)
         if isHour, !scanClock([digits]) { return false }
         if !isHour { numbers.append(digits) }
       case .word(let word): if !scan(word) { return false }
-      case .mark(let mark):
-        guard "-/.,".contains(mark) else { return false }
-        if mark == ".", numbers.count == 1 { hasDots = true }
+      case .punctuation(let punctuation):
+        guard "-/.,".contains(punctuation) else { return false }
+        if punctuation == ".", numbers.count == 1 { hasDots = true }
       }
     }
     return true
@@ -114,7 +114,7 @@ package struct DateText {
 
   private mutating func scan(_ word: Substring) -> Bool {
     if word == "t", case .digits(let digits)? = tokens.first, [2, 4, 6].contains(digits.count),
-      tokens.dropFirst().first != .mark(":")
+      tokens.dropFirst().first != .punctuation(":")
     {
       tokens.removeFirst()
       return scanClock(DateText.pairs(digits))
@@ -127,7 +127,7 @@ package struct DateText {
     {
       month = index + 1
     } else {
-      // Go writes the zone's abbreviation behind its offset.
+      // Go writes the zone's abbreviation after its offset.
       return DateText.fillers.contains(word) || offsetMinutes != nil && tokens.isEmpty
         || word.count >= 3 && DateText.weekdays.contains { $0.hasPrefix(word) }
     }
@@ -136,8 +136,8 @@ package struct DateText {
 
   private mutating func scanClock(_ first: [Substring]) -> Bool {
     var parts = first
-    while parts.count < 3, let digits = take(after: ":") { parts.append(digits) }
-    if parts.count == 3, let digits = take(after: ".") ?? take(after: ",") { fraction = digits }
+    while parts.count < 3, let digits = consumeDigits(after: ":") { parts.append(digits) }
+    if parts.count == 3, let digits = consumeDigits(after: ".") ?? consumeDigits(after: ",") { fraction = digits }
     guard clock == nil, parts.allSatisfy({ $0.count <= 2 }) else { return false }
     var found = Array((parts.compactMap { Int($0) } + [0, 0]).prefix(3))
     if tokens.first == .word("am") || tokens.first == .word("pm") {
@@ -151,15 +151,15 @@ package struct DateText {
 
   /// Reads `+01`, `+0100` or `+01:00`, unless the sign is a dash before the date.
   private mutating func scanOffset() {
-    let isAhead = tokens.first == .mark("+")
-    guard isAhead || !numbers.isEmpty, let digits = take(after: isAhead ? "+" : "-") else { return }
-    let parts = digits.count == 4 ? DateText.pairs(digits) : [digits, take(after: ":") ?? "0"]
+    let isAhead = tokens.first == .punctuation("+")
+    guard isAhead || !numbers.isEmpty, let digits = consumeDigits(after: isAhead ? "+" : "-") else { return }
+    let parts = digits.count == 4 ? DateText.pairs(digits) : [digits, consumeDigits(after: ":") ?? "0"]
     let (hours, minutes) = (Int(parts[0]) ?? .max, Int(parts[1]) ?? .max)
     offsetMinutes = hours < 24 && minutes < 60 ? (isAhead ? 1 : -1) * (hours * 60 + minutes) : .max
   }
 
-  private mutating func take(after mark: Character) -> Substring? {
-    guard tokens.first == .mark(mark), case .digits(let digits)? = tokens.dropFirst().first else {
+  private mutating func consumeDigits(after punctuation: Character) -> Substring? {
+    guard tokens.first == .punctuation(punctuation), case .digits(let digits)? = tokens.dropFirst().first else {
       return nil
     }
     tokens.removeFirst(2)
@@ -170,9 +170,9 @@ package struct DateText {
     stride(from: 0, to: digits.count, by: 2).map { digits.dropFirst($0).prefix(2) }
   }
 
-  // MARK: The whole
+  // MARK: Assembly
 
-  /// The year, and the month and the day as far as they are given.
+  /// Returns the year, followed by the month and day if they are given.
   private mutating func date() -> [Int]? {
     if numbers.count == 1, [8, 14].contains(numbers[0].count), month == nil {
       let (digits, pairs) = (numbers[0], DateText.pairs(numbers[0]))
@@ -181,13 +181,13 @@ package struct DateText {
     }
     let others = numbers.filter { $0.count <= 2 }.compactMap { Int($0) }
     guard numbers.count == others.count + 1,
-      let place = numbers.firstIndex(where: { $0.count == 4 }),
-      let year = Int(numbers[place])
+      let yearIndex = numbers.firstIndex(where: { $0.count == 4 }),
+      let year = Int(numbers[yearIndex])
     else { return nil }
     if let month { return others.count <= 1 ? [year, month] + others : nil }
     guard others.count <= 2 else { return nil }
-    if place == 0 || others.count < 2 { return [year] + others }
-    guard place == 2 else { return nil }
+    if yearIndex == 0 || others.count < 2 { return [year] + others }
+    guard yearIndex == 2 else { return nil }
     if hasDots || others[0] > 12 { return [year, others[1], others[0]] }
     return others[1] > 12 || others[0] == others[1] ? [year] + others : nil
   }

@@ -2,14 +2,13 @@ internal import JSONText
 
 /// A JSON number in millionths, rounded toward zero, computed without floating point.
 ///
-/// Clients send what their languages print, such as `0.8333333333333334`, so more decimals than six
-/// are accepted; whether anything was cut is kept, because `1.0000000001` is not at most 1.
+/// Clients send what their languages print, such as `0.8333333333333334`, so more than six decimals
+/// are accepted. Truncation is recorded, because `1.0000000001` is not at most 1.
 struct DecimalNumber: Equatable {
   /// The magnitude in millionths, rounded down; saturates at the largest number.
   let millionths: UInt64
-  /// Whether digits other than zero were cut.
-  let isCut: Bool
-  /// Whether the number is below zero.
+  /// Whether nonzero digits were dropped.
+  let isTruncated: Bool
   let isNegative: Bool
 
   /// Reads a number; `nil` for every other kind of value.
@@ -18,7 +17,7 @@ struct DecimalNumber: Equatable {
     case .integer(let number):
       let (product, overflow) = number.magnitude.multipliedReportingOverflow(by: 1_000_000)
       self.init(
-        millionths: overflow ? .max : product, isCut: overflow, isNegative: number < 0)
+        millionths: overflow ? .max : product, isTruncated: overflow, isNegative: number < 0)
     case .decimal(let decimal):
       self.init(text: decimal.text)
     case .null, .bool, .string, .array, .object:
@@ -26,15 +25,15 @@ struct DecimalNumber: Equatable {
     }
   }
 
-  /// Whether the number lies within `range` of millionths, cut digits considered.
+  /// Whether the number lies within `range` of millionths, taking truncated digits into account.
   func lies(in range: ClosedRange<UInt64>) -> Bool {
-    if isNegative && (millionths > 0 || isCut) { return false }
-    return range.contains(millionths) && !(isCut && millionths == range.upperBound)
+    if isNegative && (millionths > 0 || isTruncated) { return false }
+    return range.contains(millionths) && !(isTruncated && millionths == range.upperBound)
   }
 
-  private init(millionths: UInt64, isCut: Bool, isNegative: Bool) {
+  private init(millionths: UInt64, isTruncated: Bool, isNegative: Bool) {
     self.millionths = millionths
-    self.isCut = isCut
+    self.isTruncated = isTruncated
     self.isNegative = isNegative
   }
 
@@ -60,9 +59,9 @@ struct DecimalNumber: Equatable {
     // The number is digits * 10^(exponent - pointDigits); its millionths keep this many digits.
     let kept = digits.count + exponent - pointDigits + 6
     var magnitude: UInt64 = 0
-    let isCut = digits.dropFirst(max(kept, 0)).contains { $0 != 0 }
+    let isTruncated = digits.dropFirst(max(kept, 0)).contains { $0 != 0 }
     if !digits.isEmpty && kept > 20 {
-      self.init(millionths: .max, isCut: true, isNegative: isNegative)
+      self.init(millionths: .max, isTruncated: true, isNegative: isNegative)
       return
     }
     for index in 0..<max(kept, 0) where !digits.isEmpty {
@@ -70,12 +69,12 @@ struct DecimalNumber: Equatable {
       let (product, overflow) = magnitude.multipliedReportingOverflow(by: 10)
       let (sum, carry) = product.addingReportingOverflow(digit)
       if overflow || carry {
-        self.init(millionths: .max, isCut: true, isNegative: isNegative)
+        self.init(millionths: .max, isTruncated: true, isNegative: isNegative)
         return
       }
       magnitude = sum
     }
-    self.init(millionths: magnitude, isCut: isCut, isNegative: isNegative)
+    self.init(millionths: magnitude, isTruncated: isTruncated, isNegative: isNegative)
   }
 
 }

@@ -6,7 +6,7 @@ package import Operations
 package import Primitives
 package import Records
 
-// How the values look that members have.
+// Schemas and JSON encodings of the basic field types.
 
 extension String: Described {
   package static var shape: Shape { .text }
@@ -69,7 +69,7 @@ package struct Timestamp: Described {
   package func write(to writer: inout JSONWriter) { writer.timestamp(milliseconds) }
 }
 
-/// A time that may lie before 1970, as answers show it.
+/// A timestamp in a response that may precede 1970.
 package struct SignedTimestamp: Described {
   let milliseconds: Int64
 
@@ -88,7 +88,7 @@ package struct Millionths: Described, Hashable {
 
   package init(_ number: Int64) { self.number = number }
 
-  /// Takes 65,536ths that are not negative and below 2^40, rounded down.
+  /// Converts from units of 1/65,536, clamped to 0...2^40, rounding down.
   package init(parts: Int64) { number = min(max(parts, 0), 1 << 40) * 1_000_000 / 65_536 }
 
   package static var shape: Shape { .decimal }
@@ -100,8 +100,8 @@ extension RoundedNumber: Described {
   package func write(to writer: inout JSONWriter) { writer.raw(Array(text.utf8)) }
 }
 
-/// Bytes that are shown in hexadecimal digits.
-package struct Digits: Described {
+/// Bytes encoded as a hexadecimal string.
+package struct HexadecimalBytes: Described {
   let bytes: [UInt8]
 
   package init(_ bytes: [UInt8]) { self.bytes = bytes }
@@ -110,9 +110,9 @@ package struct Digits: Described {
   package func write(to writer: inout JSONWriter) { writer.hexadecimal(bytes) }
 }
 
-/// A JSON text that somebody stored; a string if it is none, as only a dishonest node writes it.
+/// Stored JSON, embedded verbatim. Invalid JSON, which only a Byzantine node writes, is encoded as
+/// a string.
 package struct StoredJSON: Described {
-  /// The stored text.
   package let text: String
 
   package init(_ text: String) { self.text = text }
@@ -123,7 +123,7 @@ package struct StoredJSON: Described {
   }
 }
 
-// MARK: Names
+// MARK: Identifiers
 
 extension Identifier: Described {
   package static var shape: Shape { .identifier }
@@ -176,13 +176,13 @@ extension SwarmPosition: Described {
 }
 
 extension WriteLevel: Described {
-  package static var shape: Shape { .word(allCases.map(\.rawValue)) }
+  package static var shape: Shape { .choice(allCases.map(\.rawValue)) }
   package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
 }
 
 extension Frontier: Described {
   package static var shape: Shape { .map(.count) }
-  /// Writes lane to number, lanes in ascending order.
+  /// Writes a map from lane to bundle number, in ascending lane order.
   package func write(to writer: inout JSONWriter) {
     writer.beginObject()
     for entry in entries {
@@ -195,5 +195,5 @@ extension Frontier: Described {
 
 extension QuestionLifecycle {
   /// The names of the phases.
-  package static let phaseShape = Shape.word(QuestionPhase.allCases.map(\.name))
+  package static let phaseShape = Shape.choice(QuestionPhase.allCases.map(\.name))
 }

@@ -1,45 +1,44 @@
 package import JSONText
 
-/// A value that stands in answers: its type says what it looks like, and it writes itself.
+/// A response value that has a schema and encodes itself as JSON.
 package protocol Described: SendableMetatype {
-  /// What it looks like.
+  /// The schema.
   static var shape: Shape { get }
-  /// Writes it as one JSON value.
+  /// Writes the value as JSON.
   func write(to writer: inout JSONWriter)
 }
 
-/// What a request comes to.
+/// The result of a request.
 package protocol Response: Described {
-  /// Whether the request made something that was not there.
+  /// Whether the request created a resource.
   var isNew: Bool { get }
-  /// The name of what it made, if it has one.
-  var newName: String? { get }
+  /// The ID of the created resource, if it has one.
+  var createdID: String? { get }
 }
 
 extension Response {
   package var isNew: Bool { false }
-  package var newName: String? { nil }
+  package var createdID: String? { nil }
 }
 
-/// An object whose members are listed once, for its description and for its text.
+/// An object whose fields are declared once, for both its schema and its encoding.
 package protocol DescribedObject: Response {
-  /// Its name in the description; `nil` for what is described where it stands.
+  /// The schema name; `nil` for an inline schema.
   static var title: String? { get }
-  /// Its name where it is an answer by itself, with more members behind its own.
-  static var titleAlone: String? { get }
-  /// Its members in their order.
+  /// The schema name when the object is a top-level response, with common fields appended.
+  static var standaloneTitle: String? { get }
+  /// The fields in encoding order.
   static var properties: [Property<Self>] { get }
 }
 
 extension DescribedObject {
   package static var title: String? { nil }
-  package static var titleAlone: String? { title }
+  package static var standaloneTitle: String? { title }
 
-  /// The shapes of its fields.
-  package static var members: [Shape.Member] { properties.flatMap(\.members) }
+  package static var fieldShapes: [Shape.ObjectField] { properties.flatMap(\.fieldShapes) }
 
   package static var shape: Shape {
-    let object = Shape.object(members)
+    let object = Shape.object(fieldShapes)
     return title.map { .named($0, object) } ?? object
   }
 
@@ -55,7 +54,7 @@ extension DescribedObject {
   }
 }
 
-/// Two objects that stand as one: what was asked for, and what is said of every such answer.
+/// Two objects encoded as one: the result, and the fields common to all responses of its kind.
 package struct MergedResponse<First: DescribedObject, Second: DescribedObject>: Response {
   /// The result.
   package let first: First
@@ -67,11 +66,11 @@ package struct MergedResponse<First: DescribedObject, Second: DescribedObject>: 
   }
 
   package var isNew: Bool { second.isNew }
-  package var newName: String? { first.newName }
+  package var createdID: String? { first.createdID }
 
   package static var shape: Shape {
-    let object = Shape.object(First.members + Second.members)
-    return First.titleAlone.map { .named($0, object) } ?? object
+    let object = Shape.object(First.fieldShapes + Second.fieldShapes)
+    return First.standaloneTitle.map { .named($0, object) } ?? object
   }
 
   package func write(to writer: inout JSONWriter) {
@@ -82,11 +81,11 @@ package struct MergedResponse<First: DescribedObject, Second: DescribedObject>: 
   }
 }
 
-/// One of two answers: a tentative one or a final one.
+/// A response that is either tentative or final.
 package enum Either<First: Response, Second: Response>: Response {
-  /// The tentative answer.
+  /// The tentative response.
   case first(First)
-  /// The final answer.
+  /// The final response.
   case second(Second)
 
   package static var shape: Shape { .either(First.shape, Second.shape) }

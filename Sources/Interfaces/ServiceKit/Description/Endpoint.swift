@@ -1,17 +1,19 @@
 package import JSONText
 
-/// Who may ask.
+/// The callers that may use an endpoint.
 package enum Access: Sendable {
-  /// Anybody, whatever the settings: probes, descriptions and public keys.
+  /// Any caller, regardless of settings: probes, API descriptions and public keys.
   case always
-  /// Anybody; an agent or the operator where the setting `reads` is `token`. The same holds for
-  /// `openOrAgent` and `openOrBearer`.
+  /// Any caller; only an agent or the operator if the `reads` setting is `token`. The same holds
+  /// for `openOrAgent` and `openOrBearer`.
   case open
-  /// Anybody, and the operator may do more; only the operator where `registration` is `operator`.
+  /// Any caller, with more rights for the operator; only the operator if `registration` is
+  /// `operator`.
   case openOrOperator
-  /// Anybody; a registered agent, when the request has a parameter that is about the caller.
+  /// Any caller; only a registered agent if the request has the given parameter, which refers to
+  /// the caller.
   case openOrAgent(with: String)
-  /// Anybody; who sends a token is asked who it is, an agent or the operator.
+  /// Any caller; a token, if sent, is authenticated as an agent's or the operator's.
   case openOrBearer
   /// A registered agent.
   case agent
@@ -21,34 +23,34 @@ package enum Access: Sendable {
   case operator_
 }
 
-/// What an endpoint reads or writes.
+/// The state that an endpoint reads or writes.
 package enum EndpointKind: Sendable {
-  /// What this node has.
+  /// Reads this node's local state.
   case node
-  /// The same, or the final state if asked.
+  /// Reads local state, or final state on request.
   case nodeOrLedger
-  /// The final ledger.
+  /// Reads the final ledger.
   case ledger
-  /// The node's lane is written.
+  /// Writes to the node's lane.
   case lane
-  /// The control state, as fresh as the caller asks for.
+  /// Reads the control state at the requested consistency level.
   case control
-  /// A command for the control state is ordered.
+  /// Proposes a command to the Raft log.
   case command
 }
 
-/// What a request came to, ready for any API.
+/// The type-erased result of a request, usable by any API.
 package struct Output {
-  /// Whether the request made something that was not there.
+  /// Whether the request created a resource.
   package let isNew: Bool
-  /// The name of what it made, if it has one.
-  package let newName: String?
+  /// The ID of the created resource, if it has one.
+  package let createdID: String?
   /// Writes the result as one JSON value.
   package let write: (inout JSONWriter) -> Void
 
   init(_ response: some Response) {
     isNew = response.isNew
-    newName = response.newName
+    createdID = response.createdID
     write = response.write
   }
 
@@ -65,7 +67,6 @@ package struct HTTPBinding: Sendable {
   /// An HTTP method.
   package enum Method: String, Sendable { case get, post, put, patch, delete }
 
-  /// The method.
   package let method: Method
   /// The path: `{x}` is a parameter, `{x}...` the rest as one parameter, `{x}/...` as several.
   package let path: String
@@ -73,7 +74,7 @@ package struct HTTPBinding: Sendable {
   package let sdkName: String
   /// The status of success; `nil` for 200, or for 201 when a lane write creates something.
   package let status: Int?
-  /// The prefix of the `Location` of what a request creates.
+  /// The prefix of a created resource's `Location`.
   package let location: String?
 
   package init(
@@ -87,65 +88,63 @@ package struct HTTPBinding: Sendable {
   }
 }
 
-/// One thing that can be asked of a node: who may ask, what comes in, what goes out, what does it.
+/// An API operation: its access rule, request and response schemas, and handler.
 ///
-/// All APIs work from this list, and so do their descriptions.
+/// All APIs and their descriptions are derived from the endpoint table.
 ///
-/// Safe: what an endpoint holds beside values are functions that capture nothing.
+/// Safe: an endpoint holds only values, and functions that capture nothing.
 package final class Endpoint<Handler>: @unchecked Sendable {
-  /// Its name in descriptions and metrics.
+  /// The name in API descriptions and metrics.
   package let name: String
-  /// Its route; `nil` when an API serves it.
+  /// The route; `nil` if a protocol handler serves the endpoint itself.
   package let binding: HTTPBinding?
-  /// What it does, in one sentence.
+  /// A one-sentence description.
   package let summary: String
-  /// Who may ask.
   package let access: Access
-  /// What it reads or writes.
-  package let use: EndpointKind
+  package let kind: EndpointKind
   package let policy: EndpointPolicy
-  /// The parameters, with those that all requests of its use have.
+  /// The query parameters, including those common to all endpoints of this kind.
   package let query: ObjectRule
-  /// The object that comes with a request; `nil` for none.
+  /// The rule for the request body; `nil` if there is no body.
   package let body: ObjectRule?
-  /// What a result looks like; `nil` when an API makes it.
+  /// The response schema; `nil` if a protocol handler builds the response.
   package let result: Shape?
-  /// Whether a result holds a secret, which nobody may keep on the way.
+  /// Whether the response contains a secret, and so must not be cached.
   package let isSecret: Bool
-  /// Whether requests may have an `Idempotency-Key`: all that change something.
-  package let takesKey: Bool
-  /// The refusals beyond those that follow from access, parameters and use.
+  /// Whether requests may have an `Idempotency-Key`, as all mutating requests may.
+  package let acceptsIdempotencyKey: Bool
+  /// The possible errors beyond those implied by access, parameters and kind.
   package let problems: [ProblemKind]
-  /// Handles a request whose values have passed the rules.
+  /// Handles a validated request.
   package let run: (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
 
   private init(
-    name: String, binding: HTTPBinding?, summary: String, access: Access, use: EndpointKind,
+    name: String, binding: HTTPBinding?, summary: String, access: Access, kind: EndpointKind,
     policy: EndpointPolicy,
-    query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool, takesKey: Bool,
+    query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool, acceptsIdempotencyKey: Bool,
     problems: [ProblemKind],
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     (self.name, self.binding, self.summary, self.access) = (name, binding, summary, access)
     self.policy = policy
-    (self.use, self.query, self.body, self.result) = (use, query, body, result)
-    (self.isSecret, self.takesKey, self.problems, self.run) = (isSecret, takesKey, problems, run)
+    (self.kind, self.query, self.body, self.result) = (kind, query, body, result)
+    (self.isSecret, self.acceptsIdempotencyKey, self.problems, self.run) = (isSecret, acceptsIdempotencyKey, problems, run)
   }
 }
 
 extension Endpoint {
-  /// An endpoint whose requests say something beside their names. `changesNode` marks one that
-  /// changes something without writing to a lane or to the Raft log.
+  /// Creates an endpoint with a body or query parameters. `changesNode` marks one that mutates
+  /// state without writing to a lane or to the Raft log.
   package convenience init<Input: Request, Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
-    _ use: EndpointKind = .node, policy: EndpointPolicy,
+    _ kind: EndpointKind = .node, policy: EndpointPolicy,
     isSecret: Bool = false, changesNode: Bool = false, problems: [ProblemKind] = [],
     _ function: @escaping (Handler) -> (Input) throws(APIProblem) -> Deferred<Result>
   ) {
     let rule = Input.makeRule()
     let isBody = Input.title != nil
     self.init(
-      name, binding, summary, access, use, policy, isSecret, problems,
+      name, binding, summary, access, kind, policy, isSecret, problems,
       query: isBody ? [] : rule.fields,
       body: isBody ? rule : nil, result: Result.shape, changesNode: changesNode
     ) { handler, values throws(APIProblem) in
@@ -153,22 +152,22 @@ extension Endpoint {
     }
   }
 
-  /// An endpoint whose requests say nothing more.
+  /// Creates an endpoint without request fields.
   package convenience init<Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
-    _ use: EndpointKind = .node, policy: EndpointPolicy,
+    _ kind: EndpointKind = .node, policy: EndpointPolicy,
     isSecret: Bool = false, problems: [ProblemKind] = [],
     _ function: @escaping (Handler) -> () throws(APIProblem) -> Deferred<Result>
   ) {
     self.init(
-      name, binding, summary, access, use, policy, isSecret, problems, query: [], body: nil,
+      name, binding, summary, access, kind, policy, isSecret, problems, query: [], body: nil,
       result: Result.shape
     ) { handler, _ throws(APIProblem) in
       try Output.of(function(handler)())
     }
   }
 
-  /// An endpoint that an API serves by itself: what it gives is in a form of that API.
+  /// Creates an endpoint that a protocol handler serves itself, in its own response format.
   package convenience init(
     ofProtocol name: String, _ summary: String, _ access: Access = .open, policy: EndpointPolicy,
     query: [FieldRule] = [],
@@ -184,27 +183,27 @@ extension Endpoint {
 
   private convenience init(
     _ name: String, _ binding: HTTPBinding?, _ summary: String, _ access: Access,
-    _ use: EndpointKind, _ policy: EndpointPolicy, _ isSecret: Bool,
+    _ kind: EndpointKind, _ policy: EndpointPolicy, _ isSecret: Bool,
     _ problems: [ProblemKind], query: [FieldRule], body: ObjectRule?, result: Shape?,
     changesNode: Bool = false,
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     self.init(
-      name: name, binding: binding, summary: summary, access: access, use: use, policy: policy,
-      query: ObjectRule(name, query + CallOptions.rules(for: use)), body: body, result: result,
-      isSecret: isSecret, takesKey: use == .lane || use == .command || changesNode,
+      name: name, binding: binding, summary: summary, access: access, kind: kind, policy: policy,
+      query: ObjectRule(name, query + CallOptions.rules(for: kind)), body: body, result: result,
+      isSecret: isSecret, acceptsIdempotencyKey: kind == .lane || kind == .command || changesNode,
       problems: problems
         + (binding?.path.contains("{questionId}") == true ? [.questionExpired] : []), run: run)
   }
 
   /// Whether it changes replicated state, which a read-only node refuses.
-  package var isWrite: Bool { use == .lane || use == .command }
+  package var isWrite: Bool { kind == .lane || kind == .command }
 
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {
-    guard let fallback = (body ?? query).fields.first(where: { $0.name == "limit" })?.fallback
+    guard let defaultLimit = (body ?? query).fields.first(where: { $0.name == "limit" })?.defaultValue
     else { return policy.isLarge ? PageLimits.bytesMax : 0 }
-    let count = Int(min(max(limit ?? Int64(fallback) ?? 1, 1), 1_000))
+    let count = Int(min(max(limit ?? Int64(defaultLimit) ?? 1, 1), 1_000))
     return min(count * PageLimits.elementBytes, PageLimits.bytesMax)
   }
 
@@ -218,9 +217,9 @@ extension Endpoint {
     _ run: @escaping (Caller, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) -> Endpoint<Caller> {
     Endpoint<Caller>(
-      name: name, binding: binding, summary: summary, access: access, use: use, policy: policy,
+      name: name, binding: binding, summary: summary, access: access, kind: kind, policy: policy,
       query: query,
-      body: body, result: result, isSecret: isSecret, takesKey: takesKey, problems: problems,
+      body: body, result: result, isSecret: isSecret, acceptsIdempotencyKey: acceptsIdempotencyKey, problems: problems,
       run: run)
   }
 }

@@ -1,6 +1,6 @@
 /// The conditions under which an endpoint runs. `RequestPipeline` enforces them for all protocols.
 package struct EndpointPolicy: Sendable {
-  /// The place where a request is served.
+  /// The nodes that serve a request.
   package enum Scope: Sendable {
     /// Any host of the swarm; other nodes forward it.
     case swarm

@@ -2,43 +2,43 @@ package import ControlCore
 package import JSONText
 package import Primitives
 
-/// One member of a request, listed once: how it is read, described, and named in problems; and how
-/// it is written where an answer shows it again.
+/// A request field, declared once for parsing, the schema, error messages and, if responses echo
+/// it, encoding.
 package struct Field<Root>: Sendable {
   /// The check that a value must pass.
   package let rule: FieldRule
   let set: @Sendable (inout Root, FieldValue) -> Void
-  /// The member of answers; `nil` for what no answer shows.
-  package let shown: Property<Root>?
+  /// The corresponding response field; `nil` if no response echoes it.
+  package let echoed: Property<Root>?
 
   /// The rule's parameters are those of `FieldRule`; the value's type must fit the kind.
   package init<Value: FieldReadable>(
     _ name: String, _ kind: FieldRule.Kind, _ path: any WritableKeyPath<Root, Value> & Sendable,
-    isRequired: Bool = false, fallback: String? = nil, _ note: String
+    isRequired: Bool = false, defaultValue: String? = nil, _ note: String
   ) {
-    rule = FieldRule(name, kind, isRequired: isRequired, fallback: fallback, note)
+    rule = FieldRule(name, kind, isRequired: isRequired, defaultValue: defaultValue, note)
     set = { $0[keyPath: path] = Value(field: $1) }
-    shown = nil
+    echoed = nil
   }
 
-  /// The same for a member that answers show, too.
+  /// Creates a field that responses echo.
   package init<Value: FieldReadable & Described>(
     _ name: String, _ kind: FieldRule.Kind,
-    shown path: any WritableKeyPath<Root, Value> & Sendable, as shape: Shape? = nil,
-    isRequired: Bool = false, fallback: String? = nil, _ note: String
+    echoed path: any WritableKeyPath<Root, Value> & Sendable, as shape: Shape? = nil,
+    isRequired: Bool = false, defaultValue: String? = nil, _ note: String
   ) {
-    rule = FieldRule(name, kind, isRequired: isRequired, fallback: fallback, note)
+    rule = FieldRule(name, kind, isRequired: isRequired, defaultValue: defaultValue, note)
     set = { $0[keyPath: path] = Value(field: $1) }
-    shown = Property(name, as: shape) { $0[keyPath: path] }
+    echoed = Property(name, as: shape) { $0[keyPath: path] }
   }
 
   private init<Part>(_ field: Field<Part>, in path: any WritableKeyPath<Root, Part> & Sendable) {
     rule = field.rule
     set = { field.set(&$0[keyPath: path], $1) }
-    shown = field.shown.map { shown in Property(all: [shown]) { $0[keyPath: path] } }
+    echoed = field.echoed.map { echoed in Property(all: [echoed]) { $0[keyPath: path] } }
   }
 
-  /// The members of a part, as members of the whole.
+  /// Returns the fields of a nested value, flattened into the root.
   package static func all<Part>(
     _ fields: [Field<Part>], in path: any WritableKeyPath<Root, Part> & Sendable
   ) -> [Field] {
@@ -46,27 +46,27 @@ package struct Field<Root>: Sendable {
   }
 }
 
-/// What a request says, as a value with a default for everything that may be left out.
+/// A parsed request, with a default for every optional field.
 package protocol Request: SendableMetatype {
   init()
-  /// The name of its object in the description; `nil`: its members are parameters of the request.
+  /// The schema name of the body; `nil` if the fields are query parameters.
   static var title: String? { get }
-  /// See `ObjectRule.takesNull`.
-  static var takesNull: Bool { get }
-  /// Its members in their order.
+  /// See `ObjectRule.acceptsNull`.
+  static var acceptsNull: Bool { get }
+  /// The fields in schema order.
   static var fields: [Field<Self>] { get }
 }
 
 extension Request {
   package static var title: String? { nil }
-  package static var takesNull: Bool { false }
+  package static var acceptsNull: Bool { false }
 
-  /// What is checked of it before it is read.
+  /// Returns the rule that validates the request before it is decoded.
   package static func makeRule() -> ObjectRule {
-    ObjectRule(title ?? "", takesNull: takesNull, fields.map(\.rule))
+    ObjectRule(title ?? "", acceptsNull: acceptsNull, fields.map(\.rule))
   }
 
-  /// Takes the values that were given.
+  /// Overrides the defaults with the supplied values.
   package init(_ values: FieldValues) {
     self.init()
     for field in Self.fields {
@@ -75,14 +75,14 @@ extension Request {
   }
 }
 
-/// A value that a field can have. The kind of its rule fixes which case it comes in: another one is
-/// a programmer error.
+/// A type that can be decoded from a field. The kind of the field's rule determines the
+/// `FieldValue` case; any other case is a programmer error.
 package protocol FieldReadable: SendableMetatype {
   init(field value: FieldValue)
 }
 
 extension FieldValue {
-  /// A whole number, whichever way it was written.
+  /// The raw integer of any numeric case.
   fileprivate var number: Int64 {
     switch self {
     case .integer(let number): number
@@ -138,8 +138,8 @@ extension LeaseID: FieldReadable {
 
 extension Bool: FieldReadable {
   package init(field value: FieldValue) {
-    guard case .flag(let truth) = value else { preconditionFailure("no flag: \(value)") }
-    self = truth
+    guard case .flag(let flag) = value else { preconditionFailure("no flag: \(value)") }
+    self = flag
   }
 }
 
@@ -157,9 +157,9 @@ extension Array: FieldReadable where Element: FieldElement {
   }
 }
 
-/// What a list in a request can hold.
+/// An element type of a list in a request.
 package protocol FieldElement: SendableMetatype {
-  /// Returns the elements; `nil` if the value is no list of them.
+  /// Returns the elements; `nil` if the value is not a list of this type.
   static func list(_ value: FieldValue) -> [Self]?
 }
 

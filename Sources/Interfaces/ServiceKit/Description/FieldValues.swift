@@ -1,17 +1,17 @@
 package import JSONText
 package import Primitives
 
-/// A value that has passed its rule.
+/// A validated field value.
 package enum FieldValue: Sendable {
-  /// A text, as its rule leaves it.
+  /// A string, normalized by its rule.
   case text(String)
   /// Bytes.
   case bytes([UInt8])
-  /// Some texts.
+  /// A list of strings.
   case texts([String])
-  /// A JSON text.
+  /// Encoded JSON.
   case json(String)
-  /// A whole number.
+  /// An integer.
   case integer(Int64)
   /// A number in millionths.
   case millionths(UInt64)
@@ -21,14 +21,14 @@ package enum FieldValue: Sendable {
   case identifier(Identifier<AnyKind>)
   /// A time in milliseconds since 1970.
   case milliseconds(UInt64)
-  /// Objects that are looked at one by one later.
+  /// Objects that are validated individually later.
   case objects([JSONValue])
 }
 
-/// The kind of an identifier before it is known what it names.
+/// The kind of an identifier whose entity type is not yet known.
 package enum AnyKind: Sendable {}
 
-/// The values of a request that passed their rules, by name.
+/// The validated values of a request, by field name.
 package struct FieldValues {
   private var values: [(name: String, value: FieldValue)] = []
 
@@ -38,7 +38,7 @@ package struct FieldValues {
     values.append((name, value))
   }
 
-  /// The value of a field; `nil` when it was left out.
+  /// The value of a field; `nil` if it was omitted.
   package subscript(name: String) -> FieldValue? {
     for entry in values where entry.name == name { return entry.value }
     return nil

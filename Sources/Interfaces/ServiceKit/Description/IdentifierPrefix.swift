@@ -1,9 +1,9 @@
 internal import Primitives
 package import Records
 
-/// The identifiers that begin with some hexadecimal digits.
+/// The range of identifiers with a given hexadecimal prefix.
 package struct IdentifierPrefix {
-  /// The fewest digits, which select one identifier in 65,536.
+  /// The minimum prefix length, which selects one identifier in 65,536.
   private static let digitsMin = 4
 
   /// The digits in lowercase.

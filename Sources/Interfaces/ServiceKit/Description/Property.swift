@@ -1,49 +1,47 @@
 package import JSONText
 
-/// One member of the objects of a type, or some that stand together: how they are described, and
-/// how they are written.
+/// The schema and encoder of one response field, or of a group of fields.
 package struct Property<Root>: Sendable {
-  /// The shapes of the fields.
-  package let members: [Shape.Member]
+  package let fieldShapes: [Shape.ObjectField]
   package let write: @Sendable (Root, inout JSONWriter) -> Void
 
   package init(
-    _ members: [Shape.Member], write: @escaping @Sendable (Root, inout JSONWriter) -> Void
+    _ fieldShapes: [Shape.ObjectField], write: @escaping @Sendable (Root, inout JSONWriter) -> Void
   ) {
-    self.members = members
+    self.fieldShapes = fieldShapes
     self.write = write
   }
 
-  /// A member; `shape` says more of it than the type of its value, and `note` than its name.
+  /// Creates a field. `shape` refines the schema of the value's type, and `note` documents it.
   package init<Value: Described>(
     _ name: String, as shape: Shape? = nil, note: String? = nil,
     _ value: @escaping @Sendable (Root) -> Value
   ) {
     let key = JSONKey(name)
-    self.init([Shape.Member(name, shape ?? Value.shape, note: note)]) { root, writer in
+    self.init([Shape.ObjectField(name, shape ?? Value.shape, note: note)]) { root, writer in
       writer.key(key)
       value(root).write(to: &writer)
     }
   }
 
-  /// A member that is left out where it has no value.
+  /// Creates a field that is omitted when its value is `nil`.
   package init<Value: Described>(
     optional name: String, as shape: Shape? = nil, note: String? = nil,
     _ value: @escaping @Sendable (Root) -> Value?
   ) {
     let key = JSONKey(name)
-    let member = Shape.Member(name, shape ?? Value.shape, isOptional: true, note: note)
-    self.init([member]) { root, writer in
+    let field = Shape.ObjectField(name, shape ?? Value.shape, isOptional: true, note: note)
+    self.init([field]) { root, writer in
       guard let value = value(root) else { return }
       writer.key(key)
       value.write(to: &writer)
     }
   }
 
-  /// A member that is an object with members of the same root.
+  /// Creates a nested object whose fields read from the same root.
   package init(_ name: String, of properties: [Property<Root>]) {
     let key = JSONKey(name)
-    self.init([Shape.Member(name, .object(properties.flatMap(\.members)))]) { root, writer in
+    self.init([Shape.ObjectField(name, .object(properties.flatMap(\.fieldShapes)))]) { root, writer in
       writer.key(key)
       writer.beginObject()
       for property in properties { property.write(root, &writer) }
@@ -51,22 +49,22 @@ package struct Property<Root>: Sendable {
     }
   }
 
-  /// The members of a part, as members of the whole.
+  /// Flattens the fields of a nested value into the root.
   package init<Part>(all properties: [Property<Part>], _ part: @escaping @Sendable (Root) -> Part) {
-    self.init(properties.flatMap(\.members)) { root, writer in
+    self.init(properties.flatMap(\.fieldShapes)) { root, writer in
       let part = part(root)
       for property in properties { property.write(part, &writer) }
     }
   }
 
-  /// The members of a part, all of which are left out where there is no part.
+  /// Flattens the fields of a nested value, omitting all of them when it is `nil`.
   package init<Part>(
     optional properties: [Property<Part>], _ part: @escaping @Sendable (Root) -> Part?
   ) {
-    let members = properties.flatMap(\.members).map {
-      Shape.Member($0.name, $0.shape, isOptional: true, note: $0.note)
+    let fieldShapes = properties.flatMap(\.fieldShapes).map {
+      Shape.ObjectField($0.name, $0.shape, isOptional: true, note: $0.note)
     }
-    self.init(members) { root, writer in
+    self.init(fieldShapes) { root, writer in
       guard let part = part(root) else { return }
       for property in properties { property.write(part, &writer) }
     }

@@ -1,22 +1,22 @@
-/// What a part of an answer looks like: the source of its description and of the tests' checks.
+/// The schema of a response value, which drives both the API description and validation in tests.
 package indirect enum Shape: Sendable {
-  /// Any text.
+  /// Any string.
   case text
-  /// Bytes in base 64.
+  /// Base64-encoded bytes.
   case base64
-  /// One of some words.
-  case word([String])
+  /// One of the given strings.
+  case choice([String])
   /// A UUID.
   case identifier
-  /// Lower-case hexadecimal digits; so many of them, or any even number.
+  /// Lowercase hexadecimal digits: the given count, or any even count if `nil`.
   case hexadecimal(Int?)
-  /// The name of an operation: lane, number and index.
+  /// An operation ID: lane, number and index.
   case operation
-  /// A date-time of RFC 3339 in UTC with milliseconds.
+  /// An RFC 3339 date-time in UTC with milliseconds.
   case timestamp
-  /// A whole number that is not negative.
+  /// A non-negative integer.
   case count
-  /// A whole number of either sign.
+  /// A signed integer.
   case integer
   /// Any JSON value.
   case json
@@ -30,27 +30,25 @@ package indirect enum Shape: Sendable {
   case list(Shape)
   /// A value or `null`.
   case optional(Shape)
-  /// An object with exactly these members, some of which may be left out.
-  case object([Member])
+  /// An object with exactly these fields, some of which may be optional.
+  case object([ObjectField])
   /// An object whose keys are data and whose values have one shape.
   case map(Shape)
   /// One of two shapes.
   case either(Shape, Shape)
-  /// A shape that has a name in the description.
+  /// A named schema in the API description.
   case named(String, Shape)
 
-  /// Whether the note of a member or a parameter says that programs should use another one.
+  /// Returns whether the note of a field or parameter marks it as deprecated.
   package static func deprecates(_ note: String) -> Bool { note.hasPrefix("Deprecated:") }
 
-  /// A member of an object.
-  package struct Member: Sendable {
-    /// Its key.
+  /// A field of an object.
+  package struct ObjectField: Sendable {
     package let name: String
-    /// What its value looks like.
     package let shape: Shape
-    /// Whether it may be left out.
+    /// Whether the field may be omitted.
     package let isOptional: Bool
-    /// What it says, in a sentence, where the name does not.
+    /// A one-sentence description, if the name is not enough.
     package let note: String?
 
     package init(_ name: String, _ shape: Shape, isOptional: Bool = false, note: String? = nil) {

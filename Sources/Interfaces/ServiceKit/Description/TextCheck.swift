@@ -1,35 +1,35 @@
 internal import Primitives
 
-/// The rules for text: its length, its control characters, and that it says something.
+/// String validation: length, control characters and blankness.
 enum TextCheck {
-  /// Checks what somebody says, and gives it without the white space around it and with line feeds.
+  /// Validates prose, and returns it trimmed and with normalized line endings.
   static func checkProse(
     _ text: String, _ length: ClosedRange<Int>, allowsLines: Bool
-  ) -> Result<FieldValue, BrokenRule> {
+  ) -> Result<FieldValue, RuleViolation> {
     let prose = allowsLines ? text.trimmed.withLineFeeds : text.trimmed
     if prose.isEmpty && !text.isEmpty && length.lowerBound > 0 { return .failure(blank) }
     return check(prose, length, allowsLines: allowsLines)
   }
 
-  /// Checks a name such as `crewai` or `Semantic Kernel`, whose blanks become hyphens.
-  static func checkWord(_ text: String) -> Result<FieldValue, BrokenRule> {
+  /// Checks a name such as `crewai` or `Semantic Kernel`, whose spaces become hyphens.
+  static func checkWord(_ text: String) -> Result<FieldValue, RuleViolation> {
     let word = text.split(separator: " ").joined(separator: "-")
     guard (1...32).contains(word.utf8.count),
       word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
     else {
       return .failure(
-        BrokenRule("format", "must be 1 to 32 ASCII letters, digits, dots, hyphens or underscores"))
+        RuleViolation("format", "must be 1 to 32 ASCII letters, digits, dots, hyphens or underscores"))
     }
     return .success(.text(word))
   }
 
-  private static let blank = BrokenRule("blank", "must not be blank")
+  private static let blank = RuleViolation("blank", "must not be blank")
 
-  /// Checks a text in one pass over its bytes: it must have `length.lowerBound` bytes of UTF-8 and
-  /// may have `length.upperBound` scalars.
+  /// Validates a string in one pass over its bytes: it must have at least `length.lowerBound` bytes
+  /// of UTF-8 and at most `length.upperBound` scalars.
   static func check(
     _ text: String, _ length: ClosedRange<Int>, allowsLines: Bool
-  ) -> Result<FieldValue, BrokenRule> {
+  ) -> Result<FieldValue, RuleViolation> {
     if length.contains(text.utf8.count), text.utf8.first != 0x20, text.isPrintableASCII {
       return .success(.text(text))
     }
@@ -45,7 +45,7 @@ enum TextCheck {
       if isControl && !(isBreak && allowsLines) {
         let allowed = allowsLines ? " other than line feed and tab" : ""
         return .failure(
-          BrokenRule("characters", "must not contain control characters\(allowed)"))
+          RuleViolation("characters", "must not contain control characters\(allowed)"))
       }
       if byte > 0x20 { isBlank = false }
       previous = byte
@@ -53,23 +53,24 @@ enum TextCheck {
     let byteCount = text.utf8.count
     guard byteCount >= length.lowerBound else {
       return .failure(
-        BrokenRule(
+        RuleViolation(
           "length", "must have at least \(length.lowerBound) bytes in UTF-8, not \(byteCount)"))
     }
     guard count <= length.upperBound else {
       return .failure(
-        BrokenRule("length", "must have at most \(length.upperBound) characters, not \(count)"))
+        RuleViolation("length", "must have at most \(length.upperBound) characters, not \(count)"))
     }
     return isBlank && length.lowerBound > 0 ? .failure(blank) : .success(.text(text))
   }
 }
 
 extension String {
-  /// The text without the white space of ASCII and the byte-order marks around it.
+  /// The string without leading and trailing ASCII whitespace and byte-order marks.
   package var trimmed: String { stripped { $0 != " " && String.isKept($0) } }
 
-  /// The text without the line ends, tabs and marks around it, which a file leaves; blanks stay.
-  var withoutLineEnds: String { stripped(to: String.isKept) }
+  /// The string without the leading and trailing line endings, tabs and byte-order marks that come
+  /// from files. Spaces are kept.
+  var trimmedKeepingSpaces: String { stripped(to: String.isKept) }
 
   private static func isKept(_ scalar: Unicode.Scalar) -> Bool {
     !("\t"..."\r").contains(scalar) && scalar != "\u{FEFF}"
@@ -83,14 +84,14 @@ extension String {
     return first == startIndex && end == endIndex ? self : String(unicodeScalars[first..<end])
   }
 
-  /// The text with line feeds at the ends of its lines, where other systems have other bytes.
+  /// The string with CRLF and CR normalized to LF.
   var withLineFeeds: String {
     !isPrintableASCII && utf8.contains(0x0D)
       ? String(map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : self
   }
 
-  /// The text without the escape sequences of terminals (ECMA-48) and without control characters,
-  /// but for tabs and line ends; a page break becomes one, and a backspace erases.
+  /// The string without terminal escape sequences (ECMA-48) and control characters, except tabs and
+  /// line endings. A form feed becomes a line feed, and a backspace erases.
   var withoutControls: String {
     guard utf8.contains(where: { $0 < 0x20 && $0 != 0x0A || $0 == 0x7F || $0 == 0xC2 }) else {
       return self
@@ -109,10 +110,10 @@ extension String {
     return String(kept)
   }
 
-  /// Skips what follows ESC in a sequence. Of one that was cut off, the text behind it stays.
+  /// Skips the rest of an escape sequence after ESC. Text after a truncated sequence is kept.
   private static func skipEscapeSequence(_ rest: inout Substring.UnicodeScalarView) {
     if rest.first == "]" {
-      // A title or a hyperlink's target; its terminator is dropped as any other.
+      // A title or a hyperlink target; its terminator is dropped like any other control character.
       return rest = rest.drop { $0 >= " " }
     }
     let parameters: ClosedRange<Unicode.Scalar> = rest.first == "[" ? " "..."?" : " "..."/"
@@ -120,18 +121,18 @@ extension String {
     if let last = rest.first, ("0"..."~").contains(last) { rest.removeFirst() }
   }
 
-  /// The text with blanks behind it until it has `count` scalars: operations have a least length in
-  /// scalars, and a short text that says enough is filled up to it. Who shows it trims it again.
-  package func filled(to count: Int) -> String {
+  /// Returns the string padded with spaces to `count` scalars. Operations have a minimum length in
+  /// scalars, which a string with enough bytes may not reach. Responses remove the padding.
+  package func paddedScalars(to count: Int) -> String {
     self + String(repeating: " ", count: max(0, count - unicodeScalars.count))
   }
 
-  /// The text without the blanks that may have filled it up to `count` scalars; a longer one has
-  /// none but its own.
-  package func unfilled(to count: Int) -> String { unicodeScalars.count > count ? self : trimmed }
+  /// Returns the string without the spaces that may have padded it to `count` scalars. A longer
+  /// string was never padded.
+  package func unpadded(to count: Int) -> String { unicodeScalars.count > count ? self : trimmed }
 }
 
-/// Identifiers as they stand in paths and bodies.
+/// Parsing of identifiers in paths and bodies.
 enum PathValue {
   /// Reads a UUID in lower or upper case; `nil` for anything else.
   static func identifier(_ text: String) -> Identifier<AnyKind>? {

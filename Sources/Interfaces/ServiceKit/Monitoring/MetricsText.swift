@@ -1,13 +1,13 @@
 package import Primitives
 
-/// Metrics in the text format 0.0.4 of Prometheus.
+/// Metrics in the Prometheus text format 0.0.4.
 ///
 /// Families are declared once, before their samples. Names that are neither the product's own nor
 /// listed here, and samples without a family, are programmer errors.
 package struct MetricsText: Sendable {
   /// The kinds of families.
   package enum Kind: String, Sendable {
-    /// A number that only rises while the process lives.
+    /// A value that only increases during the life of the process.
     case counter
     /// A number that rises and falls.
     case gauge
@@ -18,9 +18,9 @@ package struct MetricsText: Sendable {
   /// A label's name and value.
   package typealias Label = (name: String, value: String)
 
-  /// What the product's own names start with.
+  /// The prefix of the product's own metric names.
   package static let prefix = "swarmoracle_"
-  /// Names that others have chosen: those of every process, and those of `CompatibilityMetrics`.
+  /// Externally defined names: the standard process metrics and those of `CompatibilityMetrics`.
   package static let compatibilityNames: Set<String> = [
     "process_cpu_seconds_total", "process_resident_memory_bytes",
     "active_agents_total", "agent_response_duration_seconds", "consensus_accuracy_rate",
@@ -37,7 +37,7 @@ package struct MetricsText: Sendable {
 
   private let commonLabels: [Label]
 
-  /// Begins a text in which every sample has some labels.
+  /// Creates an empty exposition that adds `labels` to every sample.
   package init(labels: [Label] = []) {
     commonLabels = labels
     bytes.reserveCapacity(16_384)
@@ -55,31 +55,31 @@ package struct MetricsText: Sendable {
     append("\n# TYPE \(name) \(kind.rawValue)\n")
   }
 
-  /// Adds a sample of the present family.
+  /// Adds a sample to the current family.
   package mutating func sample(_ value: UInt64, _ labels: [Label] = []) {
     start(suffix: "", labels)
     append("\(value)\n")
   }
 
-  /// Adds a sample of the present family in millionths.
+  /// Adds a sample in millionths to the current family.
   package mutating func sample(millionths value: UInt64, _ labels: [Label] = []) {
     start(suffix: "", labels)
-    append("\(FieldRule.units(value))\n")
+    append("\(FieldRule.decimalString(value))\n")
   }
 
-  /// Adds a sample of the present family in thousandths, which may be less than nothing.
+  /// Adds a signed sample in thousandths to the current family.
   package mutating func sample(thousandths value: Int64, _ labels: [Label] = []) {
     start(suffix: "", labels)
-    append("\(value < 0 ? "-" : "")\(FieldRule.units(value.magnitude * 1_000))\n")
+    append("\(value < 0 ? "-" : "")\(FieldRule.decimalString(value.magnitude * 1_000))\n")
   }
 
-  /// Adds a histogram of durations to the present family, in seconds.
+  /// Adds a histogram of durations to the current family, in seconds.
   ///
   /// - Parameters:
   ///   - counts: Observations per bucket, not cumulative; the last has no bound.
   ///   - boundsMicroseconds: The upper bounds of all buckets but the last.
   ///   - sumMicroseconds: The sum of all observations.
-  ///   - labels: What tells this histogram from others of the family.
+  ///   - labels: The labels that identify this histogram within the family.
   package mutating func histogram(
     counts: [UInt64], boundsMicroseconds: [UInt64], sumMicroseconds: UInt64, _ labels: [Label]
   ) {
@@ -90,24 +90,24 @@ package struct MetricsText: Sendable {
     for (index, count) in counts.enumerated() {
       total += count
       let bound =
-        index < boundsMicroseconds.count ? FieldRule.units(boundsMicroseconds[index]) : "+Inf"
+        index < boundsMicroseconds.count ? FieldRule.decimalString(boundsMicroseconds[index]) : "+Inf"
       start(suffix: "_bucket", labels + [("le", bound)])
       append("\(total)\n")
     }
     start(suffix: "_sum", labels)
-    append("\(FieldRule.units(sumMicroseconds))\n")
+    append("\(FieldRule.decimalString(sumMicroseconds))\n")
     start(suffix: "_count", labels)
     append("\(total)\n")
   }
 
-  /// Adds a histogram to the present family, in seconds.
+  /// Adds a histogram to the current family, in seconds.
   package mutating func histogram(_ durations: DurationBuckets, _ labels: [Label] = []) {
     histogram(
       counts: durations.counts, boundsMicroseconds: durations.boundsMicroseconds,
       sumMicroseconds: durations.sumMicroseconds, labels)
   }
 
-  /// Adds the metrics of something that counts.
+  /// Adds all metrics of `subject`.
   package mutating func write<Subject: MetricSource>(_ subject: Subject) {
     for (name, metric) in Subject.metrics {
       family(name, name.hasSuffix("_total") ? .counter : .gauge, metric.help)
@@ -117,14 +117,14 @@ package struct MetricsText: Sendable {
     }
   }
 
-  /// Adds the family that says for each trouble whether the node has it.
-  package mutating func write(_ troubles: [TroubleReport]) {
+  /// Adds the gauge that reports whether each health condition is active.
+  package mutating func write(_ conditions: [ConditionReport]) {
     family(
       "swarmoracle_trouble", .gauge,
       "Whether a health condition is active (1) or not (0).")
-    for trouble in Trouble.allCases where trouble.readiness != .unanswered {
+    for condition in HealthCondition.allCases where condition.readiness != .noResponse {
       sample(
-        troubles.contains { $0.trouble == trouble } ? 1 : 0, [("state", trouble.rawValue)])
+        conditions.contains { $0.condition == condition } ? 1 : 0, [("state", condition.rawValue)])
     }
   }
 

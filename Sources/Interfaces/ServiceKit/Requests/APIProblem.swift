@@ -3,13 +3,13 @@ package import JSONText
 internal import Records
 internal import SwarmState
 
-/// One broken rule of one field.
+/// A validation error of one field.
 package struct FieldError: Hashable, DescribedObject {
   /// The field as a path, such as `answers[3].confidence` or `query.limit`.
   package var field: String
   /// The rule's short name, such as `required` or `length`.
   package var rule: String
-  /// What was wrong and what would be right.
+  /// An explanation of the error and the expected value.
   package var detail: String
 
   package static var title: String? { "FieldError" }
@@ -22,36 +22,36 @@ package struct FieldError: Hashable, DescribedObject {
   ]
 }
 
-/// A refusal, with the members of RFC 9457. Each API gives it the form of its own.
+/// An error response with the fields of RFC 9457. Each API renders it in its own format.
 @usableFromInline
 package struct APIProblem: Error {
   /// The kind, which fixes type, title and status.
   package let kind: ProblemKind
-  /// What was wrong this time, and what to do about it.
+  /// An explanation of this occurrence, with the remedy.
   package var detail: String
-  /// The broken rules when the request is invalid.
+  /// The validation errors of an invalid request.
   package var errors: [FieldError] = []
-  /// What an API that has header fields says there beside the problem.
+  /// Additional response headers, for APIs that have headers.
   package let headers: [(name: String, value: String)]
-  /// After how many seconds it is worth to come back; `nil` when time alone changes nothing.
-  package private(set) var pauseSeconds: Int?
-  /// Troubles that a node may have which hold such requests up: then it takes as long as they do.
-  private let causes: [Trouble]
-  /// Further members, each a key and a finished JSON value.
-  private var members: [(key: String, json: [UInt8])] = []
+  /// The suggested retry delay; `nil` if waiting alone does not help.
+  package private(set) var retryAfterSeconds: Int?
+  /// The health conditions that block such requests. An active one extends the retry delay.
+  private let causes: [HealthCondition]
+  /// Extension fields, each a key and an encoded JSON value.
+  private var extraFields: [(key: String, json: [UInt8])] = []
 
   package init(
     _ kind: ProblemKind, _ detail: String, headers: [(name: String, value: String)] = [],
-    pauseSeconds: Int? = nil, causes: [Trouble] = []
+    retryAfterSeconds: Int? = nil, causes: [HealthCondition] = []
   ) {
     self.kind = kind
     self.detail = detail
     self.headers = headers
-    self.pauseSeconds = pauseSeconds
+    self.retryAfterSeconds = retryAfterSeconds
     self.causes = causes
   }
 
-  /// A refusal for broken rules; the detail names the first one.
+  /// Creates a problem from validation errors; the detail names the first one.
   package init(errors: [FieldError]) {
     guard let first = errors.first else { preconditionFailure("a refusal without a broken rule") }
     let others = errors.count - 1
@@ -60,52 +60,52 @@ package struct APIProblem: Error {
     self.errors = errors
   }
 
-  /// A refusal for one broken rule.
+  /// Creates a problem from one validation error.
   package init(field: String, rule: String, _ detail: String) {
     self.init(errors: [FieldError(field: field, rule: rule, detail: detail)])
   }
 
-  /// Says why a node does not serve.
-  package init(notReady troubles: [TroubleReport], atMilliseconds now: UInt64) {
+  /// Creates a problem that explains why the node is not ready.
+  package init(notReady conditions: [ConditionReport], atMilliseconds now: UInt64) {
     self.init(
-      .notReady, troubles.map(\.text).joined(separator: "; "),
-      pauseSeconds: troubles.map { $0.pauseSeconds(atMilliseconds: now) }.max())
-    add("reasons", troubles.map(\.reason))
-    add("troubles", troubles)
+      .notReady, conditions.map(\.text).joined(separator: "; "),
+      retryAfterSeconds: conditions.map { $0.retryAfterSeconds(atMilliseconds: now) }.max())
+    add("reasons", conditions.map(\.reason))
+    add("troubles", conditions)
   }
 
-  /// Adds a member.
+  /// Adds an extension field.
   package mutating func add(_ key: String, _ value: some Described) {
     var writer = JSONWriter(capacity: 80)
     value.write(to: &writer)
-    members.append((key, writer.bytes))
+    extraFields.append((key, writer.bytes))
   }
 
-  /// The same with a further member.
+  /// Returns a copy with an additional extension field.
   package func with(_ key: String, _ value: some Described) -> APIProblem {
     var problem = self
     problem.add(key, value)
     return problem
   }
 
-  /// The same, to come back later if one of its causes is a trouble that the node has.
-  package func prolonged(by troubles: [TroubleReport], atMilliseconds now: UInt64) -> APIProblem {
-    guard let pauseSeconds else { return self }
+  /// Returns a copy with a longer retry delay if one of its causes is an active condition.
+  package func delayed(by conditions: [ConditionReport], atMilliseconds now: UInt64) -> APIProblem {
+    guard let retryAfterSeconds else { return self }
     var problem = self
-    for report in troubles where causes.contains(report.trouble) {
-      problem.pauseSeconds = max(
-        problem.pauseSeconds ?? pauseSeconds, report.pauseSeconds(atMilliseconds: now))
+    for report in conditions where causes.contains(report.condition) {
+      problem.retryAfterSeconds = max(
+        problem.retryAfterSeconds ?? retryAfterSeconds, report.retryAfterSeconds(atMilliseconds: now))
     }
     return problem
   }
 }
 
 extension APIProblem: Described {
-  /// What it looks like, with every member that some problems have.
+  /// The schema, including every extension field that any problem uses.
   package static let shape = Shape.named(
     "Problem",
     .object(
-      ProblemHead.members + [
+      ProblemHead.fieldShapes + [
         .init("errors", [FieldError].shape, isOptional: true),
         .init(
           "requested", WriteLevel.shape, isOptional: true,
@@ -119,7 +119,7 @@ extension APIProblem: Described {
         ),
         .init("receipts", [ReceiptView].shape, isOptional: true),
         .init("reasons", [String].shape, isOptional: true),
-        .init("troubles", [TroubleReport].shape, isOptional: true),
+        .init("troubles", [ConditionReport].shape, isOptional: true),
         .init(
           "context", .hexadecimal(nil), isOptional: true,
           note: "The causal context for overwriting the deleted record."),
@@ -134,7 +134,7 @@ extension APIProblem: Described {
           note: "The holder's fencing token; null if none."),
         .init("revision", .count, isOptional: true),
         .init(
-          "consistency", .word(["ordered", "linearizable", "local", "unknown", "none"]),
+          "consistency", .choice(["ordered", "linearizable", "local", "unknown", "none"]),
           isOptional: true),
         .init("staleMilliseconds", .optional(.count), isOptional: true),
         .init("leader", NodeID?.shape, isOptional: true),
@@ -159,15 +159,15 @@ extension APIProblem: Described {
       writer.key("errors")
       errors.write(to: &writer)
     }
-    for member in members {
-      writer.key(member.key)
-      writer.raw(member.json)
+    for field in extraFields {
+      writer.key(field.key)
+      writer.raw(field.json)
     }
     writer.endObject()
   }
 }
 
-/// The members that every problem has.
+/// The fields common to all problems.
 private struct ProblemHead: DescribedObject {
   let problem: APIProblem
 
@@ -178,7 +178,7 @@ private struct ProblemHead: DescribedObject {
 }
 
 extension APIProblem {
-  /// Says why nothing was read.
+  /// Creates the problem for a failed read.
   package init(_ fault: ReadFault) {
     switch fault {
     case .busy(let seconds): self = .overloaded(seconds, "too many reads are pending")
@@ -189,11 +189,11 @@ extension APIProblem {
     }
   }
 
-  /// Tells a client to come back.
+  /// Returns a problem that asks the client to retry later.
   package static func overloaded(_ seconds: Int, _ reason: String) -> APIProblem {
     let seconds = max(1, seconds)
     return APIProblem(
       .overloaded, "\(reason); retry after \(seconds) s, or try another node",
-      pauseSeconds: seconds)
+      retryAfterSeconds: seconds)
   }
 }

@@ -1,58 +1,57 @@
 package import Records
 
-/// How sure and how patient a client is, as far as its request says.
+/// The consistency level, timeout and idempotency key of a request.
 package struct CallOptions: Request {
-  /// Characters of an idempotency key.
+  /// The allowed length of an idempotency key, in characters.
   package static let keyLength = 1...200
-  /// The milliseconds that a client may wait.
+  /// The allowed timeouts, in milliseconds.
   package static let timeouts: ClosedRange<Int64> = 1...30_000
 
-  /// The word for how sure an answer must be; what it means depends on the endpoint's use.
+  /// The requested consistency level; the valid values depend on the endpoint's kind.
   package var consistency: String?
-  /// How long to wait for it.
   package var timeoutMilliseconds = 5_000
-  /// The client's name for this request, the same in every retry of it.
+  /// A client-chosen key that is the same in every retry of the request.
   package var idempotencyKey: String?
 
   package init() {}
 
-  /// Takes what a request chooses among its parameters.
+  /// Reads the options from a request's parameters.
   package init(of values: FieldValues) { self.init(values) }
 
-  /// Those of writes: the others have the same members with words of their own.
+  /// The fields for lane writes. Other kinds use the same fields with their own allowed values.
   package static var fields: [Field<CallOptions>] { lane }
 
   private static let lane: [Field<CallOptions>] = [
     Field(
-      "consistency", .word(WriteLevel.allCases.map(\.rawValue)), \.consistency, fallback: "local",
+      "consistency", .choice(WriteLevel.allCases.map(\.rawValue)), \.consistency, defaultValue: "local",
       "The consistency level to reach before responding. Equivalent to X-Consistency. Closing a"
         + " question defaults to final."),
     Field(
-      "timeout", .integer(timeouts), \.timeoutMilliseconds, fallback: "5000",
+      "timeout", .integer(timeouts), \.timeoutMilliseconds, defaultValue: "5000",
       "The time to wait for the consistency level, in milliseconds, before returning 504."),
   ]
   private static let ledger: [Field<CallOptions>] = [
     Field(
-      "consistency", .word(["local", "final"]), \.consistency, fallback: "local",
+      "consistency", .choice(["local", "final"]), \.consistency, defaultValue: "local",
       "local reads this node's tentative state; final reads finalized state, with its height.")
   ]
   private static let command: [Field<CallOptions>] = [
     Field(
-      "timeout", .integer(timeouts), \.timeoutMilliseconds, fallback: "5000",
+      "timeout", .integer(timeouts), \.timeoutMilliseconds, defaultValue: "5000",
       "The request timeout in milliseconds.")
   ]
   private static let control: [Field<CallOptions>] =
     [
       Field(
-        "consistency", .word(["linearizable", "local"]), \.consistency, fallback: "linearizable",
+        "consistency", .choice(["linearizable", "local"]), \.consistency, defaultValue: "linearizable",
         "linearizable reflects all acknowledged writes; local reads this node and may be stale."
       )
     ] + command
 
-  /// The parameters that every request of a use has.
-  package static func rules(for use: EndpointKind) -> [FieldRule] {
+  /// Returns the parameters common to all endpoints of a kind.
+  package static func rules(for kind: EndpointKind) -> [FieldRule] {
     let fields =
-      switch use {
+      switch kind {
       case .node, .ledger: [] as [Field<CallOptions>]
       case .nodeOrLedger: ledger
       case .lane: lane
@@ -65,7 +64,8 @@ package struct CallOptions: Request {
   /// The level that a write must reach.
   package var level: WriteLevel { consistency.flatMap(WriteLevel.init) ?? .local }
 
-  /// Reads the name of a level; one that has a name but is not offered is told apart.
+  /// Parses a consistency level, with a distinct error for `ordered`, which lane writes do not
+  /// offer.
   @discardableResult
   package static func level(_ name: String, field: String) throws(APIProblem) -> WriteLevel {
     if let level = WriteLevel(rawValue: name) { return level }

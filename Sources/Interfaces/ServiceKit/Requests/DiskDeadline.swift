@@ -4,7 +4,7 @@ package import Primitives
 package struct DiskDeadline {
   /// The age of a file operation from which the disk counts as stalled.
   package static let stallMax = TimeSpan.seconds(10)
-  /// The head start of waits with a deadline of their own, whose responses say more.
+  /// The head start of waits with a deadline of their own, whose responses are more specific.
   private static let grace = TimeSpan.milliseconds(100)
 
   private unowned let backend: any ClockBackend
@@ -47,17 +47,17 @@ package struct DiskDeadline {
     let now = backend.wallMilliseconds
     let since = now - min(now, (backend.diskStall?.nanoseconds ?? 0) / 1_000_000)
     return APIProblem(
-      notReady: [TroubleReport(.diskStalled, nil, sinceMilliseconds: since)], atMilliseconds: now)
+      notReady: [ConditionReport(.diskStalled, nil, sinceMilliseconds: since)], atMilliseconds: now)
   }
 
   private func watch<Value>(_ race: Race<Value>, at instant: Instant) {
-    race.wait = backend.requestWaits.begin(.response, until: instant, late: true) { isLate in
+    race.wait = backend.requestWaits.begin(.response, until: instant, onTimeout: true) { isLate in
       guard isLate, let stall = backend.diskStall, isWrite || stall >= Self.grace else { return }
       guard stall >= stallMin else {
         return watch(race, at: backend.now + (stall >= Self.grace ? Self.grace : stallMin))
       }
       let unknown = APIProblem(
-        .outcomeUnknown, "\(Trouble.diskStalled.meaning), and the write may still complete")
+        .outcomeUnknown, "\(HealthCondition.diskStalled.meaning), and the write may still complete")
       race.done.take()?(.failure(isWrite ? unknown : refusal))
     }
   }

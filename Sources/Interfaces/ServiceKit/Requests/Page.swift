@@ -4,7 +4,7 @@ package import Primitives
 package import Records
 package import SwarmQueries
 
-/// What a request for a list says.
+/// The pagination parameters of a list request.
 package struct PageRequest: Request {
   /// The maximum page size.
   package var limit = 20
@@ -15,12 +15,12 @@ package struct PageRequest: Request {
   package init(cursor: String?) { self.cursor = cursor }
 
   package static let fields: [Field<PageRequest>] = [
-    Field("limit", .integer(1...100), \.limit, fallback: "20", "The maximum page size."),
+    Field("limit", .integer(1...100), \.limit, defaultValue: "20", "The maximum page size."),
     Field("cursor", .token(100...100), \.cursor, "The next field of the previous page."),
   ]
 }
 
-/// What a request for a list says whose elements are ordered by their names.
+/// The pagination parameters of a list that is ordered by name.
 package struct NamedPageRequest: Request {
   /// The maximum page size.
   package var limit = 20
@@ -30,40 +30,39 @@ package struct NamedPageRequest: Request {
   package init() {}
 
   package static let fields: [Field<NamedPageRequest>] = [
-    Field("limit", .integer(1...100), \.limit, fallback: "20", "The maximum page size."),
+    Field("limit", .integer(1...100), \.limit, defaultValue: "20", "The maximum page size."),
     Field(
       "after", .exact(OperationLimits.recordKeyBytes), \.after,
       "The next field of the previous page."),
   ]
 }
 
-/// The size of a page.
+/// The size limits of a page.
 package enum PageLimits {
-  /// The bytes of stored content from which on a page of a list ends early.
+  /// The bytes of stored content at which a page ends early.
   package static let bytesMax = 2 << 20
   /// The bytes that are reserved for one element of a list: those of the largest record.
   package static let elementBytes = 16 << 10
 }
 
-/// An element of lists.
+/// An element of a paginated list.
 package protocol Listed: Described {
-  /// The name of the list in the description.
+  /// The schema name of the list.
   static var listTitle: String? { get }
-  /// The member that holds the elements.
+  /// The name of the field that holds the elements.
   static var plural: String { get }
 }
 
-/// A part of a list, with the cursor of the next one if there is one.
+/// One page of a list, with the cursor of the next page if there is one.
 package struct Page<Element: Listed>: Response {
-  /// The elements of this page.
   package let elements: [Element]
   /// The cursor of the next page; `nil` on the last.
   package let next: String?
 
-  /// Shows as many elements as were asked for, of a read that went one further.
+  /// Creates a page of at most `limit` elements from a query that fetched one extra row.
   package init<Row>(_ rows: [Row], limit: Int, next: (Row) -> String, _ make: (Row) -> Element) {
-    let shown = rows.prefix(limit)
-    self.init(shown.map(make), next: rows.count > limit ? shown.last.map(next) : nil)
+    let included = rows.prefix(limit)
+    self.init(included.map(make), next: rows.count > limit ? included.last.map(next) : nil)
   }
 
   package init(_ elements: [Element], next: String?) {
@@ -74,24 +73,24 @@ package struct Page<Element: Listed>: Response {
   package static var shape: Shape { shape(next: .hexadecimal(100)) }
 
   /// Returns the schema of a page with the given cursor type and further fields.
-  package static func shape(next: Shape, and more: [Shape.Member] = []) -> Shape {
+  package static func shape(next: Shape, and extraFields: [Shape.ObjectField] = []) -> Shape {
     let object = Shape.object(
       [
         .init(Element.plural, [Element].shape),
         .init(
           "next", next, isOptional: true,
           note: "The cursor of the next page. Absent on the last page."),
-      ] + more)
+      ] + extraFields)
     return Element.listTitle.map { .named($0, object) } ?? object
   }
 
   package func write(to writer: inout JSONWriter) {
     writer.beginObject()
-    writeMembers(to: &writer)
+    writeFields(to: &writer)
     writer.endObject()
   }
 
-  fileprivate func writeMembers(to writer: inout JSONWriter) {
+  fileprivate func writeFields(to writer: inout JSONWriter) {
     writer.key(Element.plural)
     elements.write(to: &writer)
     if let next {
@@ -101,11 +100,11 @@ package struct Page<Element: Listed>: Response {
   }
 }
 
-/// A part of a list whose changes can be followed: events behind the cursor lack nothing of what
-/// the list does not show.
-package struct FollowedPage<Element: Listed>: Response {
+/// A page with an event cursor: the events after it cover every change that the page does not
+/// reflect.
+package struct SubscribablePage<Element: Listed>: Response {
   let page: Page<Element>
-  /// The cursor from before the read began: what it shows may come once more as an event.
+  /// The cursor from before the read began, so events may repeat changes that the page reflects.
   let eventsAfter: SwarmPosition
 
   package init(page: Page<Element>, eventsAfter: SwarmPosition) {
@@ -125,14 +124,14 @@ package struct FollowedPage<Element: Listed>: Response {
 
   package func write(to writer: inout JSONWriter) {
     writer.beginObject()
-    page.writeMembers(to: &writer)
+    page.writeFields(to: &writer)
     writer.key("eventsAfter")
     eventsAfter.write(to: &writer)
     writer.endObject()
   }
 }
 
-/// A part of a list that goes on behind a name rather than a cursor.
+/// A page that continues after a name rather than a cursor.
 package struct NamedPage<Element: Listed>: Response {
   let page: Page<Element>
 
@@ -153,12 +152,12 @@ extension Sequence {
   }
 }
 
-/// The part of a list that a request asks for.
-package struct ListPlace {
+/// The requested range of a list.
+package struct PageRange {
   package let list: PageCursor.List
-  /// How many rows to show at most.
+  /// The maximum number of rows.
   package let limit: Int
-  /// Where the page before ended; `nil` at the start.
+  /// The end of the previous page; `nil` for the first page.
   package let cursor: PageCursor?
   /// The time that the list's filters refer to: that of its first page.
   package let asOfMilliseconds: UInt64
@@ -188,7 +187,8 @@ package struct ListPlace {
   /// The sort key that the page starts after.
   package var after: PageKey? { cursor.map { ($0.key, $0.identifier.bytes) } }
 
-  /// The cursor behind the row with this sort key; `asOf` is for lists that choose their time.
+  /// Returns the cursor after the row with this sort key. `asOf` is for lists that choose their own
+  /// reference time.
   package func next<Kind>(_ key: Int64, _ identifier: Identifier<Kind>, asOf: UInt64? = nil)
     -> String
   {

@@ -1,11 +1,11 @@
 package import Primitives
 
-/// Where a list goes on: the sort key of the last row shown, not an offset.
+/// A keyset pagination cursor: the sort key of the last row returned, not an offset.
 ///
-/// Rows that arrive meanwhile change nothing behind the cursor, so no row that was there at the
-/// first page is shown twice or left out. The text binds the cursor to its list and filters, and
-/// ends in a checksum, so that a cursor of another list or a damaged one is refused. It holds no
-/// secret and grants nothing: its values are only ever bound as parameters.
+/// Concurrent inserts do not shift the cursor, so no row that existed at the first page is repeated
+/// or skipped. The encoding binds the cursor to its list and filters, and ends in a checksum, so
+/// that a cursor of another list or a corrupt one is rejected. It holds no secret and grants
+/// nothing: its values are only ever bound as parameters.
 ///
 /// ```
 /// version 1 | list 1 | filters 8 | asOf 8 | key 8 | id 16 | checksum 8, in hexadecimal
@@ -27,15 +27,14 @@ package struct PageCursor: Equatable {
   private static let version: UInt8 = 1
   private static let byteCount = 50
 
-  /// The list.
   package var list: List
-  /// A digest of the filters that the list was asked with.
+  /// A digest of the request's filters.
   var filters: UInt64
-  /// The time at which the first page was asked for, in milliseconds since 1970.
+  /// The time at which the first page was requested, in milliseconds since 1970.
   package var asOfMilliseconds: UInt64
   /// The first part of the last row's sort key.
   package var key: Int64
-  /// The second part: what tells rows with equal keys apart.
+  /// The second part, which breaks ties between equal keys.
   package var identifier: Identifier<AnyKind>
 
   init(
@@ -49,7 +48,7 @@ package struct PageCursor: Equatable {
     self.identifier = identifier
   }
 
-  /// Reads a cursor; `nil` unless it was made for this list and these filters and is undamaged.
+  /// Parses a cursor; `nil` unless it is intact and was issued for this list and these filters.
   init?(text: String, list: List, filters: UInt64) {
     guard text.utf8.count == PageCursor.byteCount * 2, let bytes = Hexadecimal.bytes(text),
       bytes[0] == PageCursor.version, bytes[1] == list.rawValue,
@@ -63,7 +62,7 @@ package struct PageCursor: Equatable {
     guard asOfMilliseconds <= CalendarTime.millisecondsMax else { return nil }
   }
 
-  /// The opaque text.
+  /// The opaque encoding.
   package var text: String {
     var bytes: [UInt8] = [PageCursor.version, list.rawValue]
     bytes.reserveCapacity(PageCursor.byteCount)
@@ -75,7 +74,7 @@ package struct PageCursor: Equatable {
     return Hexadecimal.text(bytes)
   }
 
-  /// Sums up filters, each with its length (FNV-1a over 64 bits).
+  /// Hashes the length-prefixed filters with 64-bit FNV-1a.
   package static func digest(of filters: [String]) -> UInt64 {
     var bytes: [UInt8] = []
     for filter in filters {

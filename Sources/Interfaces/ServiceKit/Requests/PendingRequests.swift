@@ -1,142 +1,140 @@
 package import Primitives
 
-/// What requests wait for.
+/// The reasons for which a request waits.
 package enum WaitReason: String, CaseIterable, Sendable {
-  /// That the node is as far as the request says.
+  /// The node must catch up to the request's position.
   case position
-  /// That the agent with its token is known.
+  /// The agent that owns the token must become known to this node.
   case token
-  /// That another request has written the same object.
+  /// Another request must finish writing the same object.
   case request
-  /// That what was written has its level.
+  /// The write must reach its consistency level.
   case level
-  /// That the control log has taken a command, or says how new an answer is.
+  /// Raft must commit a command, or confirm that a read is current.
   case control
-  /// That a lease gets its lock.
+  /// A lease must acquire its lock.
   case lock
-  /// That a receipt is signed.
+  /// A receipt must be signed.
   case receipt
-  /// What another thread reads or computes.
+  /// Another thread must finish a read or computation.
   case reading
-  /// What the answers to questions amount to.
+  /// The outcomes of questions must be computed.
   case outcome
-  /// That something happens that is followed.
+  /// A subscribed event must occur.
   case event
-  /// Room in the byte budget.
+  /// Capacity in the byte budget must become available.
   case memory
-  /// The response, beside one of the other reasons; see `DiskDeadline`.
+  /// The response, in addition to one of the other reasons; see `DiskDeadline`.
   case response
 }
 
-/// The name of a wait, by which it is ended with a value of one type. Other threads may carry it.
+/// The ID of a wait, typed by the value that completes it. It may be passed to other threads.
 package struct WaitID<Value>: Sendable {
-  /// A number that no other wait has.
   package let number: UInt64
 
-  /// Names a wait by its number, where something else has kept that.
+  /// Recreates an ID from a number that was stored elsewhere.
   package init(_ number: UInt64) {
     self.number = number
   }
 }
 
-/// Every request of an agent that waits, whatever for, from the moment at which nothing more can
-/// be done for it until that has come.
+/// The registry of all suspended client requests, whatever they wait for.
 ///
-/// There are no more of them than requests may wait at the APIs, which refuse what goes beyond.
+/// Its size is bounded by the APIs, which reject requests beyond their limit on pending requests.
 ///
 /// Invariants:
-/// - **W1** A wait ends once: whoever ends it takes it out, and what comes later finds nothing.
-/// - **W2** A wait has a deadline, and a value that it ends with when nothing has come by then.
+/// - **W1** A wait ends once: ending it removes it, and later attempts are no-ops.
+/// - **W2** A wait has a deadline, and a value that it ends with on timeout.
 ///
 /// Confined to the loop thread.
 package final class PendingRequests {
   private var waits: [UInt64: Wait] = [:]
-  /// Those that are over when something is the case, which is looked at, the oldest first.
-  private var watched: [UInt64] = []
-  private var last: UInt64 = 0
+  /// The waits whose conditions are polled, oldest first.
+  private var polled: [UInt64] = []
+  private var lastID: UInt64 = 0
   private var counts = WaitReason.allCases.map { _ in (now: 0, met: UInt64(0), late: UInt64(0)) }
-  /// No deadline is earlier.
-  package private(set) var due: Instant?
+  /// A lower bound on all deadlines.
+  package private(set) var nextDeadline: Instant?
 
   package init() {}
 
-  /// How many requests wait for something.
-  package func count(_ reason: WaitReason) -> Int { counts[reason.place].now }
+  /// Returns the number of requests waiting for `reason`.
+  package func count(_ reason: WaitReason) -> Int { counts[reason.index].now }
 
-  /// Begins a wait; `completion` is called once, with `late` when the deadline passes first.
+  /// Begins a wait; `completion` is called once, with `onTimeout` if the deadline passes first.
   package func begin<Value>(
-    _ reason: WaitReason, until deadline: Instant, late: Value,
+    _ reason: WaitReason, until deadline: Instant, onTimeout: Value,
     completion: @escaping (Value) -> Void
   ) -> WaitID<Value> {
-    let wait = add(TypedWait(reason, deadline, late, completion))
+    let wait = add(TypedWait(reason, deadline, onTimeout, completion))
     return WaitID(wait)
   }
 
-  /// Begins a wait that ends with what `found` gives. That is asked by every `look`.
+  /// Begins a wait that ends when `check` returns a value. Every `poll` calls it.
   package func begin<Value>(
-    _ reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
+    _ reason: WaitReason, until deadline: Instant, check: @escaping () -> Value?,
     completion: @escaping (Value?) -> Void
   ) {
     let wait = TypedWait<Value?>(reason, deadline, nil, completion)
-    wait.found = { found().map { .some($0) } }
-    watched.append(add(wait))
+    wait.check = { check().map { .some($0) } }
+    polled.append(add(wait))
   }
 
-  /// Ends a wait, unless it has ended.
-  package func end<Value>(_ name: WaitID<Value>, with value: Value) {
-    guard let wait = take(name.number, isMet: true) else { return }
+  /// Ends a wait, unless it has already ended.
+  package func end<Value>(_ id: WaitID<Value>, with value: Value) {
+    guard let wait = remove(id.number, isMet: true) else { return }
     guard let wait = wait as? TypedWait<Value> else {
       preconditionFailure("a wait for \(wait.reason) ends with a \(Value.self)")
     }
     wait.completion(value)
   }
 
-  /// Looks whether what is waited for is the case; to be called whenever something may have come.
-  package func look() {
-    guard !watched.isEmpty else { return }
-    var endings: [() -> Void] = []
-    watched.removeAll { name in
-      guard let wait = waits[name] else { return true }
-      guard let ending = wait.ending else { return false }
-      take(name, isMet: true)
-      endings.append(ending)
+  /// Ends the polled waits whose conditions hold. Call it whenever a condition may have changed.
+  package func poll() {
+    guard !polled.isEmpty else { return }
+    var completions: [() -> Void] = []
+    polled.removeAll { id in
+      guard let wait = waits[id] else { return true }
+      guard let readyCompletion = wait.readyCompletion else { return false }
+      remove(id, isMet: true)
+      completions.append(readyCompletion)
       return true
     }
-    for end in endings { end() }
+    for end in completions { end() }
   }
 
-  /// Ends the waits whose time is over, the oldest first.
-  package func pass(to now: Instant) {
-    guard let due, due <= now else { return }
-    let late = waits.filter { $0.value.deadline <= now }.map(\.key).sorted()
-    self.due = waits.values.lazy.map(\.deadline).filter { $0 > now }.min()
-    for name in late { take(name, isMet: false)?.giveUp() }
+  /// Ends the waits whose deadlines have passed, oldest first.
+  package func advance(to now: Instant) {
+    guard let nextDeadline, nextDeadline <= now else { return }
+    let expired = waits.filter { $0.value.deadline <= now }.map(\.key).sorted()
+    self.nextDeadline = waits.values.lazy.map(\.deadline).filter { $0 > now }.min()
+    for id in expired { remove(id, isMet: false)?.timeOut() }
   }
 
-  /// Ends the waits for some reasons as if their deadlines had passed, the oldest first.
+  /// Ends the waits with the given reasons as if they had timed out, oldest first.
   package func expire(_ reasons: [WaitReason]) {
-    let late = waits.filter { reasons.contains($0.value.reason) }.map(\.key).sorted()
-    for name in late { take(name, isMet: false)?.giveUp() }
+    let expired = waits.filter { reasons.contains($0.value.reason) }.map(\.key).sorted()
+    for id in expired { remove(id, isMet: false)?.timeOut() }
   }
 
   private func add(_ wait: Wait) -> UInt64 {
-    last += 1
-    waits[last] = wait
-    counts[wait.reason.place].now += 1
-    due = min(due ?? wait.deadline, wait.deadline)
-    return last
+    lastID += 1
+    waits[lastID] = wait
+    counts[wait.reason.index].now += 1
+    nextDeadline = min(nextDeadline ?? wait.deadline, wait.deadline)
+    return lastID
   }
 
   @discardableResult
-  private func take(_ name: UInt64, isMet: Bool) -> Wait? {
-    guard let wait = waits.removeValue(forKey: name) else { return nil }
-    let place = wait.reason.place
-    counts[place].now -= 1
-    if isMet { counts[place].met += 1 } else { counts[place].late += 1 }
+  private func remove(_ id: UInt64, isMet: Bool) -> Wait? {
+    guard let wait = waits.removeValue(forKey: id) else { return nil }
+    let index = wait.reason.index
+    counts[index].now -= 1
+    if isMet { counts[index].met += 1 } else { counts[index].late += 1 }
     return wait
   }
 
-  /// Adds how many wait and how waits ended.
+  /// Writes the counts of pending and completed waits.
   package func writeMetrics(into text: inout MetricsText) {
     text.family(
       "swarmoracle_http_waiting", .gauge, "Requests currently waiting, by reason.")
@@ -156,7 +154,7 @@ package final class PendingRequests {
 }
 
 extension WaitReason {
-  fileprivate var place: Int {
+  fileprivate var index: Int {
     switch self {
     case .position: 0
     case .token: 1
@@ -174,7 +172,7 @@ extension WaitReason {
   }
 }
 
-/// A wait whose value's type is forgotten.
+/// A type-erased wait.
 private class Wait {
   let reason: WaitReason
   let deadline: Instant
@@ -184,30 +182,30 @@ private class Wait {
     self.deadline = deadline
   }
 
-  /// What ends the wait when what it waits for is the case.
-  var ending: (() -> Void)? { nil }
+  /// A closure that completes the wait; `nil` while its condition does not hold.
+  var readyCompletion: (() -> Void)? { nil }
 
-  func giveUp() {}
+  func timeOut() {}
 }
 
 private final class TypedWait<Value>: Wait {
   let completion: (Value) -> Void
-  let late: Value
-  var found: (() -> Value?)?
+  let timeoutValue: Value
+  var check: (() -> Value?)?
 
   init(
-    _ reason: WaitReason, _ deadline: Instant, _ late: Value,
+    _ reason: WaitReason, _ deadline: Instant, _ timeoutValue: Value,
     _ completion: @escaping (Value) -> Void
   ) {
     self.completion = completion
-    self.late = late
+    self.timeoutValue = timeoutValue
     super.init(reason, deadline)
   }
 
-  override var ending: (() -> Void)? {
-    guard let value = found?() else { return nil }
+  override var readyCompletion: (() -> Void)? {
+    guard let value = check?() else { return nil }
     return { [completion] in completion(value) }
   }
 
-  override func giveUp() { completion(late) }
+  override func timeOut() { completion(timeoutValue) }
 }

@@ -10,7 +10,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case questionClosed = "question-closed"
   case alreadyResolved = "already-resolved"
   case noDebate = "no-debate"
-  case alreadySaid = "already-said"
+  case alreadySubmitted = "already-said"
   case tokenInUse = "token-in-use"
   case collectionExists = "collection-exists"
   case wrongPolicy = "wrong-policy"
@@ -53,7 +53,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   /// The relative URI that names the kind (RFC 9457 section 3.1.1).
   package var type: String { "/problems/" + rawValue }
 
-  /// The status that goes with the kind, as RFC 9457 has it among a problem's members.
+  /// The HTTP status, which is also the problem's status field (RFC 9457).
   package var status: Int {
     switch self {
     case .malformedJSON: 400
@@ -62,7 +62,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notFound, .unknownSwarm: 404
     case .methodNotAllowed: 405
     case .notAcceptable: 406
-    case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySaid, .tokenInUse,
+    case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySubmitted, .tokenInUse,
       .collectionExists, .wrongPolicy, .recordFull:
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409
@@ -94,7 +94,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .questionClosed: "The question no longer accepts answers"
     case .alreadyResolved: "The question already has a different ground truth"
     case .noDebate: "The question is not in the requested debate round"
-    case .alreadySaid: "The agent has already made a different submission in this round"
+    case .alreadySubmitted: "The agent has already made a different submission in this round"
     case .tokenInUse: "The token already belongs to an agent"
     case .collectionExists: "The collection exists with a different policy"
     case .wrongPolicy: "The collection's policy does not support this change"

@@ -4,15 +4,15 @@ internal import JSONText
 package import Primitives
 internal import SwarmState
 
-/// What a request creates, under a name that its repetitions find again.
+/// The ID of a resource that a request creates, stable across retries.
 package struct IdempotentID {
   /// The upper half of the identifier.
   package let high: UInt64
   /// The lower half.
   package let low: UInt64
-  /// Stands for the bytes of a request that has no `Idempotency-Key`.
+  /// The digest of a request that has no `Idempotency-Key`.
   package let fingerprint: Digest?
-  /// Whether an earlier request may have created the same.
+  /// Whether an earlier request may already have created the resource.
   package let isRepeatable: Bool
 
   package init(high: UInt64, low: UInt64, fingerprint: Digest?, isRepeatable: Bool) {
@@ -22,21 +22,20 @@ package struct IdempotentID {
     self.isRepeatable = isRepeatable
   }
 
-  /// Returns it as an identifier of some kind.
+  /// Returns the ID as a typed identifier.
   package func identifier<Kind>(_: Kind.Type = Kind.self) -> Identifier<Kind> {
     Identifier(high: high, low: low)
   }
 }
 
-/// What was to be created by requests without a key whose clients were told that nobody knows what
-/// became of them: whoever then sends the same bytes again means the same thing.
+/// The IDs assigned to keyless requests that ended with an unknown outcome. A request with the same
+/// bytes is treated as a retry and gets the same ID.
 ///
-/// A client that was told the outcome is done, and the same bytes create something new.
+/// Once the client has received the outcome, the same bytes create a new resource.
 struct UndecidedCreations {
-  /// Requests that are remembered; of more the oldest are forgotten.
+  /// The maximum number of entries; the oldest are evicted first.
   static let countMax = 1_024
-  /// For how long.
-  static let span = TimeSpan.seconds(600)
+  static let retention = TimeSpan.seconds(600)
 
   private var entries: [(fingerprint: Digest, creation: IdempotentID, until: Instant)] = []
 
@@ -44,30 +43,30 @@ struct UndecidedCreations {
     entries.first { $0.fingerprint == fingerprint && $0.until > now }?.creation
   }
 
-  /// Takes note that nobody knows what became of a request.
-  mutating func note(_ creation: IdempotentID, at now: Instant) {
+  /// Records that a request's outcome is unknown.
+  mutating func record(_ creation: IdempotentID, at now: Instant) {
     guard let fingerprint = creation.fingerprint else { return }
-    forget(creation)
+    remove(creation)
     if entries.count == UndecidedCreations.countMax { entries.removeFirst() }
-    entries.append((fingerprint, creation, now + UndecidedCreations.span))
+    entries.append((fingerprint, creation, now + UndecidedCreations.retention))
   }
 
-  /// Takes note that the client knows.
-  mutating func forget(_ creation: IdempotentID) {
+  /// Removes the entry once the client knows the outcome.
+  mutating func remove(_ creation: IdempotentID) {
     guard !entries.isEmpty else { return }
     entries.removeAll { $0.fingerprint == creation.fingerprint }
   }
 }
 
 extension LaneWrite {
-  /// What a request creates: named by its key, or by an earlier request with the same bytes whose
-  /// outcome the client does not know, or something new. `scope` says whose request it is, `kind`
-  /// keeps kinds of things apart.
+  /// Returns the ID for the resource that the request creates: derived from its idempotency key,
+  /// reused from an identical request with an unknown outcome, or random. `scope` identifies the
+  /// caller, and `kind` separates resource types.
   package func creation(scope: [UInt8], kind: UInt8) -> IdempotentID {
     if let key = context.options.idempotencyKey {
-      let name: Identifier<IdempotentID> = RequestContext.identifier(
+      let id: Identifier<IdempotentID> = RequestContext.identifier(
         for: key, scope: scope, kind: kind)
-      return IdempotentID(high: name.high, low: name.low, fingerprint: nil, isRepeatable: true)
+      return IdempotentID(high: id.high, low: id.low, fingerprint: nil, isRepeatable: true)
     }
     var hash = Blake2b(.idempotency)
     hash.update([kind, 0])
@@ -86,15 +85,15 @@ extension LaneWrite {
 }
 
 extension RequestContext {
-  /// The body without the differences that clients and protocols make: white space and field order.
+  /// The body normalized for whitespace and field order, which vary between clients and protocols.
   package var canonicalBody: [UInt8] {
     // A request without a body has no JSON.
     guard let fields = (try? JSONValue.parse(bytes, limits: .request))?.object else { return [] }
     return fields.isEmpty ? [] : JSONValue.object(fields.sorted { $0.key < $1.key }).compact
   }
 
-  /// The client's name for a command, if it gave one.
-  package var commandName: Identifier<ControlIdempotency>? {
+  /// The command's ID, if the client sent an idempotency key.
+  package var commandID: Identifier<ControlIdempotency>? {
     options.idempotencyKey.map { key in
       if let agent = credentials.agent {
         RequestContext.identifier(for: key, scope: agent.agent.bytes, kind: 3)
@@ -104,7 +103,7 @@ extension RequestContext {
     }
   }
 
-  /// The identifier that an idempotency key stands for: the same at every node.
+  /// Derives an identifier from an idempotency key; every node derives the same one.
   package static func identifier<Kind>(
     for key: String, scope: [UInt8], kind: UInt8
   ) -> Identifier<Kind> {

@@ -10,21 +10,22 @@ struct CommandCounts {
   fileprivate var counts: [AgentID: Int] = [:]
 }
 
-/// How much agents may write: what the operator allows, and more for those whose record is good.
+/// Write rate limits: the operator's base rate, raised for agents with a good track record.
 extension LaneWrite {
-  /// How many of so many new operations there is room for, and the refusal of the others.
+  /// Returns how many of `count` new operations the rate limit admits, and the refusal for the
+  /// rest.
   ///
-  /// What registers an agent comes from nobody yet and is not limited; what was written before is
-  /// not written again, and never comes here.
+  /// Registrations have no calling agent and are not limited. Replays write nothing, and never
+  /// reach this check.
   package func admit(_ count: Int) -> (count: Int, refusal: APIProblem?) {
     guard let agent = context.credentials.agent?.agent,
-      let room = backend.writeAllowance(of: agent, after: 0)?.remaining, room < count,
-      // The others come after those that are admitted.
-      let allowance = backend.writeAllowance(of: agent, after: room)
+      let remaining = backend.writeAllowance(of: agent, after: 0)?.remaining, remaining < count,
+      // The refusal is computed as if the admitted operations were already counted.
+      let allowance = backend.writeAllowance(of: agent, after: remaining)
     else { return (count, nil) }
     writer.metrics.writesLimited += 1
     let now = backend.wallMilliseconds
-    let pause = allowance.retryAtMilliseconds - min(allowance.retryAtMilliseconds, now)
+    let retryDelay = allowance.retryAtMilliseconds - min(allowance.retryAtMilliseconds, now)
     let problem = APIProblem(
       .tooManyWrites,
       "agent \(agent) made \(allowance.counted) writes in the last minute and its rate limit is"
@@ -32,11 +33,11 @@ extension LaneWrite {
         + " depending on the agent's accuracy bound (\(allowance.accuracyBound / 10_000) %),"
         + " doubled above \(WriteAllowance.trustedMillionths / 10_000) %; retry at"
         + " \(CalendarTime.text(milliseconds: allowance.retryAtMilliseconds))",
-      pauseSeconds: max(1, Int(clamping: (pause + 999) / 1_000)))
-    return (room, problem.with("allowance", allowance))
+      retryAfterSeconds: max(1, Int(clamping: (retryDelay + 999) / 1_000)))
+    return (remaining, problem.with("allowance", allowance))
   }
 
-  /// Counts a command that takes room in the control state, or refuses it beyond the agent's
+  /// Counts a command that uses space in the control state, or refuses it beyond the agent's
   /// allowance. Keep-alives, releases and deletions are free: refusing them would lose locks.
   package func admit(_ operation: ControlOperation) throws(APIProblem) {
     switch operation {
@@ -54,12 +55,12 @@ extension LaneWrite {
       return writer.commandCounts.counts[agent, default: 0] += 1
     }
     writer.metrics.writesLimited += 1
-    let pause = writer.commandCounts.minuteEnd.since(now).nanoseconds / 1_000_000_000 + 1
+    let retryDelay = writer.commandCounts.minuteEnd.since(now).nanoseconds / 1_000_000_000 + 1
     throw APIProblem(
       .tooManyWrites,
       "agent \(agent) reached its rate limit of \(allowance.limit) new keys, leases and locks per"
         + " minute",
-      pauseSeconds: Int(pause))
+      retryAfterSeconds: Int(retryDelay))
   }
 }
 

@@ -11,9 +11,9 @@ struct KeyedRequest {
   let question: QuestionID?
 }
 
-/// What the first request with a key did.
+/// The result of the first request with a key.
 package struct FirstResult {
-  /// The values that it gave to `LaneWrite.write` as its result.
+  /// The values that it passed to `LaneWrite.write` as its result.
   package let values: [String]
   /// The stamp of its record, which directly follows its operations.
   package let stamp: OperationStamp
@@ -28,7 +28,7 @@ extension LaneWrite {
   private var sender: AgentID { context.credentials.agent?.agent ?? RequestRecord.noAgent }
 
   /// Runs `first`, unless a request with the same key, `action` and `subject` has written before:
-  /// then `replay` answers from its record.
+  /// then `replay` responds from its record.
   ///
   /// Every node sees a digest of the body. A request with private content names `body` instead.
   package func once<Value>(
@@ -38,7 +38,7 @@ extension LaneWrite {
     replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     guard let key = context.options.idempotencyKey, context.keyed == nil,
-      backend.rules >= RequestRecord.protocolVersion
+      backend.protocolVersion >= RequestRecord.protocolVersion
     else { return try first(context) }
     let scope = sender.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
@@ -65,7 +65,7 @@ extension LaneWrite {
     }
   }
 
-  /// Returns the record that is to follow some operations; `nil` if the request needs none.
+  /// Returns the record to append after `operations`; `nil` if the request needs none.
   package func record(of operations: [SwarmOperation], result: [String]) -> SwarmOperation? {
     // Several bundles can fail separately. Only an import is that large, and it is idempotent by
     // the ids of its memories.
@@ -119,19 +119,19 @@ extension LaneWrite {
   private func exclusively<Value>(
     _ object: ObjectKey, _ work: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
-    // Taken only once the wait has begun: one that never begins could not release it.
-    let isTaken: Deferred<Bool> = .later { done in
-      let isFree = writer.underWay.insert(object).inserted
+    // Acquired only once the wait has begun: a wait that never begins could not release it.
+    let isAcquired: Deferred<Bool> = .later { done in
+      let isFree = writer.inFlight.insert(object).inserted
       backend.later { done(.success(isFree)) }
     }
-    return try isTaken.then { isTaken throws(APIProblem) in
-      guard isTaken else {
+    return try isAcquired.then { isAcquired throws(APIProblem) in
+      guard isAcquired else {
         return try afterOthers(writing: [object]) { () throws(APIProblem) in
           try exclusively(object, work)
         }
       }
       return try Deferred.attempt(work).map { result throws(APIProblem) in
-        writer.underWay.remove(object)
+        writer.inFlight.remove(object)
         return try result.get()
       }
     }

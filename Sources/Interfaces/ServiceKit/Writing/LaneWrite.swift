@@ -4,7 +4,7 @@ package import Primitives
 package import Records
 package import SwarmState
 
-/// What a write writes, as far as two requests can write the same.
+/// The target of a write, used to detect concurrent requests that write the same object.
 package enum ObjectKey: Hashable {
   /// A registration.
   case agent(AgentID)
@@ -15,8 +15,8 @@ package enum ObjectKey: Hashable {
   /// An agent's answer to a question.
   case answer(QuestionID, AgentID)
   /// A message in a debate.
-  case word(DebateSlot)
-  /// A question's declared truth.
+  case debateMessage(DebateSlot)
+  /// A question's ground truth.
   case resolution(QuestionID)
   /// A collection's definition.
   case collection(String)
@@ -24,7 +24,7 @@ package enum ObjectKey: Hashable {
   case record(RecordID)
   /// A keyed change of a record.
   case request(RecordRequestID)
-  /// The end of an agent's sessions.
+  /// The revocation of an agent's sessions.
   case sessions(AgentID)
   /// A memory.
   case memory(MemoryID)
@@ -38,7 +38,8 @@ package enum ObjectKey: Hashable {
   case keyed(KeyedRequestID)
 }
 
-/// One request's write to the node's lane, until it has the consistency level asked for.
+/// One request's write to the node's lane, from submission until it reaches the requested
+/// consistency level.
 package struct LaneWrite {
   let writer: LaneWriter
   var context: RequestContext
@@ -50,58 +51,58 @@ package struct LaneWrite {
 
   var backend: any WriteBackend { writer.backend }
 
-  /// Submits operations that write `objects`, and goes on with the receipt.
+  /// Submits operations that write `objects`, and continues with the receipt.
   ///
-  /// While another request is writing one of the objects this one waits, and is then handled anew
-  /// by `again` (A2). With `releasesEarly` that is as soon as the operations are local, so that a
-  /// level that cannot be reached holds up nobody else. What agents may write in a minute holds up
-  /// nothing that is not `isLimited`. Inside `once`, `result` is recorded for retries.
+  /// If another request is writing one of the objects, this one waits and is then handled again by
+  /// `retry` (A2). With `releasesEarly`, the objects are released as soon as the operations are
+  /// local, so that an unreachable level blocks no other request. The rate limit applies only if
+  /// `isLimited`. Inside `once`, `result` is recorded for retries.
   package func write<Result>(
     _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
     isLimited: Bool = true, result: [String] = [],
-    again: @escaping (RequestContext) throws(APIProblem) -> Deferred<Result>,
+    retry: @escaping (RequestContext) throws(APIProblem) -> Deferred<Result>,
     done: @escaping (WriteReceipt) throws(APIProblem) -> Deferred<Result>
   ) throws(APIProblem) -> Deferred<Result> {
-    guard writer.underWay.isDisjoint(with: objects) else {
-      return try afterOthers(writing: objects) { () throws(APIProblem) in try again(context) }
+    guard writer.inFlight.isDisjoint(with: objects) else {
+      return try afterOthers(writing: objects) { () throws(APIProblem) in try retry(context) }
     }
     if isLimited, let refusal = admit(operations.count).refusal { throw refusal }
     let level = releasesEarly ? .local : context.options.level
     let group = record(of: operations, result: result).map { operations + [$0] } ?? operations
     let written: Deferred<WriteResult> = .later { done in
-      writer.underWay.formUnion(objects)
+      writer.inFlight.formUnion(objects)
       backend.submit(
         group, level: level, deadlineMilliseconds: context.remainingMilliseconds(at: backend.now)
       ) {
-        writer.underWay.subtract(objects)
-        done(.success($0.ofFirst(operations.count)))
+        writer.inFlight.subtract(objects)
+        done(.success($0.prefix(operations.count)))
       }
     }
-    return try written.then(follow).then { result throws(APIProblem) in
+    return try written.then(awaitRequestedLevel).then { result throws(APIProblem) in
       try settle(result, isReplayed: false)
     }.then { receipt throws(APIProblem) in
       let exists = UInt32(ResultCode.exists.rawValue)
-      guard !context.isOnceMore, refusal(in: receipt)?.code == exists else {
+      guard !context.isRerun, refusal(in: receipt)?.code == exists else {
         return try done(try accepted(receipt))
       }
-      // An earlier try went through another node: this one is now compared with what is there.
+      // An earlier attempt went through another node, so compare this one with the stored result.
       var call = self
-      call.context.isOnceMore = true
-      return try again(call.context)
+      call.context.isRerun = true
+      return try retry(call.context)
     }
   }
 
-  /// Waits until what an earlier request wrote has the level that this one asks for.
+  /// Waits until an earlier request's operations reach the level that this request requires.
   package func confirm(_ operations: [OperationID]) throws(APIProblem) -> Deferred<WriteReceipt> {
     try reached(operations).then { result throws(APIProblem) in
       try settle(result, isReplayed: true)
     }.map(accepted)
   }
 
-  /// The position that has behind it what a request wrote, and all that its client had seen.
+  /// Returns a position that covers the request's operations and everything its client had seen.
   package func position(after operations: [OperationID], areNew: Bool) -> SwarmPosition {
     var position = context.position
-    // A new bundle names all lanes that this node holds, and so those that the client had seen.
+    // A new bundle depends on all lanes that this node holds, including those the client had seen.
     if areNew { position.removeLanes() }
     for operation in operations {
       position.advance(operation.bundle.lane, to: operation.bundle.number)
@@ -112,13 +113,13 @@ package struct LaneWrite {
     return position
   }
 
-  /// Goes on once no other request is writing one of some objects.
+  /// Continues once no other request is writing any of `objects`.
   func afterOthers<Value>(
     writing objects: [ObjectKey], _ next: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     let ended: Deferred<Void?> = .later { done in
       backend.wait(for: .request, until: context.deadline) {
-        writer.underWay.isDisjoint(with: objects) ? () : nil
+        writer.inFlight.isDisjoint(with: objects) ? () : nil
       } completion: {
         done(.success($0))
       }
@@ -138,13 +139,13 @@ package struct LaneWrite {
     }
   }
 
-  /// Waits on for operations that are written but do not have the request's level.
-  private func follow(_ result: WriteResult) throws(APIProblem) -> Deferred<WriteResult> {
+  /// Keeps waiting for operations that are written but below the requested level.
+  private func awaitRequestedLevel(_ result: WriteResult) throws(APIProblem) -> Deferred<WriteResult> {
     guard case .reached(let level, let operations) = result, level < context.options.level else {
       return .now(result)
     }
     return try reached(operations).map { result in
-      // They are written and local, so a full queue of waits says nothing about them.
+      // The operations are already local, so a full wait queue does not mean that they failed.
       if case .overloaded = result { .undecided(reached: .local, operations) } else { result }
     }
   }
@@ -154,7 +155,7 @@ package struct LaneWrite {
   ) throws(APIProblem) -> Deferred<WriteReceipt> {
     switch result {
     case .reached(let level, let operations):
-      if let creation = context.creation { writer.undecided.forget(creation) }
+      if let creation = context.creation { writer.undecided.remove(creation) }
       if isReplayed { writer.metrics.replays += 1 } else { writer.metrics.writesReached += 1 }
       if !isReplayed, let timing = context.timing,
         let times = operations.last.flatMap({ backend.times(ofOwnBundle: $0.bundle.number) })
@@ -170,7 +171,7 @@ package struct LaneWrite {
       return level == .final ? signed(receipt) : .now(receipt)
     case .undecided(let reached, let operations):
       writer.metrics.writesUndecided += 1
-      if let creation = context.creation { writer.undecided.note(creation, at: backend.now) }
+      if let creation = context.creation { writer.undecided.record(creation, at: backend.now) }
       throw unknownOutcome(of: operations, reached)
     case .overloaded(let seconds, let reason):
       writer.metrics.writesOverloaded += 1
@@ -181,13 +182,13 @@ package struct LaneWrite {
     }
   }
 
-  /// The refusal that says neither yes nor no (A3).
+  /// Returns the problem for a write whose outcome is unknown (A3).
   private func unknownOutcome(of operations: [OperationID], _ reached: WriteLevel?) -> APIProblem {
-    let present = reached.map { "the write has reached \($0.rawValue)" } ?? "no level is confirmed"
+    let progress = reached.map { "the write has reached \($0.rawValue)" } ?? "no level is confirmed"
     let problem = APIProblem(
       .outcomeUnknown,
       "consistency level \(context.options.level.rawValue) was not reached within"
-        + " \(context.options.timeoutMilliseconds) ms; \(present), and it may still complete;"
+        + " \(context.options.timeoutMilliseconds) ms; \(progress), and it may still complete;"
         + " retry the same request to keep waiting, which is safe if it has the same"
         + " Idempotency-Key or identifies what it writes"
     ).with("requested", context.options.level).with("reached", reached).with(
@@ -195,25 +196,25 @@ package struct LaneWrite {
     return context.creation.map { problem.with("id", $0.identifier(IdempotentID.self)) } ?? problem
   }
 
-  // MARK: What the final order made of it
+  // MARK: Execution results
 
-  /// Adds what executing them answered to a write whose operations are final.
+  /// Attaches the signed execution results to a write whose operations are final.
   private func signed(_ receipt: WriteReceipt) -> Deferred<WriteReceipt> {
     guard let finality = writer.finality else {
       preconditionFailure("a write became final at a node without a final ledger")
     }
     return .later { done in
-      finality.receipts(for: receipt.operations, onlyOfRefused: !context.showsReceipts) { result in
+      finality.receipts(for: receipt.operations, onlyIfRejected: !context.includesReceipts) { result in
         var receipt = receipt
-        // They are final whether or not they can be read at this moment; the receipts can be asked
-        // for later.
+        // The operations are final even if this read fails; the client can fetch the receipts
+        // later.
         if case .success(let signed) = result { receipt.receipts = signed.compactMap(\.self) }
         done(.success(receipt))
       }
     }
   }
 
-  /// The first operation for which the final order left no room.
+  /// Returns the receipt of the first operation that the ledger rejected.
   private func refusal(in receipt: WriteReceipt) -> OperationReceipt? {
     let exists = UInt32(ResultCode.exists.rawValue)
     return receipt.receipts.first { $0.code != 0 && !($0.code == exists && receipt.isReplayed) }
@@ -230,8 +231,8 @@ package struct LaneWrite {
 }
 
 extension WriteResult {
-  /// The result without the operations behind the client's own: the record of its request.
-  fileprivate func ofFirst(_ count: Int) -> WriteResult {
+  /// Returns the result for the client's own operations, without the trailing request record.
+  fileprivate func prefix(_ count: Int) -> WriteResult {
     switch self {
     case .reached(let level, let ids): .reached(level, Array(ids.prefix(count)))
     case .undecided(let level, let ids): .undecided(reached: level, Array(ids.prefix(count)))

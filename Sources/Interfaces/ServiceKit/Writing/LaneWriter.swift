@@ -8,11 +8,10 @@ package final class LaneWriter {
   unowned let history: any RequestHistory
   /// The final ledger; `nil` on a node of a cluster without finality.
   private(set) weak var finality: (any ReceiptBackend)?
-  /// The counters.
   package internal(set) var metrics = WriteMetrics()
   /// Objects that are being written (A2).
-  var underWay: Set<ObjectKey> = []
-  /// What clients may ask for again without knowing that it is there.
+  var inFlight: Set<ObjectKey> = []
+  /// Creations with an unknown outcome, which clients may retry.
   var undecided = UndecidedCreations()
   /// The commands of agents in the current minute.
   var commandCounts = CommandCounts()
@@ -28,7 +27,6 @@ package final class LaneWriter {
 
 /// A handler whose requests write to the node's lane.
 package protocol LaneHandler {
-  /// The request.
   var context: RequestContext { get set }
   /// The writer of its service.
   var writer: LaneWriter { get }
@@ -38,16 +36,16 @@ extension LaneHandler {
   /// The request's write.
   package var writing: LaneWrite { LaneWrite(writer, context) }
 
-  /// Calls `LaneWrite.write`, with a handler of this type for `again`.
+  /// Calls `LaneWrite.write`, with a handler of this type for `retry`.
   package func write<Result>(
     _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
     isLimited: Bool = true, result: [String] = [],
-    again: @escaping (Self) throws(APIProblem) -> Deferred<Result>,
+    retry: @escaping (Self) throws(APIProblem) -> Deferred<Result>,
     done: @escaping (WriteReceipt) throws(APIProblem) -> Deferred<Result>
   ) throws(APIProblem) -> Deferred<Result> {
     try writing.write(
       operations, to: objects, releasesEarly: releasesEarly, isLimited: isLimited, result: result,
-      again: { context throws(APIProblem) in try again(with(context)) }, done: done)
+      retry: { context throws(APIProblem) in try retry(with(context)) }, done: done)
   }
 
   /// Calls `LaneWrite.once`, with a handler of this type for `first`.
@@ -62,10 +60,10 @@ extension LaneHandler {
       first: { context throws(APIProblem) in try first(with(context)) }, replay: replay)
   }
 
-  /// Refuses an operation that breaks a rule of its own that the fields' rules do not cover.
+  /// Rejects an operation that fails its own validation, which covers more than the field rules.
   package static func check(_ operation: SwarmOperation) throws(APIProblem) {
     guard let fault = operation.validate() else { return }
-    // Fields of operations have the names of members, but for one.
+    // Operation fields have the same names as request fields, with one exception.
     let field = fault.field == .seen ? "context" : "\(fault.field)"
     throw APIProblem(field: field, rule: "invalid", fault.description)
   }

@@ -5,13 +5,13 @@ internal import Primitives
 internal import ProofFiles
 package import Records
 
-// What proof files hold, as they write it.
+// The schemas of the values in proof files, which share their encoding with responses.
 
 extension Certificate: Described {
   package static let shape = Shape.named(
     "Certificate",
     .object([
-      .init("kind", .word(["notarize", "nullify", "finalize", "handover", "reconfigure"])),
+      .init("kind", .choice(["notarize", "nullify", "finalize", "handover", "reconfigure"])),
       .init("epoch", .count), .init("view", .count), .init("hash", Digest.shape),
       .init("signers", .list(.count)), .init("signatures", [Signature].shape),
     ]))
@@ -56,7 +56,7 @@ extension LedgerProof: Response {
     .init(
       "ending",
       .object([
-        .init("kind", .word(["leaf", "empty", "other"])),
+        .init("kind", .choice(["leaf", "empty", "other"])),
         .init("key", Digest.shape, isOptional: true),
         .init("value", Digest.shape, isOptional: true),
       ])),
@@ -65,7 +65,7 @@ extension LedgerProof: Response {
   package static let shape = Shape.named(
     "LedgerProof",
     .object([
-      .init("format", .word([ProofFile.proofFormat(.epochs), ProofFile.proofFormat(.changes)])),
+      .init("format", .choice([ProofFile.proofFormat(.epochs), ProofFile.proofFormat(.changes)])),
       .init("chain", Digest.shape), .init("height", .count), .init("rowsRoot", Digest.shape),
       .init("lanesRoot", Digest.shape), .init("handovers", [EpochHandover].shape),
       .init("headers", .list(.hexadecimal(440))), .init("certificate", Certificate?.shape),
@@ -74,7 +74,7 @@ extension LedgerProof: Response {
   package func write(to writer: inout JSONWriter) { writer.write(self) }
 }
 
-/// What executing an operation answered, with the proof that it is final if that was asked for.
+/// The execution result of an operation, with its finality proof if requested.
 package struct ReceiptView: Response {
   let receipt: OperationReceipt
   let proof: LedgerProof?
@@ -87,7 +87,7 @@ package struct ReceiptView: Response {
   package static let shape = Shape.named(
     "Receipt",
     .object([
-      .init("format", .word([ProofFile.receiptFormat])), .init("chain", Digest.shape),
+      .init("format", .choice([ProofFile.receiptFormat])), .init("chain", Digest.shape),
       .init("operation", .operation), .init("height", .count), .init("block", Digest.shape),
       .init("code", .count), .init("level", WriteLevel.shape), .init("node", Digest.shape),
       .init("signature", Signature.shape), .init("proof", LedgerProof.shape, isOptional: true),
@@ -96,7 +96,7 @@ package struct ReceiptView: Response {
 }
 
 extension ResultCode {
-  /// What a result code says, as the beginning of a sentence.
+  /// Describes a result code, as the beginning of a sentence.
   package static func text(of code: UInt32) -> String {
     switch UInt8(exactly: code).flatMap(ResultCode.init) {
     case .accepted: "the operation was accepted"

@@ -1,16 +1,15 @@
 package import Records
 
-/// A write that reached the level asked for.
+/// A write that reached the requested consistency level.
 package struct WriteReceipt: DescribedObject {
   /// The operations that were written.
   package let operations: [OperationID]
   let requested: WriteLevel
-  /// The level that they have.
   package let reached: WriteLevel
   let isReplayed: Bool
-  /// Whoever is that far sees it.
+  /// The consistency token: any node that has reached it sees the write.
   package let position: SwarmPosition
-  /// What executing the operations answered, when the level is final.
+  /// The execution results, if the level is final.
   package var receipts: [OperationReceipt] = []
 
   package init(
@@ -40,7 +39,7 @@ package struct WriteReceipt: DescribedObject {
       },
     ] + levels
 
-  /// What a confirmed write has survived, and from which position on it is seen.
+  /// The fields for a confirmed write's consistency level and position.
   package static let levels: [Property<WriteReceipt>] = [
     Property("consistency") { Consistency(requested: $0.requested, reached: $0.reached) },
     Property(

@@ -1,27 +1,27 @@
 package import Records
 
-/// How a write ended.
+/// The outcome of a write.
 package enum WriteResult: Sendable {
-  /// The level that was asked for is reached; the operations in the order they were submitted.
+  /// The requested level was reached. The operations are in submission order.
   case reached(WriteLevel, [OperationID])
-  /// The deadline passed first. The operations have the level `reached`, or none that is known,
-  /// and may yet reach the one asked for.
+  /// The deadline passed first. The operations are at level `reached`, or at no known level, and
+  /// may still reach the requested one.
   case undecided(reached: WriteLevel?, [OperationID])
-  /// Nothing was written, because something else has to come first; the text says what.
+  /// Nothing was written, because of backpressure; `reason` names its source.
   case overloaded(retryAfterSeconds: Int, reason: String = "too many writes are pending")
-  /// Nothing was written, because the node cannot; the text says why.
+  /// Nothing was written, because the node cannot write, for the given reason.
   case failed(String)
 }
 
-/// Why a read gave no rows.
+/// The reason that a read failed.
 package enum ReadFault: Error, Hashable, Sendable {
-  /// Too many reads are waiting; come back after so many seconds.
+  /// Too many reads are pending; retry after the given delay.
   case busy(retryAfterSeconds: Int)
-  /// What was to be read has changed since it was asked for: to be asked for anew.
+  /// The data changed after the read was requested; the caller must retry.
   case moved
-  /// The storage failed; the text says how.
+  /// Storage failed, for the given reason.
   case failed(String)
-  /// What is asked about is final and not held here, but by other nodes; the text says from where
-  /// on this node holds it.
+  /// The data is final, but only other nodes store it. The message states where this node's history
+  /// starts.
   case notHeld(String)
 }

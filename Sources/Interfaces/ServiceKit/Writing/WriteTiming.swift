@@ -24,8 +24,8 @@ package final class WriteTiming {
     return text
   }
 
-  private func append(_ name: String, _ span: TimeSpan) {
-    let tenths = span.nanoseconds / 100_000
+  private func append(_ name: String, _ duration: TimeSpan) {
+    let tenths = duration.nanoseconds / 100_000
     text += name
     text += ";dur=\(tenths / 10).\(tenths % 10)"
   }

@@ -13,7 +13,7 @@ extension PeerLinks {
 
   /// Asks the peers that have connected since the last call.
   func askNames() {
-    guard !unnamed.isEmpty, node.main.rules >= PeerLinks.nameRules else { return }
+    guard !unnamed.isEmpty, node.main.protocolVersion >= PeerLinks.nameRules else { return }
     for member in unnamed {
       guard let id = request([RequestKind.name.rawValue], ofMember: member) else { continue }
       nameRequests[id] = member
@@ -21,7 +21,7 @@ extension PeerLinks {
     unnamed = []
   }
 
-  /// Takes a response; false unless it is to `askNames`. An invalid name is ignored.
+  /// Takes a response; false unless it is to `requestNames`. An invalid name is ignored.
   func takeName(_ frame: [UInt8], _ id: RequestID) -> Bool {
     guard let member = nameRequests[id] else { return false }
     let name = String(decoding: frame.prefix(Name.bytesMax + 1), as: UTF8.self)

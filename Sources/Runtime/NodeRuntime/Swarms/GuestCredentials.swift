@@ -42,7 +42,7 @@ final class GuestCredentials {
       return now < entry.reportedAt + Self.ageMax ? entry.state : nil
     }
     guard entries[source]?.count ?? 0 < Self.agentsMax,
-      fleet.node.commandRules >= CredentialState.rules
+      fleet.node.commandRules >= CredentialState.protocolVersion
     else { return nil }
     if entries.isEmpty { schedule() }
     entries[source, default: [:]][agent] = Entry(usedAt: now)

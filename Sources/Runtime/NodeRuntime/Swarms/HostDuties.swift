@@ -119,7 +119,7 @@ final class HostDuties {
     tenant.hosted.lookForTroubles(atOnce: true)
     report.isReady =
       tenant.hosted.troubles.blockers.isEmpty
-      && !tenant.hosted.troubles.contains { $0.trouble == .catchingUp }
+      && !tenant.hosted.troubles.contains { $0.condition == .catchingUp }
     (report.isValidator, report.validatorQuorum) = (
       finality.engine.isValidator, UInt64(finality.engine.validators.quorum)
     )
@@ -129,7 +129,7 @@ final class HostDuties {
     report.freeBytes = ProcessUsage.freeBytes
     // A new swarm has no memories to be behind with.
     let isNew = swarm.ask { $0.tables.counts.agents == 0 }
-    report.reasons = tenant.hosted.troubles.filter { !isNew || $0.trouble != .memoriesBehind }.map(
+    report.reasons = tenant.hosted.troubles.filter { !isNew || $0.condition != .memoriesBehind }.map(
       \.reason)
     if let wait {
       let remedy =

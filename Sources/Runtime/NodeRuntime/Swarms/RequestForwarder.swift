@@ -58,7 +58,7 @@ final class RequestForwarder {
       guard let host = hosts.first else {
         return refuse(
           APIProblem(
-            .notReady, "no host of \(swarm.name) can take the request; retry", pauseSeconds: 1))
+            .notReady, "no host of \(swarm.name) can take the request; retry", retryAfterSeconds: 1))
       }
       let hasChoice = hosts.count > 1 && !isReadOnly(host)
       let head = HTTPHead(

@@ -163,7 +163,7 @@ extension SwarmFleet: SwarmRoutes {
         .failure(
           APIProblem(
             .noLeader, "this node does not know the swarm, and cannot ask a Raft leader",
-            pauseSeconds: 1)))
+            retryAfterSeconds: 1)))
     }
   }
 
@@ -177,7 +177,7 @@ extension SwarmFleet: SwarmRoutes {
   func misdirection(for swarm: SwarmRecord) -> APIProblem {
     guard !swarm.activeHosts.contains(node.configuration.node) else {
       return APIProblem(
-        .notReady, "the swarm is being opened or repaired at this node", pauseSeconds: 1)
+        .notReady, "the swarm is being opened or repaired at this node", retryAfterSeconds: 1)
     }
     let hosts = node.members.filter { swarm.activeHosts.contains($0.node) }.map(\.apiAddress)
     return APIProblem(

@@ -76,16 +76,16 @@ final class SwarmFleet {
 
   /// How late a swarm's timers may fire: those of an idle one wait for the node's next wakeup.
   func timerSlack(of swarm: SwarmHost, at now: Instant) -> TimeSpan {
-    let isIdle = swarm.waits.due == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
+    let isIdle = swarm.waits.nextDeadline == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
     return isIdle ? .milliseconds(200) : .zero
   }
 
   /// The swarms for which it is not safe yet to take down another host.
   var swarmsBehind: [String] {
-    let unsafeStates: [Trouble] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
+    let unsafeStates: [HealthCondition] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
     return tenants.filter {
       !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
-        || $0.hosted.lastTroubles.contains { unsafeStates.contains($0.trouble) }
+        || $0.hosted.lastTroubles.contains { unsafeStates.contains($0.condition) }
     }.map(\.record.name)
   }
 
@@ -115,7 +115,7 @@ final class SwarmFleet {
     let (key, handle, waits) = (threadCount, node.loop.handle, LoopBound(node.waits))
     let late = Result<Value, any Error>.failure(StartError("the work has not ended"))
     let wait = node.waits.begin(
-      .request, until: node.moment.instant + .seconds(30 * 86_400), late: late
+      .request, until: node.moment.instant + .seconds(30 * 86_400), onTimeout: late
     ) { [self] in
       threads[key] = nil
       completion($0)
@@ -220,7 +220,7 @@ final class SwarmFleet {
     }
     if now >= trashDue { emptyTrash() }
     let isSettling = tenants.contains {
-      $0.record.changingHost != nil || $0.hosted.lastTroubles.contains { $0.trouble == .catchingUp }
+      $0.record.changingHost != nil || $0.hosted.lastTroubles.contains { $0.condition == .catchingUp }
     }
     let next =
       tenants.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)

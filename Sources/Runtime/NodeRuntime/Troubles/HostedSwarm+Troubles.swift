@@ -8,22 +8,22 @@ internal import SwarmRuntime
 /// The health check of a swarm. That of `main` includes the conditions of the node.
 extension HostedSwarm {
   /// Conditions that are logged where they begin.
-  private static let loggedElsewhere: [Trouble] = [.diskFull, .stopping, .repairing]
+  private static let loggedElsewhere: [HealthCondition] = [.diskFull, .stopping, .repairing]
   /// Conditions that every start goes through.
-  private static let routine: [Trouble] = [.catchingUp, .memoriesBehind, .swarmsBehind]
+  private static let routine: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
 
-  var troubles: [TroubleReport] {
+  var troubles: [ConditionReport] {
     lookForTroubles()
     return lastTroubles
   }
 
   /// The conditions as of the last check.
-  var lastTroubles: [TroubleReport] { debouncer.present }
+  var lastTroubles: [ConditionReport] { debouncer.present }
 
   /// Checks, unless that was just done, and logs the changes.
   func lookForTroubles(atOnce: Bool = false) {
     let now = node.moment.instant
-    let wasFull = lastTroubles.contains { $0.trouble == .diskFull }
+    let wasFull = lastTroubles.contains { $0.condition == .diskFull }
     if !atOnce, node.isDiskFull == wasFull, let lookedAt,
       now.since(lookedAt) < TroubleWatch.freshness
     {
@@ -37,9 +37,9 @@ extension HostedSwarm {
     if isMember, swarm.isOpen { addReadinessTroubles(to: &found) }
     for change in debouncer.note(found, at: now, milliseconds: wallMilliseconds) {
       switch change {
-      case .began(let report) where !Self.loggedElsewhere.contains(report.trouble):
+      case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
         logger.tell(
-          report.trouble, report.reason, at: Self.routine.contains(report.trouble) ? .info : nil)
+          report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil)
       case .ended(let trouble) where !Self.loggedElsewhere.contains(trouble):
         logger.tellEnd(of: trouble)
       case .began, .ended: break
@@ -56,8 +56,8 @@ extension HostedSwarm {
     // A swarm that has caught up needs no leader.
     if lag == .raftLog, tenant != nil { found.append((.noLeader, nil)) }
     let isExplained = lastTroubles.contains { report in
-      [.noQuorum, .noLeader, .alone].contains(report.trouble)
-        && found.contains { $0.trouble == report.trouble }
+      [.noQuorum, .noLeader, .alone].contains(report.condition)
+        && found.contains { $0.trouble == report.condition }
     }
     if let lag, !isExplained { found.append((.catchingUp, Self.reason(for: lag))) }
     found += swarm.memoryTroubles

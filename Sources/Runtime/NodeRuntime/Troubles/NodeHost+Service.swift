@@ -40,10 +40,10 @@ extension NodeHost {
 package enum ServiceStatus {
   /// Describes a node by its troubles and by what it does beside serving.
   package static func text(
-    _ troubles: [TroubleReport], isLeader: Bool, isWritingSnapshot: Bool
+    _ troubles: [ConditionReport], isLeader: Bool, isWritingSnapshot: Bool
   ) -> String {
-    func meanings(_ troubles: [TroubleReport]) -> String {
-      troubles.map { "\($0.trouble.meaning)" }.joined(separator: "; ")
+    func meanings(_ troubles: [ConditionReport]) -> String {
+      troubles.map { "\($0.condition.meaning)" }.joined(separator: "; ")
     }
     guard troubles.blockers.isEmpty else {
       return "not serving: \(meanings(troubles.blockers))"

@@ -17,7 +17,7 @@ internal import Telemetry
 extension NodeHost {
   typealias Finding = TroubleFinding
 
-  var troubles: [TroubleReport] { fleet.main.troubles }
+  var troubles: [ConditionReport] { fleet.main.troubles }
   var isRemoved: Bool { ask { [configuration] in $0.control.isRemoved(configuration.node) } }
 
   /// The conditions of the node and of the cluster.
@@ -39,7 +39,7 @@ extension NodeHost {
   private func armTroubles() {
     guard let timer = watch.timer else { return }
     let isCatchingUp =
-      fleet.main.lookedAt == nil || fleet.main.lastTroubles.contains { $0.trouble == .catchingUp }
+      fleet.main.lookedAt == nil || fleet.main.lastTroubles.contains { $0.condition == .catchingUp }
     let period = isCatchingUp ? TroubleWatch.catchUpPeriod : TroubleWatch.period
     loop.arm(timer, at: loop.now() + period.nanoseconds)
   }
@@ -138,7 +138,7 @@ extension NodeHost {
   }
 
   private var olderMembers: String? {
-    guard main.rules < ProtocolVersion.latest else { return nil }
+    guard main.protocolVersion < ProtocolVersion.latest else { return nil }
     let older = core.control.membership.members.filter {
       $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.latest
     }

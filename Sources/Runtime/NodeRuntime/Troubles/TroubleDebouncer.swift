@@ -11,13 +11,13 @@ package struct TroubleDebouncer: Sendable {
   /// Something to say.
   package enum News: Hashable, Sendable {
     /// A trouble lasts.
-    case began(TroubleReport)
+    case began(ConditionReport)
     /// It is over.
-    case ended(Trouble)
+    case ended(HealthCondition)
   }
 
   private struct Entry: Sendable {
-    var report: TroubleReport
+    var report: ConditionReport
     let since: Instant
     var isTold = false
     /// Since when it is gone; `nil` while it is there.
@@ -29,32 +29,32 @@ package struct TroubleDebouncer: Sendable {
   package init() {}
 
   /// The troubles that are told and there, in the order of the table.
-  package var present: [TroubleReport] {
-    Trouble.allCases.compactMap { trouble in
-      entries.first { $0.report.trouble == trouble && $0.isTold && $0.goneSince == nil }?.report
+  package var present: [ConditionReport] {
+    HealthCondition.allCases.compactMap { trouble in
+      entries.first { $0.report.condition == trouble && $0.isTold && $0.goneSince == nil }?.report
     }
   }
 
   /// Takes what was found at `now`, each trouble at most once; returns what is to be said.
   package mutating func note(
-    _ found: [(trouble: Trouble, reason: String?)], at now: Instant, milliseconds: UInt64
+    _ found: [(trouble: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
   ) -> [News] {
     for (trouble, reason) in found {
-      guard let index = entries.firstIndex(where: { $0.report.trouble == trouble }) else {
+      guard let index = entries.firstIndex(where: { $0.report.condition == trouble }) else {
         entries.append(
           Entry(
-            report: TroubleReport(trouble, reason, sinceMilliseconds: milliseconds), since: now))
+            report: ConditionReport(trouble, reason, sinceMilliseconds: milliseconds), since: now))
         continue
       }
       let since = entries[index].report.sinceMilliseconds
-      entries[index].report = TroubleReport(trouble, reason, sinceMilliseconds: since)
+      entries[index].report = ConditionReport(trouble, reason, sinceMilliseconds: since)
       entries[index].goneSince = nil
     }
     var news: [News] = []
     var kept: [Entry] = []
     for var entry in entries {
-      let trouble = entry.report.trouble
-      let patience = TimeSpan.seconds(UInt64(trouble.patienceSeconds))
+      let trouble = entry.report.condition
+      let patience = TimeSpan.seconds(UInt64(trouble.debounceSeconds))
       if !found.contains(where: { $0.trouble == trouble }) {
         let goneSince = entry.goneSince ?? now
         entry.goneSince = goneSince

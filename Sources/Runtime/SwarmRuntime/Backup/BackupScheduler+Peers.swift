@@ -30,7 +30,7 @@ extension BackupScheduler {
       var cluster = node.ask { BackupCluster($0.control.state) }
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
-      guard swarm.rules >= BackupRequest.protocolVersion else {
+      guard swarm.protocolVersion >= BackupRequest.protocolVersion else {
         let finalRules = swarm.machine.finality?.protocolVersion.current ?? 0
         if !cluster.isCurrent, finalRules >= BackupRequest.protocolVersion {
           return completion(.failure(.recipientsUnknown))

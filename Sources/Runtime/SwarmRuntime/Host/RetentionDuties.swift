@@ -31,7 +31,7 @@ extension SwarmHost {
     retention.timer = loop.schedule(at: loop.now() + (isActive ? 100_000_000 : 1_000_000_000)) {
       [weak self] in self?.tendRetention()
     }
-    guard isRunning, rules >= RetentionOperation.protocolVersion else { return }
+    guard isRunning, protocolVersion >= RetentionOperation.protocolVersion else { return }
     followExpiry()
     let (own, seconds) = (configuration.node, settings[.retentionSeconds])
     let vote = finality.summary.retention.votes[own] ?? 0

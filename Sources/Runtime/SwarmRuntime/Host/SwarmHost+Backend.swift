@@ -218,7 +218,7 @@ extension SwarmHost: AgentBackend {
   ) {
     // However long it takes: who waits for it has a deadline of its own.
     let wait = waits.begin(
-      .reading, until: now + .seconds(86_400), late: .failure(.busy(retryAfterSeconds: 1)),
+      .reading, until: now + .seconds(86_400), onTimeout: .failure(.busy(retryAfterSeconds: 1)),
       completion: completion)
     read(as: .long) { reader in
       try SwarmRepair.findingDamagedRows { try work(reader) }

@@ -128,10 +128,10 @@ extension SwarmHost: LedgerBackend {
   }
 
   package func receipts(
-    for operations: [OperationID], onlyOfRefused: Bool,
+    for operations: [OperationID], onlyIfRejected: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void
   ) {
-    let wish = ReceiptWish(operations: operations, onlyOfRefused: onlyOfRefused)
+    let wish = ReceiptWish(operations: operations, onlyOfRefused: onlyIfRejected)
     let wait = begin(
       .receipt, late: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
     finality.receiptsWanted.append((wish, wait))

@@ -12,7 +12,7 @@ extension SwarmHost {
   package var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var isDiskFull: Bool { setup.reserve?.isReleased == true }
   package var status: NodeStatus { node.status }
-  package var troubles: [TroubleReport] { node.troubles }
+  package var troubles: [ConditionReport] { node.troubles }
   package var history: NodeHistory { node.history }
   package var backups: BackupStatus { backup?.status ?? BackupStatus() }
 
@@ -26,7 +26,7 @@ extension SwarmHost {
 
   // MARK: The control plane
 
-  package var rules: UInt16 { ask { $0.protocolVersion } }
+  package var protocolVersion: UInt16 { ask { $0.protocolVersion } }
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {

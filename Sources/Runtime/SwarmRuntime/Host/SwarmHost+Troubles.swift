@@ -10,7 +10,7 @@ package import ServiceKit
 package import Telemetry
 
 /// A trouble that is present, and its reason where there is more to say than its meaning.
-package typealias TroubleFinding = (trouble: Trouble, reason: String?)
+package typealias TroubleFinding = (trouble: HealthCondition, reason: String?)
 
 /// The troubles of a swarm.
 extension SwarmHost {
@@ -20,7 +20,7 @@ extension SwarmHost {
     var found = diskTroubles + loadTroubles
     if rescue != nil { found.append((.rescueAwaited, nil)) }
     if let reason = memoryStore.lookAtDamage(at: now, isComplete: memories?.isComplete == true) {
-      found.append((.memoriesDamaged, reason))
+      found.append((.memoriesCorrupt, reason))
     }
     if let reason = backup?.lateness { found.append((.backupLate, reason)) }
     if let reason = backup?.incompleteness { found.append((.backupIncomplete, reason)) }
@@ -67,11 +67,11 @@ extension SwarmHost {
 
   /// Why a write was not taken, and when the next one may be.
   var writeRefusal: WriteResult {
-    let (trouble, reason): (Trouble, String) =
+    let (trouble, reason): (HealthCondition, String) =
       if node.fatal != nil {
         (.stopping, "the node is stopping")
       } else if !isOpen {
-        (.repairing, "\(Trouble.repairing.meaning)")
+        (.repairing, "\(HealthCondition.repairing.meaning)")
       } else if ask({ $0.isAwaitingClock }) {
         (.clockAwaited, "new writes are waiting for the clock to catch up")
       } else if areWritesFull {
@@ -79,10 +79,10 @@ extension SwarmHost {
       } else {
         (.overloaded, "too many writes are pending")
       }
-    let present = troubles.first { $0.trouble == trouble }
+    let present = troubles.first { $0.condition == trouble }
     return .overloaded(
-      retryAfterSeconds: present?.pauseSeconds(atMilliseconds: wallMilliseconds)
-        ?? trouble.pauseSeconds.lowerBound, reason: reason)
+      retryAfterSeconds: present?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
+        ?? trouble.retryAfterSeconds.lowerBound, reason: reason)
   }
 
   /// The troubles of memories that are not replicated yet.
@@ -166,15 +166,15 @@ extension Logger {
   /// Says that a node has a trouble: in the words of the table, with its name, the reason where
   /// that says more, further details, and the remedy. Who waits for a start hears what it does.
   package func tell(
-    _ trouble: Trouble, _ reason: String? = nil, _ details: [LogField] = [],
+    _ trouble: HealthCondition, _ reason: String? = nil, _ details: [LogField] = [],
     at level: LogLevel? = nil
   ) {
     let usual: LogLevel =
       switch trouble.readiness {
-      case .lost: .error
-      case .kept, .withoutQuorum: .warning
+      case .notReady: .error
+      case .ready, .readyWithoutQuorum: .warning
       // What many a start takes some time for.
-      case .unanswered: .info
+      case .noResponse: .info
       }
     report(.began("\(trouble.meaning)"))
     var fields = [LogField("trouble", trouble.rawValue)]
@@ -183,7 +183,7 @@ extension Logger {
   }
 
   /// Says that a trouble is over.
-  package func tellEnd(of trouble: Trouble) {
+  package func tellEnd(of trouble: HealthCondition) {
     log(
       .info, "a health condition cleared",
       [LogField("trouble", trouble.rawValue), LogField("was", "\(trouble.meaning)")])

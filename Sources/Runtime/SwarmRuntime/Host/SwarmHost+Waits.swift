@@ -23,14 +23,14 @@ extension SwarmHost {
     completion: @escaping (Value?) -> Void
   ) {
     if reason == .position { step(.syncAwaited) }
-    waits.begin(reason, until: deadline, found: found, completion: completion)
+    waits.begin(reason, until: deadline, check: found, completion: completion)
   }
 
   /// Begins a wait for what ends by itself; `late` stands in for what never does.
   package func begin<Value>(
     _ reason: WaitReason, late: Value, completion: @escaping (Value) -> Void
   ) -> WaitID<Value> {
-    waits.begin(reason, until: now + SwarmHost.waitTimeout, late: late, completion: completion)
+    waits.begin(reason, until: now + SwarmHost.waitTimeout, onTimeout: late, completion: completion)
   }
 
   // MARK: Other threads

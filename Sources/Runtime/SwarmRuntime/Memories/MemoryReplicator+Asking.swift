@@ -132,7 +132,7 @@ extension MemoryReplicator {
     completion: @escaping (Result<[UInt8], ReadFault>) -> Void
   ) {
     let wait = swarm.waits.begin(
-      .reading, until: deadline, late: .failure(.busy(retryAfterSeconds: 1)),
+      .reading, until: deadline, onTimeout: .failure(.busy(retryAfterSeconds: 1)),
       completion: completion)
     let request = swarm.links.request([kind.rawValue] + body, ofMember: member)
     guard let request else {

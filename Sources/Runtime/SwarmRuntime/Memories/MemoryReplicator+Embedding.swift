@@ -58,7 +58,7 @@ extension MemoryReplicator {
     let isPaused = embedding?.queryFailure.map { moment.instant < $0.at + Self.queryPause } ?? false
     let late = EmbeddingFault(reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
     let wait = swarm.waits.begin(
-      .reading, until: moment.instant + (isPaused ? .zero : timeout), late: .failure(late)
+      .reading, until: moment.instant + (isPaused ? .zero : timeout), onTimeout: .failure(late)
     ) { [weak self] (result: Result<EmbeddingClient.Batch, EmbeddingFault>) in
       completion(self?.take(query: result, isPaused: isPaused))
     }

@@ -77,7 +77,7 @@ extension MemoryReplicator {
     }
     return ReplicaView(
       members: members, ownLane: swarm.ask { $0.gossip.ownLane },
-      labels: swarm.configuration.settings.labels, protocolVersion: swarm.rules,
+      labels: swarm.configuration.settings.labels, protocolVersion: swarm.protocolVersion,
       isCaughtUp: node.catchUp.isCaughtUp, completeAsOf: node.catchUp.completeAsOf)
   }
 
@@ -189,7 +189,7 @@ extension MemoryReplicator {
     }
     driver.lastWrite += 1
     let id = driver.lastWrite
-    driver.writes[id] = swarm.waits.begin(.reading, until: deadline, late: .unavailable) {
+    driver.writes[id] = swarm.waits.begin(.reading, until: deadline, onTimeout: .unavailable) {
       [weak self] (outcome: ReplicaOutcome) in
       self?.driver.writes[id] = nil
       completion(outcome)
@@ -226,7 +226,7 @@ extension MemoryReplicator {
   func handover(
     of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void
   ) {
-    let canAsk = swarm.rules >= SpaceKey.protocolVersion
+    let canAsk = swarm.protocolVersion >= SpaceKey.protocolVersion
     let isEdge = node.ask { $0.control.desiredRole(of: member) } == .edge
     withEngine { engine in
       (

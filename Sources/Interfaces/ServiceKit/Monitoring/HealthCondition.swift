@@ -1,9 +1,9 @@
-/// A state in which a node serves less than it should, under its one name.
+/// A named state in which a node's service is degraded.
 ///
-/// Everything that speaks of it is made from `table`: the members `troubles`, `notReady` and
-/// `warnings`, the metric, the lines in the log, `cluster status`, the time after which refused
-/// clients come back, and the page for operators.
-package enum Trouble: String, CaseIterable, Sendable {
+/// `table` is the single source for the JSON fields "troubles", "notReady" and "warnings", the
+/// metric, log lines, `cluster status`, the retry delay of rejected clients, and the operator
+/// documentation.
+package enum HealthCondition: String, CaseIterable, Sendable {
   case stopping
   case removed
   case diskFull = "disk-full"
@@ -40,7 +40,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case oldMembers = "old-members"
   case snapshotFailed = "snapshot-failed"
   case rescueAwaited = "rescue-awaited"
-  case memoriesDamaged = "memories-damaged"
+  case memoriesCorrupt = "memories-damaged"
   case embeddingsBehind = "embeddings-behind"
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
@@ -49,80 +49,78 @@ package enum Trouble: String, CaseIterable, Sendable {
   case keyRotationFailed = "key-rotation-failed"
   case noAdminSocket = "no-admin-socket"
 
-  /// What `/ready` says while a node has the trouble.
+  /// The response of `/ready` while the condition is active.
   package enum Readiness: String, Sendable {
-    /// That the node serves.
-    case kept = "200"
-    /// That it does not, when a quorum is asked for.
-    case withoutQuorum = "503 with `quorum=1`"
-    /// That it does not.
-    case lost = "503"
-    /// Nothing: the node has not opened its API yet. Its log says it.
-    case unanswered = "no response"
+    case ready = "200"
+    /// Not ready only if the probe requires a quorum.
+    case readyWithoutQuorum = "503 with `quorum=1`"
+    case notReady = "503"
+    /// The node has not opened its API yet; only its log reports the condition.
+    case noResponse = "no response"
   }
 
-  /// What is said of a trouble.
+  /// The attributes of a condition.
   private struct Row {
     let meaning: StaticString
     let remedy: String
     let readiness: Readiness
-    let patience: Int
-    let pause: ClosedRange<Int>
+    let debounce: Int
+    let retryAfter: ClosedRange<Int>
 
     init(
-      _ meaning: StaticString, _ remedy: String, _ readiness: Readiness = .kept,
-      patience: Int = 0, pause: ClosedRange<Int> = 1...60
+      _ meaning: StaticString, _ remedy: String, _ readiness: Readiness = .ready,
+      debounce: Int = 0, retryAfter: ClosedRange<Int> = 1...60
     ) {
       self.meaning = meaning
       self.remedy = remedy
       self.readiness = readiness
-      self.patience = patience
-      self.pause = pause
+      self.debounce = debounce
+      self.retryAfter = retryAfter
     }
   }
 
-  private static let table: [Trouble: Row] = [
+  private static let table: [HealthCondition: Row] = [
     .stopping: Row(
-      "the node is stopping", "fix the reported cause, then start the node again", .lost,
-      pause: 10...60),
+      "the node is stopping", "fix the reported cause, then start the node again", .notReady,
+      retryAfter: 10...60),
     .removed: Row(
       "this node was removed from the cluster",
       #"readmit it with POST /v1/members/{nodeId}/restore and {"role":"voter"} on a member, or "#
         + "shut it down permanently",
-      .lost, pause: 600...600),
+      .notReady, retryAfter: 600...600),
     .diskFull: Row(
       "the disk is full",
-      "free some disk space; the node rejects writes until then and resumes automatically", .lost,
-      pause: 10...600),
+      "free some disk space; the node rejects writes until then and resumes automatically", .notReady,
+      retryAfter: 10...600),
     .diskStalled: Row(
       "the disk is not responding",
-      "check the disk or volume of this host; the node resumes automatically", .lost),
+      "check the disk or volume of this host; the node resumes automatically", .notReady),
     .joining: Row(
       "the node is fetching data from its peers before it serves requests",
-      "wait, and make sure that other nodes are running and reachable", .unanswered),
+      "wait, and make sure that other nodes are running and reachable", .noResponse),
     .repairing: Row(
       "the node is repairing its databases before it serves requests",
-      "wait, and check the disk and RAM of this host", .lost, pause: 1...10),
+      "wait, and check the disk and RAM of this host", .notReady, retryAfter: 1...10),
     .restoring: Row(
       "the node is loading its data before it serves requests",
-      "wait; startup time grows with the amount of data", .unanswered),
+      "wait; startup time grows with the amount of data", .noResponse),
     .noQuorum: Row(
       "too few Raft voters are reachable", "start the nodes that are down, or fix the network",
-      .withoutQuorum, patience: 5),
+      .readyWithoutQuorum, debounce: 5),
     .noLeader: Row(
       "no leader is known",
       "wait for an election, which requires a majority of the voters to reach each other",
-      .withoutQuorum, patience: 5),
+      .readyWithoutQuorum, debounce: 5),
     .alone: Row(
       "no other node is reachable",
       """
       start the other nodes or fix the network; if addresses have changed, list cluster hosts in \
       transport.seeds in node.json, or start with --seeds HOST:PORT,HOST:PORT; if the node lost \
       both its data and its peers file, stop it and copy that file from another node
-      """, patience: 10),
+      """, debounce: 10),
     .linkBroken: Row(
       "a peer is reachable only through a third node",
-      "allow UDP in both directions between the transport addresses of the two nodes", patience: 2),
+      "allow UDP in both directions between the transport addresses of the two nodes", debounce: 2),
     .networkDisturbed: Row(
       "the operator has injected network faults on this node",
       "clear them with 'swarmoracle cluster heal', or send heal to the admin socket"),
@@ -134,16 +132,16 @@ package enum Trouble: String, CaseIterable, Sendable {
       "correct the clock, and keep it synchronized with chrony or systemd-timesyncd"),
     .clockAwaited: Row(
       "new writes are waiting for the clock to catch up", "wait a few seconds; no action is needed",
-      patience: 1,
-      pause: 1...5),
+      debounce: 1,
+      retryAfter: 1...5),
     .overloaded: Row(
       "this node is receiving data faster than it can store it",
       "spread writes over more nodes; if it persists, check the disk and other load on this host",
-      patience: 3, pause: 1...10),
+      debounce: 3, retryAfter: 1...10),
     .writesFull: Row(
       "too many writes are waiting for their consistency level",
       "check for unreachable voters or validators, or raise limits.pendingWrites",
-      patience: 3),
+      debounce: 3),
     .behind: Row(
       "this node is lagging behind its peers",
       "wait; if it persists, check the disk, CPU and network of this host"),
@@ -172,11 +170,11 @@ package enum Trouble: String, CaseIterable, Sendable {
     .finalityHalted: Row(
       "finality has halted because too many validators are Byzantine",
       "compare the chains with 'swarmoracle ledger export'; the cluster needs a new genesis",
-      pause: 3_600...3_600),
+      retryAfter: 3_600...3_600),
     .ledgerDiffers: Row(
       "this node's ledger differs from the certified one, so it has stopped voting",
       "stop the node, remove only data/ from its directory, and start it again",
-      pause: 600...3_600),
+      retryAfter: 600...3_600),
     .votesLost: Row(
       "this node lost its vote journal and is not voting yet",
       """
@@ -191,11 +189,11 @@ package enum Trouble: String, CaseIterable, Sendable {
       """),
     .validatorsMissing: Row(
       "too few validators are reachable to finalize blocks",
-      "start the nodes that are down, or fix the network", pause: 5...60),
+      "start the nodes that are down, or fix the network", retryAfter: 5...60),
     .finalityStalled: Row(
       "finality has stalled although enough validators are reachable",
       "check the validators' health conditions and the network latency between them",
-      pause: 5...60),
+      retryAfter: 5...60),
     .diskLow: Row(
       "the disk is nearly full", "free some disk space before the node starts to reject writes"),
     .fewConnections: Row(
@@ -203,14 +201,14 @@ package enum Trouble: String, CaseIterable, Sendable {
       "raise the limit (ulimit -n, or LimitNOFILE= in a systemd unit)"),
     .oldMembers: Row(
       "new features are disabled until all nodes are upgraded",
-      "upgrade, start or remove each node that is listed", patience: 10, pause: 600...3_600),
+      "upgrade, start or remove each node that is listed", debounce: 10, retryAfter: 600...3_600),
     .snapshotFailed: Row(
       "the last snapshot failed, so old history cannot be pruned",
       "fix the reported cause, usually low disk space; the snapshot is retried automatically"),
     .rescueAwaited: Row(
       "bundles salvaged by a repair are waiting for lost predecessors",
-      "start the nodes that are down; one of them has the missing bundles", patience: 10),
-    .memoriesDamaged: Row(
+      "start the nodes that are down; one of them has the missing bundles", debounce: 10),
+    .memoriesCorrupt: Row(
       "corrupt memories are being fetched again from other replicas",
       "wait, start any nodes that are down, and check the disk and RAM of this host"),
     .embeddingsBehind: Row(
@@ -235,63 +233,62 @@ package enum Trouble: String, CaseIterable, Sendable {
       "the admin socket is unavailable", "fix the reported cause, then restart the node"),
   ]
 
-  /// Those that keep blocks from becoming final, or from being executed here.
-  package static let ofFinality: [Trouble] = [
+  /// The conditions that prevent blocks from being finalized, or from being executed on this node.
+  package static let finalityBlockers: [HealthCondition] = [
     .diskFull, .ledgerBehind, .finalityHalted, .ledgerDiffers, .votesLost, .abstaining,
     .validatorsMissing, .finalityStalled,
   ]
 
   private var row: Row {
-    guard let row = Trouble.table[self] else { preconditionFailure("the table lacks \(rawValue)") }
+    guard let row = HealthCondition.table[self] else { preconditionFailure("the table lacks \(rawValue)") }
     return row
   }
 
-  /// What it means, the same words every time.
+  /// The fixed description.
   package var meaning: StaticString { row.meaning }
-  /// What an operator does about it.
+  /// The recommended operator action.
   package var remedy: String { row.remedy }
-  /// What it does to `/ready`.
+  /// The effect on `/ready`.
   package var readiness: Readiness { row.readiness }
-  /// For how many seconds it is there, or gone, before that is told: a moment is no trouble.
-  package var patienceSeconds: Int { row.patience }
+  /// The time for which the condition must be present, or absent, before the change is reported.
+  package var debounceSeconds: Int { row.debounce }
 
-  /// After how many seconds those whom it refuses may come back.
-  package var pauseSeconds: ClosedRange<Int> { row.pause }
+  /// The bounds of the retry delay for clients that the condition rejects.
+  package var retryAfterSeconds: ClosedRange<Int> { row.retryAfter }
 }
 
-/// A trouble that a node has.
-package struct TroubleReport: Hashable, Sendable {
-  /// The trouble.
-  package var trouble: Trouble
-  /// What is the case, with its figures where it has some.
+/// An active health condition of a node.
+package struct ConditionReport: Hashable, Sendable {
+  package var condition: HealthCondition
+  /// The specific cause, with figures if there are any.
   package var reason: String
-  /// Since when, in milliseconds since 1970.
+  /// The start time, in milliseconds since 1970.
   package var sinceMilliseconds: UInt64
 
-  /// Describes a trouble; without a reason its meaning says all.
-  package init(_ trouble: Trouble, _ reason: String? = nil, sinceMilliseconds: UInt64) {
-    self.trouble = trouble
-    self.reason = reason ?? "\(trouble.meaning)"
+  /// Creates a report; the reason defaults to the condition's description.
+  package init(_ condition: HealthCondition, _ reason: String? = nil, sinceMilliseconds: UInt64) {
+    self.condition = condition
+    self.reason = reason ?? "\(condition.meaning)"
     self.sinceMilliseconds = sinceMilliseconds
   }
 
   /// Reason and remedy in one line.
-  package var text: String { "\(reason); \(trouble.remedy)" }
+  package var text: String { "\(reason); \(condition.remedy)" }
 
-  /// After how many seconds those whom it refuses may come back. What has lasted for long is not
-  /// over in a moment: as long as it has lasted, within bounds.
-  package func pauseSeconds(atMilliseconds now: UInt64) -> Int {
-    let lasted = Int(clamping: (now - min(now, sinceMilliseconds)) / 1_000)
-    let bounds = trouble.pauseSeconds
-    return min(max(lasted, bounds.lowerBound), bounds.upperBound)
+  /// Returns the retry delay for rejected clients: the condition's age, clamped to its bounds,
+  /// since a long-lived condition is unlikely to clear soon.
+  package func retryAfterSeconds(atMilliseconds now: UInt64) -> Int {
+    let elapsed = Int(clamping: (now - min(now, sinceMilliseconds)) / 1_000)
+    let bounds = condition.retryAfterSeconds
+    return min(max(elapsed, bounds.lowerBound), bounds.upperBound)
   }
 }
 
-extension TroubleReport: DescribedObject {
+extension ConditionReport: DescribedObject {
   package static var title: String? { "Trouble" }
-  package static let properties: [Property<TroubleReport>] = [
-    Property("name") { $0.trouble.rawValue }, Property("reason") { $0.reason },
-    Property("remedy", note: "The recommended action.") { $0.trouble.remedy },
+  package static let properties: [Property<ConditionReport>] = [
+    Property("name") { $0.condition.rawValue }, Property("reason") { $0.reason },
+    Property("remedy", note: "The recommended action.") { $0.condition.remedy },
     Property("since") { Timestamp($0.sinceMilliseconds) },
   ]
 }
