@@ -76,7 +76,7 @@ import Testing
     func runNext() {
       if let due = node.feedWakeAt, due <= node.now {
         node.feedWakeAt = nil
-        node.feedWatch?.timeReached()
+        node.feedObserver?.timeReached()
       } else if node.hasPending {
         node.runNext()
       }

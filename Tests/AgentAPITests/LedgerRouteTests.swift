@@ -129,11 +129,11 @@ struct LedgerRouteTests {
   }
 
   @Test(arguments: [
-    (LedgerProofAnswer.unknown, 404, "not-found"), (.notFinal, 409, "not-final"),
+    (LedgerProofResult.unknown, 404, "not-found"), (.notFinal, 409, "not-final"),
     (.overtaken, 503, "not-ready"),
   ])
   func `an unavailable proof reports the reason`(
-    result: LedgerProofAnswer, status: Int, problem: String
+    result: LedgerProofResult, status: Int, problem: String
   ) {
     ledger.proofResponse = result
     for path in ["operation/\(LedgerRouteTests.operation)", "row/supply/0"] {

@@ -40,7 +40,7 @@ struct NodeHistoryTests {
 
   @Test func `the history is bounded regardless of uptime and request latency`() {
     for term in 1...80 as ClosedRange<UInt64> {
-      http.node.history.note(leader: http.node.node, term: term, at: http.node.now)
+      http.node.history.record(leader: http.node.node, term: term, at: http.node.now)
       http.node.history.countRequest(
         status: 200, microseconds: term % 2 == 0 ? .max : 0, at: http.node.now)
     }

@@ -112,7 +112,7 @@ struct TopicTests {
     old.session?.ended()
     // The writer's service must not replace the feed observer under test.
     let writer = TestClient(over: harness.node)
-    harness.node.feedWatch = harness.api.service.events
+    harness.node.feedObserver = harness.api.service.events
     _ = writer.ask(writer.register("Ada"))
     harness.node.advance(milliseconds: 1_000)
     harness.settle(socket)

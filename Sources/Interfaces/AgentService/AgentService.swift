@@ -63,7 +63,7 @@ package final class AgentService {
     self.backend = backend
     shared = SharedServices(backend: backend, finality: finality)
     outcomes = OutcomeService(backend, shared.metrics)
-    backend.feedWatch = events
+    backend.feedObserver = events
   }
 
   /// Ends all event subscriptions, and rejects requests for the swarm's data until `resume`.
@@ -110,7 +110,7 @@ package final class AgentService {
 
   /// Returns the problem with its retry delay adjusted for the active health conditions.
   package func withRetryDelay(_ problem: APIProblem) -> APIProblem {
-    problem.delayed(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
+    problem.delayed(by: backend.conditions, atMilliseconds: backend.wallMilliseconds)
   }
 
   /// Writes the metrics of the service and its node.
@@ -122,7 +122,7 @@ package final class AgentService {
     text.family("swarmoracle_consultations_open", .gauge, "Questions to panels without a result.")
     text.sample(UInt64(backend.finalSummary.panels.open.count))
     if let webhooks { text.write(webhooks) }
-    text.write(backend.troubles)
+    text.write(backend.conditions)
     shared.writeCompatibilityMetrics(into: &text)
     backend.writeMetrics(into: &text)
   }

@@ -205,7 +205,7 @@ extension EventFeed {
     finality.finalEvents(after: height, limit: EventFeed.finalEventsPerRead) { [weak self] result in
       self?.handleRead(result, for: subscription) { feed, page in
         let last = min(page.through, feed.arrivals.position.height)
-        guard page.isWhole, last > height else { return false }
+        guard page.isComplete, last > height else { return false }
         let events = page.events.filter { $0.height > height && $0.height <= last }
         var builder = BatchBuilder()
         feed.add(FeedUpdate(.block(events)), for: subscription.group, to: &builder)

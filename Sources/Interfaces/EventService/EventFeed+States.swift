@@ -94,7 +94,7 @@ private struct ClusterEvent: DescribedObject {
       ClusterEventMember(member: member, peer: peers.first { $0.node == member.node })
     }
     leader = shared.backend.controlPlane.controlStatus.leader
-    conditions = shared.backend.troubles
+    conditions = shared.backend.conditions
     finalHeight = shared.finality?.ledgerHead.finalized.height
   }
 
@@ -114,6 +114,6 @@ private struct ClusterEventMember: DescribedObject {
     Property("reachable") { $0.member.isReachable }, Property("votes") { $0.member.votes },
     Property("leader") { $0.member.isLeader },
     // The peer's replication lag over all lanes; absent for this node.
-    Property(optional: "behindBundles") { $0.peer?.behindBundles },
+    Property(optional: "behindBundles") { $0.peer?.lagBundles },
   ]
 }

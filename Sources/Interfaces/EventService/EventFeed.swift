@@ -28,7 +28,7 @@ internal import SwarmState
 /// - **E6** States come last, and only the latest value of each is delivered.
 ///
 /// Confined to the loop thread of the node.
-package final class EventFeed: FeedWatching {
+package final class EventFeed: FeedObserver {
   /// The maximum number of subscriptions per node.
   static let subscribersMax = 65_536
   /// The maximum number of topics per subscription.

@@ -25,7 +25,7 @@ package final class RowReader {
 
   /// Reads one row set for each query, from the cache if possible.
   package func rowSets(_ queries: [RowQuery]) -> Deferred<[RowSet]> {
-    if let rows = backend.knownRows(for: queries) { return .now(rows) }
+    if let rows = backend.cachedRows(for: queries) { return .now(rows) }
     return .later { [self] done in read(queries, for: { done($0.mapError(APIProblem.init)) }) }
   }
 

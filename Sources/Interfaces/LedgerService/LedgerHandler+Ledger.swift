@@ -179,7 +179,7 @@ extension LedgerHandler {
   }
 
   private static func proof(
-    _ result: LedgerProofAnswer, of subject: String
+    _ result: LedgerProofResult, of subject: String
   ) throws(APIProblem) -> LedgerProof {
     switch result {
     case .proof(let proof): return proof

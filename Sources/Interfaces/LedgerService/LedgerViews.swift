@@ -8,9 +8,9 @@ package import ServiceKit
 extension LedgerHead: DescribedObject {
   package static var title: String? { "LedgerHead" }
   package static let properties: [Property<LedgerHead>] = [
-    Property("chain") { $0.chain.digest }, Property("running") { $0.stopped == nil },
+    Property("chain") { $0.chain.digest }, Property("running") { $0.stopReason == nil },
     Property("stopped", note: "The reason why finality has stopped; null while it is running.") {
-      $0.stopped
+      $0.stopReason
     },
     Property("validator", note: "Whether this node is a validator in the current epoch.") {
       $0.isValidator

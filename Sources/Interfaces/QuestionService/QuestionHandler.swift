@@ -16,7 +16,7 @@ package struct QuestionHandler: TableHandler {
 
   package var backend: any TableBackend & ReadBackend & AccessBackend { shared.backend }
   var finality: (any LedgerBackend)? { shared.finality }
-  var feedPosition: SwarmPosition { shared.backend.feedWatch?.position ?? SwarmPosition() }
+  var feedPosition: SwarmPosition { shared.backend.feedObserver?.position ?? SwarmPosition() }
   var metrics: CompatibilityMetrics { shared.metrics }
   var members: [MemberStatus] { shared.backend.controlPlane.members }
 

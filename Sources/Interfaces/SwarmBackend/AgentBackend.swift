@@ -8,10 +8,11 @@ package import ServiceKit
 package import SwarmQueries
 package import SwarmState
 
-/// All that the services need of a node. Code that needs less depends on one of the parts.
+/// The full interface that the services need from a node. Code that needs less depends on one of
+/// the parts.
 ///
-/// Everything is called on the loop thread, and completions are called there too, once each, never
-/// before the call that takes them has returned.
+/// All calls and completions run on the loop thread. Each completion is called exactly once, and
+/// never before its call has returned.
 package protocol AgentBackend: AccessBackend, TableBackend, ReadBackend, FeedBackend, NodeBackend,
   MemoryLaneBackend
 {
@@ -19,17 +20,17 @@ package protocol AgentBackend: AccessBackend, TableBackend, ReadBackend, FeedBac
   var controlPlane: any ControlBackend { get }
 }
 
-/// Lookups of a swarm's state, answered from memory.
+/// Lookups of a swarm's state, served from memory.
 package protocol TableBackend: AnyObject {
   /// Reads the live tables in place. `read` must not call the backend.
   func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value
-  /// What is asked for most of the final state, as it was executed here last.
+  /// The most frequently read parts of the final state, as last executed on this node.
   var finalSummary: FinalSummary { get }
-  /// The node whose lane it is, and the time of the last operation applied of it.
+  /// Returns a lane's owner and the time of its last applied operation.
   func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)?
-  /// Whether all that a position names can be read here.
+  /// Returns whether this node has caught up to a position.
   func covers(_ position: SwarmPosition) -> Bool
-  /// The root over all lanes at present: what names the state that a read shows.
+  /// The current lanes root, which identifies the state that a read sees.
   var lanesRoot: Digest { get }
   /// The lanes in ascending order.
   var lanes: [LaneStatus] { get }
@@ -52,20 +53,20 @@ extension TableBackend {
 
 /// Reads of a swarm's storage, on worker threads.
 package protocol ReadBackend: AnyObject {
-  /// Reads the state tables with one snapshot for all queries; the answer has one row set for each.
+  /// Reads the state tables from one snapshot; the result has one row set per query.
   ///
-  /// A row is there at the latest when its operation is local (`WriteLevel.local`).
+  /// A row is visible no later than when its operation is local (`WriteLevel.local`).
   func read(_ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void)
   /// Reads unloaded questions, so that their lookups do not wait for the disk.
   func prefetch(_ questions: [QuestionID], completion: @escaping (Result<Void, ReadFault>) -> Void)
-  /// What `read` would give at this moment, where that is known without reading.
-  func knownRows(for queries: [RowQuery]) -> [RowSet]?
-  /// Does work that takes long, or reads what is not at hand, on a thread of its own; as many at a
-  /// time as `DecisionQueue` begins.
+  /// Returns the current result of `read`, if it is cached.
+  func cachedRows(for queries: [RowQuery]) -> [RowSet]?
+  /// Runs work that is slow, or that reads from disk, on a worker thread. `DecisionQueue` limits
+  /// the concurrency.
   func compute<Value: Sendable>(
     _ work: @escaping @Sendable (any RowSource) throws -> Value,
     completion: @escaping (Result<Value, ReadFault>) -> Void)
-  /// Makes the proof of an operation, or completes with `nil` when the node does not hold it.
+  /// Builds the proof of an operation, or completes with `nil` when the node does not hold it.
   func proof(
     of operation: OperationID,
     completion: @escaping (Result<OperationProof?, ReadFault>) -> Void)
@@ -79,14 +80,13 @@ package enum ComputeLimits {
 
 /// The source of the event feed.
 package protocol FeedBackend: AnyObject {
-  /// Who is told of what is on the disk; held weakly.
-  var feedWatch: (any FeedWatching)? { get set }
-  /// Calls `timeReached` of whoever is told of what is on the disk, once at this instant, or in the
-  /// loop's next turn when it has passed, and at no other that was asked for before.
+  /// The observer of durable changes; held weakly.
+  var feedObserver: (any FeedObserver)? { get set }
+  /// Schedules one call of the observer's `timeReached` at `instant`, or in the next loop iteration
+  /// if that has passed. Replaces any earlier schedule.
   func wakeFeed(at instant: Instant)
-  /// Gives bundles that a position lacks, in the order in which they came to the disk: some of
-  /// them, and at least one where there is one. `notHeld` when the history does not reach back so
-  /// far.
+  /// Returns a batch of the bundles after a position, in the order in which they became durable: at
+  /// least one, if any exist. Fails with `notHeld` if the history does not reach back that far.
   func bundles(
     after position: SwarmPosition,
     completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void)
@@ -94,28 +94,27 @@ package protocol FeedBackend: AnyObject {
 
 /// The node's identity, membership and status.
 package protocol NodeBackend: AnyObject {
-  /// What waits at the node: asked for often, and cheap.
+  /// The node's queue depths; cheap enough for frequent polling.
   var health: NodeHealth { get }
-  /// What the node says about itself.
   var status: NodeStatus { get }
-  /// The troubles that the node has, as it last looked.
-  var troubles: [ConditionReport] { get }
-  /// The node's last hour.
+  /// The active health conditions, as of the last check.
+  var conditions: [ConditionReport] { get }
+  /// The node's statistics for the last hour.
   var history: NodeHistory { get }
   /// The node's scheduled backups.
   var backups: BackupStatus { get }
-  /// Adds the node's own metrics; the API has added its own before.
+  /// Appends the node's metrics after those of the API.
   func writeMetrics(into text: inout MetricsText)
-  /// Makes a ticket with which a new node may join.
-  func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void)
+  /// Issues a join token for a new node.
+  func makeJoinToken(
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
 }
 
-/// A ticket that was made.
-package struct Ticketing: Sendable {
-  /// The ticket's text, a secret.
+/// A newly issued join token.
+package struct IssuedJoinToken: Sendable {
+  /// The encoded token, a secret.
   package var text: String
-  /// When it ends, in milliseconds since 1970.
+  /// The expiry time, in milliseconds since 1970.
   package var expiresMilliseconds: UInt64
 
   package init(text: String, expiresMilliseconds: UInt64) {
@@ -124,8 +123,8 @@ package struct Ticketing: Sendable {
   }
 }
 
-/// Why no ticket was made.
-package struct TicketFault: Error, Sendable {
+/// A failure to issue a join token.
+package struct JoinTokenFault: Error, Sendable {
   /// The reason, to be shown to the operator.
   package var reason: String
 

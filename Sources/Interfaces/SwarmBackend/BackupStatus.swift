@@ -23,11 +23,10 @@ package struct BackupStatus: Sendable {
     }
   }
 
-  /// Where scheduled backups are written; `nil` without a schedule.
+  /// The directory of scheduled backups; `nil` without a schedule.
   package var directory: String?
-  /// The interval between them.
-  package var everySeconds: Int?
-  /// The newest first.
+  package var intervalSeconds: Int?
+  /// The backups, newest first.
   package var backups: [Backup] = []
 
   package init() {}

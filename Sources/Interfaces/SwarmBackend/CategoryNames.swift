@@ -2,7 +2,7 @@ package import JSONText
 package import Operations
 package import ServiceKit
 
-/// The words for categories.
+/// The API names of question categories.
 package enum CategoryNames {
   package static let all = QuestionCategory.allCases.map { name(of: $0) }
 

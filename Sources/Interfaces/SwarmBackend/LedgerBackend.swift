@@ -4,45 +4,45 @@ package import Records
 package import ServiceKit
 package import SwarmQueries
 
-/// The final ledger of the node as the API needs it.
+/// The API's interface to the node's final ledger.
 ///
-/// Everything is called on the loop thread, and completions are called there too, once each, never
-/// before the call that takes them has returned.
+/// All calls and completions run on the loop thread. Each completion is called exactly once, and
+/// never before its call has returned.
 package protocol LedgerBackend: ReceiptBackend {
-  /// What the node knows of the chain at present; answered from memory.
+  /// The node's current view of the chain, served from memory.
   var ledgerHead: LedgerHead { get }
-  /// The same as `ledgerHead.stopped`, cheap enough for every write.
+  /// The same as `ledgerHead.stopReason`, cheap enough for every write.
   var finalityStopReason: String? { get }
 
-  /// Gives final blocks from a height on, ascending and gapless, at most `count` of them (1 to 64);
-  /// fewer, or none, where the chain ends.
+  /// Returns up to `count` (1 to 64) consecutive final blocks, starting at height `first`; fewer,
+  /// or none, at the end of the chain.
   func ledgerBlocks(
     from first: UInt64, count: Int,
     completion: @escaping (Result<[FinalBlock], ReadFault>) -> Void)
-  /// Gives epochs from a number on, ascending and gapless, at most `count` of them (1 to 64).
+  /// Returns up to `count` (1 to 64) consecutive epochs, starting at `first`.
   func ledgerEpochs(
     from first: UInt64, count: Int,
     completion: @escaping (Result<[LedgerEpoch], ReadFault>) -> Void)
 
-  /// Gives what the blocks above a height led to, in order: whole blocks, about `limit` events, and
-  /// at least one block where there is one. All events up to the height `through` are told then.
-  /// `isWhole` is `false` when the node does not know what some of these blocks led to.
+  /// Returns the events of the blocks above a height, in order: complete blocks, about `limit`
+  /// events, and at least one block if any exists. The result covers all events up to the height
+  /// `through`. Its flag is `false` if the node lacks the events of some of these blocks.
   func finalEvents(
     after height: UInt64, limit: Int,
     completion:
       @escaping (
-        Result<(events: [FinalEvent], through: UInt64, isWhole: Bool), ReadFault>
+        Result<(events: [FinalEvent], through: UInt64, isComplete: Bool), ReadFault>
       ) -> Void)
 
-  /// Makes the proof that an operation is final, with the handovers that `links` names.
+  /// Builds the proof that an operation is final, with the handovers that `links` names.
   func ledgerProof(
     of operation: OperationID, links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void)
-  /// Makes the proof of what a table of the final state has under a key, absence included. The key
-  /// has the number and the types of the table's key columns.
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void)
+  /// Builds an inclusion or absence proof for a key in a table of the final state. The key must
+  /// match the table's key columns in count and types.
   func ledgerProof(
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void)
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void)
 
   /// Reads a page of the change feed.
   func changes(
@@ -57,24 +57,22 @@ package protocol LedgerBackend: ReceiptBackend {
     completion: @escaping (Result<FinalRows, ReadFault>) -> Void)
 }
 
-/// What a node knows of its chain.
+/// A node's view of its chain.
 package struct LedgerHead: Hashable, Sendable {
-  /// The chain.
   package var chain: ChainID
-  /// Why nothing becomes final here at present: no validators named, halted, diverged, amnesia;
-  /// `nil` while finality runs.
-  package var stopped: String?
-  /// Whether this node is a validator of the present epoch.
+  /// The reason that finality has stopped on this node: no validators configured, halted, diverged,
+  /// or vote journal lost; `nil` while finality runs.
+  package var stopReason: String?
+  /// Whether this node is a validator of the current epoch.
   package var isValidator: Bool
-  /// The present epoch.
   package var epoch: UInt64
-  /// The validators of the present epoch.
+  /// The validators of the current epoch.
   package var validators: ValidatorSet
   /// The last height of the epoch, as far as is known.
   package var lastHeight: UInt64
   /// Whether a final change of validators ends the epoch there.
   package var isEnding: Bool
-  /// Changes of validators that some of them consent to.
+  /// The proposed validator changes that some validators have approved.
   package var changes: [ProposedChange]
   /// The view that this node is in.
   package var view: UInt64
@@ -86,17 +84,17 @@ package struct LedgerHead: Hashable, Sendable {
   package var executedHeight: UInt64
   /// The execution root at that height; zero at height 0.
   package var executedRoot: Digest
-  /// The last height whose execution root a final block vouches for: proofs are of this height.
+  /// The last height whose execution root a final block certifies. Proofs refer to this height.
   package var provenHeight: UInt64
 
   package init(
-    chain: ChainID, stopped: String?, isValidator: Bool, epoch: UInt64, validators: ValidatorSet,
+    chain: ChainID, stopReason: String?, isValidator: Bool, epoch: UInt64, validators: ValidatorSet,
     lastHeight: UInt64, isEnding: Bool, changes: [ProposedChange], view: UInt64,
     finalized: BlockReference, finalizedMilliseconds: UInt64,
     executedHeight: UInt64, executedRoot: Digest, provenHeight: UInt64
   ) {
     self.chain = chain
-    self.stopped = stopped
+    self.stopReason = stopReason
     self.isValidator = isValidator
     self.epoch = epoch
     self.validators = validators
@@ -112,14 +110,14 @@ package struct LedgerHead: Hashable, Sendable {
   }
 }
 
-/// What became of the wish for a proof.
-package enum LedgerProofAnswer: Hashable, Sendable {
+/// The result of a proof request.
+package enum LedgerProofResult: Hashable, Sendable {
   /// The proof.
   case proof(LedgerProof)
   /// This node holds no such operation.
   case unknown
-  /// It is known, and no final block vouches for it yet.
+  /// The subject is known, but no final block certifies it yet.
   case notFinal
-  /// The state moved on before a final block vouched for it; asked again, it will be there.
+  /// The state advanced before a final block certified it; a retry will succeed.
   case overtaken
 }

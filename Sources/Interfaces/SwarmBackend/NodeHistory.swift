@@ -50,15 +50,15 @@ package final class NodeHistory {
     latencies[4 * exponent + Int(clamped >> (exponent - 2) & 3)] += 1
   }
 
-  /// Counts a block that became final so long after it was proposed.
+  /// Counts a block with its latency from proposal to finality.
   package func countBlock(milliseconds: UInt64, at now: Instant) {
     advance(to: now)
     open.blocks += 1
     open.finalitySumMilliseconds += milliseconds
   }
 
-  /// Records who leads from now on.
-  package func note(leader: NodeID?, term: UInt64, at now: Instant) {
+  /// Records a leader change.
+  package func record(leader: NodeID?, term: UInt64, at now: Instant) {
     leaders = leaders.suffix(Self.leadersMax - 1) + [.init(at: now, leader: leader, term: term)]
   }
 

@@ -4,7 +4,7 @@ package import Crypto
 package import Primitives
 package import Records
 
-/// All that shows offline that an operation is part of a signed lane and of the lanes' root.
+/// An offline-verifiable proof that an operation is part of a signed lane and of the lanes' root.
 ///
 /// ```
 /// operation ─leaf─ operationPath ─▶ operationsRoot in the header ─signed by─ node

@@ -4,19 +4,20 @@ package import ServiceKit
 package import ControlCore
 internal import Primitives
 
-/// The swarms of a cluster as one node reaches them; called as `ClockBackend` is.
+/// One node's access to the swarms of its cluster. The threading rules of `ClockBackend` apply.
 package protocol SwarmDirectory: AnyObject {
-  /// The control state of the whole cluster. A copy that is kept makes its changes slower.
+  /// The control state of the whole cluster. Retaining a copy slows down updates (copy-on-write).
   var controlState: ControlState { get }
   /// The RAM of this node.
   var hostMemoryBytes: UInt64 { get }
   /// Returns the JSON document against which a swarm's proofs and backups are verified.
   func genesis(of swarm: SwarmRecord) -> [UInt8]
-  /// Asks nodes about a swarm, or about none for 0. Any that takes over a second is missing.
+  /// Requests reports on a swarm from nodes; 0 means no swarm. A node that takes over a second is
+  /// omitted.
   func reports(
     on swarm: SwarmNumber, from nodes: [NodeID], withHistory: Bool,
     completion: @escaping ([NodeID: HostReport]) -> Void)
-  /// Fetches what a message refers to from a host of its source; `nil` if none can give it.
+  /// Fetches a message's content from a host of its source swarm; `nil` if no host can provide it.
   func content(
     of message: QueuedMessage, after key: String, completion: @escaping ([UInt8]?) -> Void)
 }
@@ -42,13 +43,12 @@ package struct SwarmUsage: Hashable, Sendable {
   package var memoryBytes: UInt64 = 0
   /// The size of the swarm's directory.
   package var diskBytes: UInt64 = 0
-  /// Questions that take answers.
+  /// Questions that accept answers.
   package var openQuestions: UInt64 = 0
   /// Open questions below `minimumAnswers`, and open messages.
   package var backlog: UInt64 = 0
   /// The workers of pools that report to this host.
   package var workers: UInt64 = 0
-  /// Those of them that are busy.
   package var busyWorkers: UInt64 = 0
 
   package init() {}
@@ -75,11 +75,11 @@ extension SwarmUsage: DescribedObject {
   ]
 }
 
-/// One host's account of a swarm.
+/// One host's report on a swarm.
 package struct HostReport: Hashable, Sendable {
   /// The samples of one day, at intervals of 30 s.
   package static let historyMax = 2_880
-  package static let readOnlyRules: UInt16 = 8
+  package static let readOnlyVersion: UInt16 = 8
   private static let reasonsMax = 32
 
   /// Whether the host serves the swarm.
@@ -96,13 +96,13 @@ package struct HostReport: Hashable, Sendable {
   package var copiesBackups = false
   /// Whether the node encrypts what it stores.
   package var hasMasterKey = false
-  /// Whether the node rejects writes. It is a trailing byte, which needs `readOnlyRules`.
+  /// Whether the node rejects writes. It is a trailing byte, which needs `readOnlyVersion`.
   package var isReadOnly = false
   /// The host's free memory.
   package var freeBytes: UInt64 = 0
-  /// The host's troubles with the swarm.
+  /// The host's health conditions for the swarm.
   package var reasons: [String] = []
-  /// The present usage.
+  /// The current usage.
   package var usage = SwarmUsage()
   /// Earlier usage, oldest first.
   package var history: [SwarmUsage] = []

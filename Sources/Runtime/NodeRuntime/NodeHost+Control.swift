@@ -109,7 +109,7 @@ extension NodeHost {
     // Who waits looks at the state at the end of the turn.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):
-      for swarm in swarms { swarm.feedWatch?.membersChanged(members, at: revision) }
+      for swarm in swarms { swarm.feedObserver?.membersChanged(members, at: revision) }
       // Readiness under the former members must not be reported once more.
       fleet.main.lookedAt = nil
       links.followMembers()
@@ -133,7 +133,7 @@ extension NodeHost {
     case .leader(let leader, let term):
       ledSince = leader == nil ? nil : moment.instant
       let member = leader.flatMap(core.control.node)
-      fleet.main.history.note(leader: member, term: term, at: moment.instant)
+      fleet.main.history.record(leader: member, term: term, at: moment.instant)
       let name = member?.key.short ?? "none"
       logger.log(.info, "Raft leader changed", ["leader": name, "term": "\(term)"])
     case .breach(let breach, let from):

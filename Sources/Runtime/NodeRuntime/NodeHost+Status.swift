@@ -30,8 +30,8 @@ extension NodeHost {
       operations: heads.reduce(0) { $0 + $1.lastSequence },
       peers: peerStatuses(frontier, of: swarm), voters: voters.count,
       votersReachable: voters.filter(links.isInReach).count,
-      isQuorumInReach: isQuorumInReach,
-      troubles: troubles,
+      isQuorumReachable: isQuorumInReach,
+      conditions: troubles,
       pendingWrites: swarm.waits.count(.level),
       pendingReads: swarm.pendingReads,
       pendingBundles: swarm.machine.gossip.parkedCount, storageBytes: swarm.storageBytes)
@@ -83,7 +83,7 @@ extension NodeHost {
       let statistics = links.statistics(of: member)
       return PeerStatus(
         node: member, address: address, isConnected: links.isConnected(member),
-        behindBundles: frontier.entries.reduce(0) { behind, entry in
+        lagBundles: frontier.entries.reduce(0) { behind, entry in
           let held = swarm.ask { $0.gossip.synced(entry.lane, at: member) }
           return behind + entry.number - min(entry.number, held)
         }, roundTripMicroseconds: statistics.map { $0.smoothedRoundTripNanoseconds / 1_000 })

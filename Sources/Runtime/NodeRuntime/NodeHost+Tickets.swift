@@ -86,12 +86,12 @@ extension NodeHost {
   }
 
   func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     let now = wallMilliseconds
     for (key, guest) in guests.entries where guest.expiresMilliseconds <= now { guests[key] = nil }
     func refuse(_ reason: String) {
-      loop.schedule(at: loop.now()) { completion(.failure(TicketFault(reason: reason))) }
+      loop.schedule(at: loop.now()) { completion(.failure(JoinTokenFault(reason: reason))) }
     }
     let earlier = guests.entries.first { key, guest in
       guestSeed(for: request, until: guest.expiresMilliseconds)
@@ -110,8 +110,8 @@ extension NodeHost {
       earlier ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
     let unstored = "the join token could not be stored: the node is overloaded or stopping"
     let isAccepted = storeGuests { isDurable in
-      guard isDurable else { return completion(.failure(TicketFault(reason: unstored))) }
-      completion(.success(Ticketing(text: ticket.text, expiresMilliseconds: expiry)))
+      guard isDurable else { return completion(.failure(JoinTokenFault(reason: unstored))) }
+      completion(.success(IssuedJoinToken(text: ticket.text, expiresMilliseconds: expiry)))
     }
     guard !isAccepted else { return }
     guests[NodeID(key: ticket.guestKey.publicKey)] = earlier
@@ -120,7 +120,7 @@ extension NodeHost {
 
   /// The secret of the ticket for a request with an idempotency key. It depends on the expiry, so
   /// that using the key again does not revive an expired ticket.
-  private func guestSeed(for request: TicketRequest, until expiry: UInt64) -> Digest? {
+  private func guestSeed(for request: JoinTokenRequest, until expiry: UInt64) -> Digest? {
     guard let key = request.idempotencyKey else { return nil }
     var hash = Blake2b(.idempotency)
     hash.update(configuration.nodeKey.signingKey.seed.bytes + [request.role.rawValue])

@@ -81,8 +81,8 @@ package final class SwarmHost {
   var rowCache = RowCache()
   /// What was last said of the node's health, and in which turn.
   var healthKnown: (at: Instant, health: NodeHealth)?
-  package weak var feedWatch: (any FeedWatching)?
-  private(set) lazy var feedTimer = loop.makeTimer { [weak self] in self?.feedWatch?.timeReached() }
+  package weak var feedObserver: (any FeedObserver)?
+  private(set) lazy var feedTimer = loop.makeTimer { [weak self] in self?.feedObserver?.timeReached() }
   private(set) lazy var doorbell = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
     self?.readInbox()
   }
@@ -224,7 +224,7 @@ package final class SwarmHost {
     while let first = batchesInFlight.first, first.sequence <= sequence {
       for head in first.heads { durableHeads[head.lane] = head }
       if !first.rowSet.isEmpty { durableRowSet = first.rowSet }
-      if !first.bundles.isEmpty { feedWatch?.becameDurable(first.bundles) }
+      if !first.bundles.isEmpty { feedObserver?.becameDurable(first.bundles) }
       recordOwn(first.bundles, isDurable: true)
       if first.hasMemories { memories?.noteChange() }
       batchesInFlight.removeFirst()

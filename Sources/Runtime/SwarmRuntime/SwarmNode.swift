@@ -56,7 +56,7 @@ package protocol NodeFacts: ControlBackend {
   func writeMetrics(into text: inout MetricsText)
   /// Makes a join token.
   func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void)
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
 }
 
 /// A change of a swarm that its node acts on.

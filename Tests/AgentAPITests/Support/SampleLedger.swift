@@ -18,7 +18,7 @@ final class SampleLedger: LedgerBackend {
   let chain = TestNode.chain
   var stopReason: String?
   var fault: ReadFault?
-  var proofResponse: LedgerProofAnswer?
+  var proofResponse: LedgerProofResult?
   /// Proposed validator set changes.
   var changes: [ProposedChange] = []
   /// The events of executed blocks, in order.
@@ -70,7 +70,7 @@ final class SampleLedger: LedgerBackend {
 
   var ledgerHead: LedgerHead {
     LedgerHead(
-      chain: chain, stopped: stopReason, isValidator: true, epoch: 1, validators: validators,
+      chain: chain, stopReason: stopReason, isValidator: true, epoch: 1, validators: validators,
       lastHeight: 9, isEnding: false, changes: changes, view: 5,
       finalized: blocks[3].block.header.reference,
       finalizedMilliseconds: 1_900_000_000_004, executedHeight: executedHeight,
@@ -114,7 +114,7 @@ final class SampleLedger: LedgerBackend {
     after height: UInt64, limit: Int,
     completion:
       @escaping (
-        Result<(events: [FinalEvent], through: UInt64, isWhole: Bool), ReadFault>
+        Result<(events: [FinalEvent], through: UInt64, isComplete: Bool), ReadFault>
       ) -> Void
   ) {
     let later = events.filter { $0.height > max(height, eventsPrunedHeight) }
@@ -124,7 +124,7 @@ final class SampleLedger: LedgerBackend {
     complete(
       (
         events: returned, through: through ?? max(height, later.last?.height ?? 0, executedHeight),
-        isWhole: height >= eventsPrunedHeight
+        isComplete: height >= eventsPrunedHeight
       ), completion)
   }
 
@@ -137,7 +137,7 @@ final class SampleLedger: LedgerBackend {
 
   func ledgerProof(
     of operation: OperationID, links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     let header = BundleHeader(
       node: NodeID(key: keys[0].publicKey), epoch: Identifier(truncating: chain.digest),
@@ -153,7 +153,7 @@ final class SampleLedger: LedgerBackend {
 
   func ledgerProof(
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     proofKeys.append((table, key))
     let path = FinalRowPath(

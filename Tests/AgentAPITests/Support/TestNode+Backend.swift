@@ -26,7 +26,7 @@ struct BackendCalls {
   var queries: [RowQuery] = []
   /// The number of jobs offloaded to a worker thread.
   var computations = 0
-  var joinTokenRequests: [TicketRequest] = []
+  var joinTokenRequests: [JoinTokenRequest] = []
 }
 
 extension TestNode: AgentBackend {
@@ -137,7 +137,7 @@ extension TestNode: AgentBackend {
     }
   }
 
-  func knownRows(for queries: [RowQuery]) -> [RowSet]? {
+  func cachedRows(for queries: [RowQuery]) -> [RowSet]? {
     cachesRows ? rowCache.rows(for: queries) : nil
   }
 

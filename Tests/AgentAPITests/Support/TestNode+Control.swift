@@ -126,7 +126,7 @@ extension TestNode: ControlBackend {
       switch notice {
       case .eventsAdded: controlObserver?.eventsAdded()
       case .memberChanged(let member):
-        feedWatch?.membersChanged([member], at: control.state.revision)
+        feedObserver?.membersChanged([member], at: control.state.revision)
       case .lockGranted, .waitEnded, .waitArmed, .leaseArmed, .leaseGone, .settingChanged,
         .sessionForgotten:
         break

@@ -19,13 +19,13 @@ struct SampleHost {
   var extraMembers: [MemberStatus] = []
   let history = NodeHistory(at: Instant(nanoseconds: 1_000_000_000))
   var proofResult: Result<OperationProof?, ReadFault> = .success(nil)
-  var joinTokenResult: Result<Ticketing, TicketFault> = .success(
-    Ticketing(text: "sot1_secret", expiresMilliseconds: 1_900_000_060_000))
+  var joinTokenResult: Result<IssuedJoinToken, JoinTokenFault> = .success(
+    IssuedJoinToken(text: "sot1_secret", expiresMilliseconds: 1_900_000_060_000))
 }
 
 /// The status of a node: lanes and rows from its machine, everything else from samples.
 extension TestNode {
-  var troubles: [ConditionReport] { host.conditions }
+  var conditions: [ConditionReport] { host.conditions }
   var history: NodeHistory { host.history }
   var backups: BackupStatus { BackupStatus() }
   var lanesRoot: Digest { LanesTree.root(of: machine.gossip.heads) }
@@ -44,7 +44,7 @@ extension TestNode {
   var health: NodeHealth {
     NodeHealth(
       version: "0.1.0", pendingWrites: pendingWrites, pendingReads: 1, pendingBundles: 2,
-      behindBundles: 3)
+      lagBundles: 3)
   }
 
   var status: NodeStatus {
@@ -59,13 +59,13 @@ extension TestNode {
       peers: [
         PeerStatus(
           node: NodeID(key: Digest(words: 4, 4, 4, 4)), address: "192.0.2.7:4433",
-          isConnected: true, behindBundles: 3, roundTripMicroseconds: 420),
+          isConnected: true, lagBundles: 3, roundTripMicroseconds: 420),
         PeerStatus(
           node: NodeID(key: Digest(words: 4, 4, 4, 5)), address: "[2001:db8::1]:4433",
-          isConnected: false, behindBundles: 900, roundTripMicroseconds: nil),
+          isConnected: false, lagBundles: 900, roundTripMicroseconds: nil),
       ], voters: 3, votersReachable: host.votersReachable,
-      isQuorumInReach: host.votersReachable > 1,
-      troubles: troubles,
+      isQuorumReachable: host.votersReachable > 1,
+      conditions: conditions,
       pendingWrites: pendingWrites, pendingReads: 1, pendingBundles: 2, storageBytes: 4_096)
   }
 
@@ -97,8 +97,8 @@ extension TestNode {
     later { [unowned self] in completion(host.proofResult) }
   }
 
-  func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+  func makeJoinToken(
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     calls.joinTokenRequests.append(request)
     later { [unowned self] in completion(host.joinTokenResult) }

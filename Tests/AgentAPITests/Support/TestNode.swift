@@ -73,7 +73,7 @@ final class TestNode {
   /// Status that only a real process has, such as its connections.
   var host = SampleHost()
   weak var controlObserver: (any ControlObserver)?
-  weak var feedWatch: (any FeedWatching)?
+  weak var feedObserver: (any FeedObserver)?
   /// The wake-up times that the control watch and the feed requested.
   var wakeAt: Instant?
   var feedWakeAt: Instant?
@@ -184,7 +184,7 @@ final class TestNode {
     }
     if let wake = feedWakeAt, wake <= now {
       feedWakeAt = nil
-      feedWatch?.timeReached()
+      feedObserver?.timeReached()
     }
     requestWaits.advance(to: now)
   }
@@ -255,7 +255,7 @@ final class TestNode {
     unsyncedBatches = []
     log += bundles
     rowCache.rowsRest()
-    if !bundles.isEmpty { feedWatch?.becameDurable(bundles) }
+    if !bundles.isEmpty { feedObserver?.becameDurable(bundles) }
     return events + [.durable(through: last.sequence)]
   }
 

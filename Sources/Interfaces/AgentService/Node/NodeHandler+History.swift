@@ -81,7 +81,7 @@ extension BackupStatus: DescribedObject {
   package static var title: String? { "BackupList" }
   package static let properties: [Property<BackupStatus>] = [
     Property("directory", note: "Null if the node has no backup schedule.") { $0.directory },
-    Property("everySeconds") { $0.everySeconds },
+    Property("everySeconds") { $0.intervalSeconds },
     Property("backups", note: "Newest first, as of the last scheduled run.") { $0.backups },
   ]
 }

@@ -79,9 +79,9 @@ private struct CreateJoinTokenRequest: Request {
   ]
 }
 
-extension Ticketing: DescribedObject {
+extension IssuedJoinToken: DescribedObject {
   package static var title: String? { "Ticket" }
-  package static let properties: [Property<Ticketing>] = [
+  package static let properties: [Property<IssuedJoinToken>] = [
     Property("ticket", note: "The secret join token, valid for one node.") { $0.text },
     Property("expiresAt") { Timestamp($0.expiresMilliseconds) },
   ]
@@ -99,7 +99,7 @@ extension NodeHandler {
       "pendingBundles", health.pendingBundles, "maxPendingBundles", request.pendingBundles,
       [.behind, .diskFull])
     try Self.check(
-      "behindBundles", Int(clamping: health.behindBundles), "maxBehindBundles",
+      "behindBundles", Int(clamping: health.lagBundles), "maxBehindBundles",
       request.behindBundles, [.overloaded])
     return .now(health)
   }
@@ -114,7 +114,7 @@ extension NodeHandler {
   }
 
   fileprivate func getReady(_ request: ReadyRequest) throws(APIProblem) -> Deferred<ReadyView> {
-    let conditions = backend.troubles
+    let conditions = backend.conditions
     let blockers = conditions.blockers + (request.quorum ? quorumBlockers(conditions) : [])
     guard blockers.isEmpty else {
       throw APIProblem(notReady: blockers, atMilliseconds: backend.wallMilliseconds)
@@ -126,7 +126,7 @@ extension NodeHandler {
   private func quorumBlockers(_ conditions: [ConditionReport]) -> [ConditionReport] {
     let status = backend.status
     var missing: [(trouble: HealthCondition, reason: String?)] = []
-    if !status.isQuorumInReach { missing.append((.noQuorum, status.votersInReach)) }
+    if !status.isQuorumReachable { missing.append((.noQuorum, status.reachabilitySummary)) }
     if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
     return missing.map { condition, reason in
       conditions.first { $0.condition == condition }
@@ -146,12 +146,12 @@ extension NodeHandler {
     .now(LaneList(lanes: backend.lanes, lanesRoot: backend.lanesRoot))
   }
 
-  fileprivate func createJoinToken(_ input: CreateJoinTokenRequest) throws(APIProblem) -> Deferred<Ticketing> {
-    let request = TicketRequest(
+  fileprivate func createJoinToken(_ input: CreateJoinTokenRequest) throws(APIProblem) -> Deferred<IssuedJoinToken> {
+    let request = JoinTokenRequest(
       role: input.role == "voter" ? .voter : .learner, validSeconds: input.validSeconds,
       idempotencyKey: context.options.idempotencyKey)
     return .later { done in
-      backend.makeTicket(request) { result in
+      backend.makeJoinToken(request) { result in
         done(
           result.mapError { APIProblem(.storageFailed, "cannot create a join token: \($0.reason)") }
         )

@@ -18,7 +18,7 @@ extension NodeHealth: DescribedObject {
     },
     Property("behindBundles", note: "The largest replication lag of a connected peer, in bundles.")
     {
-      $0.behindBundles
+      $0.lagBundles
     },
   ]
 }
@@ -110,11 +110,11 @@ extension NodeStatus {
     Property("votersReachable", note: "The number of live, connected voters, including this node.")
     { $0.votersReachable },
     Property("quorum", note: "The number of voters that form a majority.") { $0.quorum },
-    Property("ready") { $0.troubles.blockers.isEmpty },
+    Property("ready") { $0.conditions.blockers.isEmpty },
     Property("notReady", note: "The reasons why the node is not ready.") {
-      $0.troubles.blockers.map(\.reason)
+      $0.conditions.blockers.map(\.reason)
     },
-    Property(all: [ConditionReport].properties) { $0.troubles },
+    Property(all: [ConditionReport].properties) { $0.conditions },
     Property(
       "clockOffsetMilliseconds", as: .integer,
       note: "The offset of the host's clock from cluster time; positive if ahead."
@@ -137,7 +137,7 @@ extension PeerStatus: DescribedObject {
     Property("node") { $0.node }, Property("address") { $0.address },
     Property("connected") { $0.isConnected },
     Property("behindBundles", note: "The peer's replication lag behind this node, in bundles.") {
-      $0.behindBundles
+      $0.lagBundles
     },
     Property("roundTripMicroseconds", note: "The latest round-trip time; null until measured.") {
       $0.roundTripMicroseconds

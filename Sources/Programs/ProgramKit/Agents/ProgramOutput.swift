@@ -57,7 +57,7 @@ package struct ProgramOutput: Equatable, Sendable {
   /// whether it begins the text; one that does must be in order.
   private static func object(
     in lines: ArraySlice<Substring>, from first: Int
-  ) throws(ProgramFault) -> (JSONValue, isWhole: Bool)? {
+  ) throws(ProgramFault) -> (JSONValue, isComplete: Bool)? {
     guard let start = lines.firstIndex(where: { $0.drop(while: \.isWhitespace).first == "{" })
     else { return nil }
     let isWhole = start == first

@@ -32,7 +32,7 @@ extension HostedSwarm: SwarmNode {
     (status.voters, status.votersReachable) = (
       record.activeHosts.count, record.activeHosts.count(where: links.isInReach)
     )
-    (status.isQuorumInReach, status.troubles) = (tenant.isQuorumInReach, troubles)
+    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumInReach, troubles)
     return status
   }
 
@@ -57,7 +57,7 @@ extension HostedSwarm: SwarmNode {
   }
 
   func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) { cluster.makeTicket(request, completion: completion) }
 
   func transferLeadership(to target: NodeID?) {

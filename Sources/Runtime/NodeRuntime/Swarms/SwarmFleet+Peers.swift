@@ -59,7 +59,7 @@ extension SwarmFleet: SwarmDirectory {
     if swarm(number) == nil { report.reasons = ["it has not opened the swarm yet"] }
     report.hasMasterKey = node.configuration.masterKey != nil
     report.isReadOnly =
-      node.configuration.settings.isReadOnly && node.commandRules >= HostReport.readOnlyRules
+      node.configuration.settings.isReadOnly && node.commandRules >= HostReport.readOnlyVersion
     return report
   }
 

@@ -93,7 +93,7 @@ extension NodeHost {
       found.append(
         (
           .noQuorum,
-          NodeStatus.inReach(voters.count(where: links.isInReach), ofVoters: voters.count)
+          NodeStatus.describeReachable(voters.count(where: links.isInReach), ofVoters: voters.count)
         ))
     }
     if core.control.leaderNode == nil { found.append((.noLeader, lostLogOfSmallCluster)) }

@@ -70,7 +70,7 @@ final class BackupScheduler {
     }
     guard let settings else { return }
     status.directory = Files.resolve(settings.directory, in: configuration.directory)
-    status.everySeconds = settings.everySeconds
+    status.intervalSeconds = settings.everySeconds
     book = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
     let timer = swarm.loop.makeTimer { [weak self] in self?.look() }
     // A restored chain cannot be backed up before its first snapshot is certified.
@@ -86,9 +86,9 @@ final class BackupScheduler {
     guard !isMaking, !isStopping.isSet else { return }
     let now = SystemClock.wallMilliseconds
     if book != nil, let seconds = node.swarmRecord?.settings[.backupEverySeconds],
-      Int(seconds) != status.everySeconds
+      Int(seconds) != status.intervalSeconds
     {
-      status.everySeconds = Int(seconds)
+      status.intervalSeconds = Int(seconds)
       book = BackupProgress(everySeconds: Int(seconds), at: now)
     }
     if let errand = errands.first {

@@ -47,18 +47,18 @@ extension LedgerReads {
   /// What the blocks above a height led to, as `LedgerBackend` gives it.
   func finalEvents(
     after height: UInt64, limit: Int
-  ) throws(LedgerError) -> (events: [FinalEvent], through: UInt64, isWhole: Bool) {
-    var found = (events: [FinalEvent](), through: height, isWhole: true)
-    while found.isWhole, found.events.count < max(limit, 1) {
+  ) throws(LedgerError) -> (events: [FinalEvent], through: UInt64, isComplete: Bool) {
+    var found = (events: [FinalEvent](), through: height, isComplete: true)
+    while found.isComplete, found.events.count < max(limit, 1) {
       guard let block = try events(after: found.through) else {
         // What an older program has executed, or a snapshot brought, has left no events.
         let executed = try executedTip()?.height ?? 0
-        if executed > found.through { (found.through, found.isWhole) = (executed, false) }
+        if executed > found.through { (found.through, found.isComplete) = (executed, false) }
         break
       }
       // A later program may have stored kinds that are unknown here: they count as let go of.
       let told = try? FinalEvent.decode(block.bytes, at: block.height)
-      if told == nil || block.height - found.through > 1 { found.isWhole = false }
+      if told == nil || block.height - found.through > 1 { found.isComplete = false }
       found.events += told ?? []
       found.through = block.height
     }

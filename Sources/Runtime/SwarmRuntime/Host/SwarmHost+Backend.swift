@@ -201,7 +201,7 @@ extension SwarmHost: AgentBackend {
     }
   }
 
-  package func knownRows(for queries: [RowQuery]) -> [RowSet]? {
+  package func cachedRows(for queries: [RowQuery]) -> [RowSet]? {
     isOpen && ask { $0.heldBatch == nil } ? rowCache.rows(for: queries) : nil
   }
 
@@ -266,7 +266,7 @@ extension SwarmHost: AgentBackend {
     }
     let health = NodeHealth(
       version: node.version, pendingWrites: waits.count(.level),
-      pendingReads: pendingReads, pendingBundles: parked, behindBundles: behind)
+      pendingReads: pendingReads, pendingBundles: parked, lagBundles: behind)
     healthKnown = (now, health)
     return health
   }

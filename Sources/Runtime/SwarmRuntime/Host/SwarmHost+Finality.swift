@@ -173,7 +173,7 @@ extension SwarmHost {
     case .executed(let executed, let events):
       if let last = executed.last { finality.executed = (last.height, last.root) }
       step(.finality(.executed(executed)))
-      if let last = executed.last { feedWatch?.becameFinal(events, through: last.height) }
+      if let last = executed.last { feedObserver?.becameFinal(events, through: last.height) }
     case .summary(var summary):
       summary.attach(stores?.settlements)
       finality.summary = summary

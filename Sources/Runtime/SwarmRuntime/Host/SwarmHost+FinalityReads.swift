@@ -34,7 +34,7 @@ extension SwarmHost: LedgerBackend {
       preconditionFailure("a node runs without finality")
     }
     return LedgerHead(
-      chain: setup.chain, stopped: finalityStopReason,
+      chain: setup.chain, stopReason: finalityStopReason,
       isValidator: engine.isValidator, epoch: engine.epoch, validators: engine.validators,
       lastHeight: engine.epochLastHeight, isEnding: engine.isEnding,
       changes: engine.proposedChanges, view: engine.view, finalized: engine.finalized,
@@ -117,7 +117,7 @@ extension SwarmHost: LedgerBackend {
     after height: UInt64, limit: Int,
     completion:
       @escaping (
-        Result<(events: [FinalEvent], through: UInt64, isWhole: Bool), ReadFault>
+        Result<(events: [FinalEvent], through: UInt64, isComplete: Bool), ReadFault>
       ) -> Void
   ) {
     readFlushed(completion) { ledger, _ in
@@ -229,7 +229,7 @@ extension SwarmHost: LedgerBackend {
 
   package func ledgerProof(
     of operation: OperationID, links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     let bundle = operation.bundle
     guard let head = durableHeads[bundle.lane], head.number >= bundle.number, bundle.number > 0
@@ -248,7 +248,7 @@ extension SwarmHost: LedgerBackend {
 
   private func prove(
     _ operation: OperationID, _ links: HandoverLinks,
-    _ completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+    _ completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     let bundle = operation.bundle
     look { state -> OperationSeal in
@@ -277,13 +277,13 @@ extension SwarmHost: LedgerBackend {
 
   package func ledgerProof(
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
-    completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+    completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     // Another node may have confirmed a write that this one holds and has yet to execute.
     let held = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
     whenCertified(held.filter { end in ask { $0.gossip.fault(of: end.lane) == nil } }) {
       [unowned self] height in
-      look { state -> LedgerProofAnswer in
+      look { state -> LedgerProofResult in
         switch try state.seal(atLeast: 1, links) {
         case .notFinal: return .notFinal
         case .overtaken: return .overtaken
@@ -332,7 +332,7 @@ extension SwarmHost: LedgerBackend {
 
   /// What the thread that executes knows of an operation.
   private enum OperationSeal: Sendable {
-    case answer(LedgerProofAnswer)
+    case answer(LedgerProofResult)
     case sealed(LedgerSeal, [LaneHead])
   }
 

@@ -12,14 +12,14 @@ extension SwarmHost {
   package var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var isDiskFull: Bool { setup.reserve?.isReleased == true }
   package var status: NodeStatus { node.status }
-  package var troubles: [ConditionReport] { node.troubles }
+  package var conditions: [ConditionReport] { node.troubles }
   package var history: NodeHistory { node.history }
   package var backups: BackupStatus { backup?.status ?? BackupStatus() }
 
   package func writeMetrics(into text: inout MetricsText) { node.writeMetrics(into: &text) }
 
-  package func makeTicket(
-    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+  package func makeJoinToken(
+    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     node.makeTicket(request, completion: completion)
   }

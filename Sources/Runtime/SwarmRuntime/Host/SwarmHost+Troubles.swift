@@ -79,7 +79,7 @@ extension SwarmHost {
       } else {
         (.overloaded, "too many writes are pending")
       }
-    let present = troubles.first { $0.condition == trouble }
+    let present = conditions.first { $0.condition == trouble }
     return .overloaded(
       retryAfterSeconds: present?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
         ?? trouble.retryAfterSeconds.lowerBound, reason: reason)
