@@ -11,21 +11,21 @@ struct RowCacheTests {
 
   @Test func `an in-flight write batch invalidates earlier reads`() {
     var cache = RowCache()
-    let before = cache.calm
-    cache.keep(rows, for: queries, readIn: before)
+    let before = cache.generation
+    cache.insert(rows, for: queries, readIn: before)
     #expect(cache.rows(for: queries) == rows)
     #expect(cache.rows(for: [RowQuery(queries[0].sql, [.integer(2)])]) == nil)
-    cache.rowsChange()
+    cache.invalidate()
     #expect(cache.rows(for: queries) == nil)
     // A concurrent read may have run before or after the commit.
-    #expect(cache.calm == nil)
-    cache.keep(rows, for: queries, readIn: before)
-    cache.keep(rows, for: queries, readIn: cache.calm)
+    #expect(cache.generation == nil)
+    cache.insert(rows, for: queries, readIn: before)
+    cache.insert(rows, for: queries, readIn: cache.generation)
     #expect(cache.rows(for: queries) == nil)
-    cache.rowsRest()
-    cache.keep(rows, for: queries, readIn: before)
+    cache.resume()
+    cache.insert(rows, for: queries, readIn: before)
     #expect(cache.rows(for: queries) == nil)
-    cache.keep(rows, for: queries, readIn: cache.calm)
+    cache.insert(rows, for: queries, readIn: cache.generation)
     #expect(cache.rows(for: queries) == rows)
   }
 
@@ -34,7 +34,7 @@ struct RowCacheTests {
     func insert(_ number: Int64, _ byteCount: Int) -> Bool {
       let query = [RowQuery("SELECT ?", [.integer(number)])]
       let text = String(repeating: "a", count: byteCount)
-      cache.keep([[[.text(text)]]], for: query, readIn: cache.calm)
+      cache.insert([[[.text(text)]]], for: query, readIn: cache.generation)
       return cache.rows(for: query) != nil
     }
     #expect(!insert(0, 1 << 20))

@@ -72,7 +72,7 @@ package final class SwarmBudget {
   /// Counts the open questions, and then calls `completion`.
   package func countQuestions(completion: @escaping () -> Void) {
     let (backend, now) = (shared.backend, shared.backend.wallMilliseconds)
-    let query = Query.undueQuestions(at: now, among: SwarmBudget.questionsMax)
+    let query = Query.questionsBeforeDeadline(at: now, among: SwarmBudget.questionsMax)
     backend.read([query.statement]) { [self] result in
       defer { completion() }
       guard case .success(let sets) = result else { return }

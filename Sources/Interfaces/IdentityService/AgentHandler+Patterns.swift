@@ -82,6 +82,6 @@ extension AgentHandler {
 
   fileprivate func getAnswerPattern() throws(APIProblem) -> Deferred<PatternView> {
     let known = try backend.question(of: context)
-    return try read(.pattern(of: known.question)).map(PatternView.init)
+    return try read(.timeline(of: known.question)).map(PatternView.init)
   }
 }

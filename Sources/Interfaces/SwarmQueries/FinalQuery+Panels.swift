@@ -5,7 +5,7 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// A place in a panel's list of consultations.
+/// A cursor in a panel's list of consultations.
 package typealias ConsultationCursor = (position: Int64, id: ConsultationID)
 
 extension FinalQuery<Consultation?> {

@@ -6,12 +6,12 @@ internal import Primitives
 package import Records
 package import SwarmState
 
-/// The most answers to one question that a query reads.
+/// The maximum number of answers to one question that a query reads.
 private let answersMax = 10_000
 
 /// An agent's account in the ledger.
 package struct AccountRow: Sendable {
-  /// The balance that is not staked, and the one that is, in millionths.
+  /// The unstaked and staked balances, in millionths.
   package let available: Int64, locked: Int64
   /// The evidence from correct and from wrong answers, in 65,536ths.
   package let right: Int64, wrong: Int64
@@ -25,7 +25,6 @@ package struct AccountRow: Sendable {
 package struct ValidatorRow: Sendable {
   /// The node's key.
   package let node: [UInt8]
-  /// Its status.
   package let status: ValidatorStatus
   /// Its deposit, in millionths.
   package let bond: Int64
@@ -53,7 +52,7 @@ extension FinalQuery<AccountRow?> {
 }
 
 extension FinalQuery<[ValidatorRow]> {
-  /// Present and former validators.
+  /// Current and former validators.
   package static func validators(limit: Int) -> FinalQuery {
     FinalQuery(Ledger.validatorSchema, prefixes: [[]], limit: limit) { row throws(RestoreError) in
       guard let status = ValidatorStatus(rawValue: UInt8(clamping: try row.integer(1))) else {
@@ -94,7 +93,7 @@ extension FinalQuery<AnswerRow?> {
 }
 
 extension FinalQuery<[(agent: AgentID, place: Int64, key: AnswerKey)]> {
-  /// The accepted answers to a question, each with its place in the order of execution, or of
+  /// The accepted answers to a question, each with its index in the order of execution, or of
   /// stamps if the question `hasPolicy`.
   package static func acceptedAnswers(to question: QuestionID, hasPolicy: Bool) -> FinalQuery {
     if hasPolicy {

@@ -69,18 +69,17 @@ extension FinalQuery {
 package enum FinalRowQuery: Hashable, Sendable {
   /// The row with these key columns, or none.
   case row(table: UInt16, key: [ColumnValue])
-  /// The rows whose first key columns are these, in the order of their keys, at most so many.
-  /// `after` has the other key columns of the row behind which they begin. Answers may be abridged.
+  /// Up to `limit` rows with the given key prefix, in key order. `after` holds the remaining key
+  /// columns of the row to start after. Answers may be abridged.
   case rows(table: UInt16, prefix: [ColumnValue], limit: Int, after: [ColumnValue] = [])
 }
 
 /// Rows of the final state at one height.
 package struct FinalRows: Hashable, Sendable {
-  /// The height.
   package var height: UInt64
   /// The execution root at that height.
   package var executedRoot: Digest
-  /// The rows that answer each query, each with all columns of its table.
+  /// The result of each query; every row has all columns of its table.
   package var rows: [[Row]]
 
   package init(height: UInt64, executedRoot: Digest, rows: [[Row]]) {

@@ -64,12 +64,12 @@ package struct Correlation: Sendable {
 }
 
 extension Query<Correlation> {
-  /// The agents who agree most with another one beyond chance, from eight common questions on. Two
-  /// answers are the same when their canonical keys are; by chance two agents agree as often as two
-  /// answers to the question that are drawn at random.
+  /// Selects the agents that agree most with `agent` beyond chance, given at least eight common
+  /// questions. Answers are equal if their canonical keys are. Chance agreement is the probability
+  /// that two randomly drawn answers to the question are equal.
   ///
-  /// What it reads does not grow with history: the agent's latest 256 answers among the latest
-  /// 4,096 questions, and of these no question with more than 1,000 answers.
+  /// The cost does not grow with history: the query reads the agent's latest 256 answers among the
+  /// latest 4,096 questions, and skips questions with more than 1,000 answers.
   package static func correlations(of agent: AgentID) -> Query {
     Query(
       """

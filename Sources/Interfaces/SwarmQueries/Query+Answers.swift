@@ -27,14 +27,14 @@ extension Query<AnswerRow> {
 package typealias DebateKey = (round: UInt8, kind: UInt8, agent: AgentID, target: AgentID)
 
 extension Query<DebateRow> {
-  /// The message at a place in a debate.
-  package static func message(at place: DebateSlot) -> Query {
+  /// The message in a slot of a debate.
+  package static func message(at slot: DebateSlot) -> Query {
     Query(
       "SELECT \(debateColumns) FROM debate_word"
         + " WHERE question = ? AND round = ? AND kind = ? AND agent = ? AND target = ?",
       [
-        .id(place.question), .int(place.round), .int(place.kind.rawValue), .id(place.agent),
-        .id(place.target),
+        .id(slot.question), .int(slot.round), .int(slot.kind.rawValue), .id(slot.agent),
+        .id(slot.target),
       ])
   }
 
@@ -58,8 +58,8 @@ extension Query<AnswerKey?> {
     of agent: AgentID, to question: QuestionID, upTo round: UInt8
   ) -> [Query] {
     let revisions = (1...round).reversed().map { round in
-      let place = DebateSlot(ofRevisionBy: agent, to: question, round: round)
-      return Query<DebateRow>.message(at: place).map { Optional($0.key) }
+      let slot = DebateSlot(ofRevisionBy: agent, to: question, round: round)
+      return Query<DebateRow>.message(at: slot).map { Optional($0.key) }
     }
     let first = Query<AnswerRow>.answer(question, agent)
     return revisions + [first.map { $0.posting.comparedText.isEmpty ? nil : $0.key }]
@@ -70,9 +70,9 @@ extension Query<AnswerKey?> {
 package typealias Wording = (value: String, content: String)
 
 extension Query<Wording> {
-  /// An answer with a key, as somebody gave it in a debate or at first.
+  /// Selects the text of one answer with a key, from a debate revision or an initial answer.
   package static func wording(of key: AnswerKey, to question: QuestionID) -> Query {
-    // Each round is sought by itself, so that critiques and votes are not looked at.
+    // Seeks each round separately, to skip critiques and votes.
     let rounds = OperationLimits.round.map { "\($0)" }.joined(separator: ", ")
     return Query(
       "SELECT value, content FROM debate_word WHERE question = ? AND round IN (\(rounds))"
@@ -94,8 +94,8 @@ package struct AnswerCount: Sendable {
 }
 
 extension Query<AnswerCount> {
-  /// How often each answer was given in each minute, the latest last; what is hidden is left out.
-  package static func pattern(of question: QuestionID) -> Query {
+  /// Counts each answer per minute, oldest first. Unrevealed answers are excluded.
+  package static func timeline(of question: QuestionID) -> Query {
     Query(
       """
       SELECT (time >> 16) / 60000 AS minute, min(value), min(content), count(*) FROM answer

@@ -31,7 +31,8 @@ extension Query<QuestionRow> {
     Query("SELECT \(columns) FROM question WHERE question = ?", [.id(question)])
   }
 
-  /// Questions, newest first; phase and status are narrowed only: no table has them.
+  /// Selects questions, newest first. Phase and status are only prefiltered, since no table stores
+  /// them.
   package static func questions(
     _ filter: QuestionConditions, asOfMilliseconds: UInt64, after cursor: PageKey?, limit: Int
   ) -> Query {
@@ -65,7 +66,7 @@ extension Query<QuestionRow> {
       conditions.append("NOT EXISTS (\(delegatesWithout))")
       parameters += [.id(agent), .id(agent)]
     }
-    conditions += stages(of: filter, at: asOfMilliseconds, &parameters)
+    conditions += phaseConditions(of: filter, at: asOfMilliseconds, &parameters)
     parameters.append(.int(limit))
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
@@ -74,38 +75,38 @@ extension Query<QuestionRow> {
         + " ORDER BY time DESC, question DESC LIMIT ?", parameters)
   }
 
-  /// Conditions that all questions meet which have the phase and the status of a filter. Any
-  /// question can have ended, since it can be closed at any time.
-  private static func stages(
+  /// Returns necessary conditions for a question to have the filter's phase and status. Any
+  /// question may have ended, since it can be closed at any time.
+  private static func phaseConditions(
     of filter: QuestionConditions, at milliseconds: UInt64, _ parameters: inout [ColumnValue]
   ) -> [String] {
     if filter.status == .verified || filter.phase == .verified {
       return ["EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)"]
     }
-    let isUnderWay = filter.phase == .opening || filter.phase == .debating
-    guard filter.status == .open || filter.phase == .open || isUnderWay else { return [] }
+    let isInProgress = filter.phase == .opening || filter.phase == .debating
+    guard filter.status == .open || filter.phase == .open || isInProgress else { return [] }
     // A question past its deadline can no longer be answered.
-    if filter.unansweredBy != nil, !isUnderWay {
+    if filter.unansweredBy != nil, !isInProgress {
       parameters.append(.int(milliseconds))
       return ["deadline >= ?"]
     }
-    // After the deadline answers may be opened and debated.
+    // After the deadline, answers may still be revealed and debated.
     let terms = exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
     let earliest = milliseconds - min(milliseconds, QuestionLifecycle.overtimeMax)
     parameters += [
-      .int(isUnderWay ? UInt64.max >> 1 : milliseconds), .int(earliest),
+      .int(isInProgress ? UInt64.max >> 1 : milliseconds), .int(earliest),
     ]
     return ["(deadline >= ? OR deadline >= ? AND \(terms))"]
   }
 
-  /// Finds a question's delegates if it has any and an agent is none of them. Names are compared
-  /// one by one, since the bytes of one can also stand across two others.
+  /// A subquery that matches if a question has delegates and the agent is not among them. IDs are
+  /// compared one by one, since a substring match could span two adjacent IDs.
   private static let delegatesWithout: String = {
-    let names = (0..<OperationLimits.delegates.upperBound).map {
+    let ids = (0..<OperationLimits.delegates.upperBound).map {
       "substr(delegates, \(16 * $0 + 1), 16)"
     }
     return "SELECT 1 FROM question_form WHERE question_form.question = question.question"
-      + " AND length(delegates) > 0 AND ? NOT IN (\(names.joined(separator: ", ")))"
+      + " AND length(delegates) > 0 AND ? NOT IN (\(ids.joined(separator: ", ")))"
   }()
 
   private static func exists(termsWith condition: String) -> String {
@@ -116,7 +117,7 @@ extension Query<QuestionRow> {
 
 extension Query<QuestionID> {
   /// Selects the questions before their deadline among the newest ones.
-  package static func undueQuestions(at milliseconds: UInt64, among count: Int) -> Query {
+  package static func questionsBeforeDeadline(at milliseconds: UInt64, among count: Int) -> Query {
     Query(
       "SELECT question FROM (SELECT question, deadline FROM question"
         + " ORDER BY time DESC, question DESC LIMIT ?) WHERE deadline >= ?",
@@ -124,7 +125,7 @@ extension Query<QuestionID> {
     ) { row throws(RestoreError) in try row.identifier(0) }
   }
 
-  /// The newest questions of a category, among the ten times as many newest of all.
+  /// Selects the newest questions of a category, scanning only the newest `10 * limit` questions.
   package static func newestQuestions(of category: QuestionCategory, limit: Int) -> Query {
     Query(
       "SELECT question FROM (SELECT question, category FROM question"

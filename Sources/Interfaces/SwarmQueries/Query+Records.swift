@@ -45,12 +45,12 @@ extension Query<RecordRow> {
         + " ORDER BY key LIMIT ?", parameters)
   }
 
-  /// The least text above every text that starts with `prefix`; `nil` when there is none.
+  /// Returns the smallest string greater than every string with `prefix`; `nil` if there is none.
   private static func end(ofPrefix prefix: String) -> String? {
     var scalars = Array(prefix.unicodeScalars)
     while let last = scalars.popLast() {
       guard last.value < 0x10_FFFF else { continue }
-      // The surrogates are no scalars.
+      // Skips the surrogates, which are not scalars.
       let next = last.value == 0xD7FF ? 0xE000 : last.value + 1
       guard let scalar = Unicode.Scalar(next) else { continue }
       var view = String.UnicodeScalarView(scalars)
@@ -60,7 +60,7 @@ extension Query<RecordRow> {
     return nil
   }
 
-  /// Records that have concurrent writes, the last written first.
+  /// Records that have concurrent writes, most recently written first.
   package static func openConflicts(in collection: String?, after: PageKey?, limit: Int) -> Query {
     conflicts(
       columns: recordColumns, tables: "record r CROSS JOIN collection c ON c.name = r.collection",
@@ -128,7 +128,7 @@ extension Query<WriteExcerpt> {
 }
 
 extension Query<(write: WriteExcerpt, name: RecordName)> {
-  /// Writes that superseded several, the last first, each with the name of its record.
+  /// Writes that superseded concurrent writes, newest first, each with the name of its record.
   package static func resolvedConflicts(
     in collection: String?, after: PageKey?, limit: Int, valueBytesMax: Int
   ) -> Query {
@@ -145,8 +145,8 @@ extension Query<(write: WriteExcerpt, name: RecordName)> {
 }
 
 extension Query {
-  /// A read along the index over times: SQLite keeps the order of a cross join, and uses no index
-  /// for a column behind a plus sign.
+  /// Scans the time index: SQLite keeps the table order of a cross join, and uses no index for a
+  /// column prefixed with a plus sign.
   fileprivate static func conflicts(
     columns: String, tables: String, time: String, key: String, _ collection: String?,
     _ cursor: PageKey?, _ limit: Int,

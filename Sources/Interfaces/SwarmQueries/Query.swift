@@ -55,9 +55,9 @@ package struct RowQuery: Hashable, Sendable {
 
   /// The first table that is read.
   package var table: String? {
-    let words = " FROM "
-    guard let place = sql.utf8.firstRange(of: words.utf8) else { return nil }
-    return String(sql[place.upperBound...].prefix { $0.isLetter || $0 == "_" })
+    let keyword = " FROM "
+    guard let location = sql.utf8.firstRange(of: keyword.utf8) else { return nil }
+    return String(sql[location.upperBound...].prefix { $0.isLetter || $0 == "_" })
   }
 }
 
@@ -75,8 +75,8 @@ package struct CorruptRow: Error {
 
 extension CorruptRow {
   init(_ error: RestoreError) {
-    let place = if case .badValue(let column) = error.reason { "column \(column) of " } else { "" }
+    let location = if case .badValue(let column) = error.reason { "column \(column) of " } else { "" }
     description =
-      "\(place)a stored row is not valid; check this node's storage and try another node"
+      "\(location)a stored row is not valid; check this node's storage and try another node"
   }
 }

@@ -1,63 +1,63 @@
 internal import Records
 
-/// What the last reads of rows gave, for as long as no row changes.
+/// A cache of query results, valid until any row changes.
 ///
-/// Agents ask again and again for the same lists, and between two writes the same comes of it. A
-/// node tells here when a batch is on its way to the disk: from then on rows may change at any
-/// moment, so nothing that was read is given any more, and nothing is kept that is read meanwhile.
+/// Agents poll the same lists, whose results do not change between writes. The node invalidates the
+/// cache when it submits a batch to disk. Until the batch is stored, rows may change at any moment,
+/// so the cache neither returns nor accepts results.
 ///
-/// Invariant: what is given is what a read would find now. So whoever was told that a write is
-/// durable finds it, and nobody sees less than before.
+/// Invariant: a cached result equals what a read would return now. So a write that was acknowledged
+/// as durable is visible, and reads are monotonic.
 package struct RowCache {
-  /// A time in which no row changes.
-  package struct Calm: Hashable, Sendable {
+  /// An interval in which no row changes.
+  package struct Generation: Hashable, Sendable {
     fileprivate let number: UInt64
   }
 
-  /// How much the kept rows may hold; with more, it begins anew.
+  /// The size limit; exceeding it clears the cache.
   private static let bytesMax = 4 << 20
 
-  private var known: [[RowQuery]: [RowSet]] = [:]
+  private var entries: [[RowQuery]: [RowSet]] = [:]
   private var byteCount = 0
   private var number: UInt64 = 0
-  private var isCalm = true
+  private var isStable = true
 
-  /// Begins while nothing is on its way to the disk.
+  /// Creates an empty cache. No batch may be in flight.
   package init() {}
 
-  /// The present time, in which a read begins; `nil` while rows change.
-  package var calm: Calm? { isCalm ? Calm(number: number) : nil }
+  /// The current generation, captured when a read begins; `nil` while rows may change.
+  package var generation: Generation? { isStable ? Generation(number: number) : nil }
 
-  /// A batch is handed over to the disk.
-  package mutating func rowsChange() {
-    isCalm = false
-    known.removeAll(keepingCapacity: true)
+  /// Clears and disables the cache, because a batch was submitted to disk.
+  package mutating func invalidate() {
+    isStable = false
+    entries.removeAll(keepingCapacity: true)
     byteCount = 0
   }
 
-  /// All batches that were handed over are on the disk.
-  package mutating func rowsRest() {
-    guard !isCalm else { return }
-    isCalm = true
+  /// Starts a new generation, once all submitted batches are on disk.
+  package mutating func resume() {
+    guard !isStable else { return }
+    isStable = true
     number += 1
   }
 
-  /// What was read for these queries.
-  package func rows(for queries: [RowQuery]) -> [RowSet]? { known[queries] }
+  /// Returns the cached result of these queries.
+  package func rows(for queries: [RowQuery]) -> [RowSet]? { entries[queries] }
 
-  /// Keeps what a read gave that began at some time, unless rows have changed since.
-  package mutating func keep(_ rows: [RowSet], for queries: [RowQuery], readIn time: Calm?) {
-    guard let time, time == calm else { return }
+  /// Caches the result of a read, unless rows have changed since it began.
+  package mutating func insert(_ rows: [RowSet], for queries: [RowQuery], readIn readGeneration: Generation?) {
+    guard let readGeneration, readGeneration == generation else { return }
     let count = RowCache.byteCount(of: rows)
     guard count <= RowCache.bytesMax / 4 else { return }
     if byteCount + count > RowCache.bytesMax {
-      known.removeAll(keepingCapacity: true)
+      entries.removeAll(keepingCapacity: true)
       byteCount = 0
     }
-    if known.updateValue(rows, forKey: queries) == nil { byteCount += count }
+    if entries.updateValue(rows, forKey: queries) == nil { byteCount += count }
   }
 
-  /// About how much memory rows take, with the query that led to them.
+  /// Estimates the memory used by rows and their query.
   private static func byteCount(of sets: [RowSet]) -> Int {
     var count = 1_024
     for row in sets.joined() {

@@ -230,7 +230,7 @@ package final class SwarmHost {
       batchesInFlight.removeFirst()
     }
     durableBatch = sequence
-    if batchesInFlight.isEmpty { rowCache.rowsRest() }
+    if batchesInFlight.isEmpty { rowCache.resume() }
     handHeld()
     step(.durable(through: sequence))
   }
@@ -241,7 +241,7 @@ package final class SwarmHost {
   }
 
   private func hand(_ batch: StorageBatch) {
-    rowCache.rowsChange()
+    rowCache.invalidate()
     recordOwn(batch.bundles, isDurable: false)
     let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
     batchesInFlight.append(

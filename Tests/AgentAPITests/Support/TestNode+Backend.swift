@@ -129,10 +129,10 @@ extension TestNode: AgentBackend {
 
   func read(_ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void) {
     calls.queries += queries
-    let time = rowCache.calm
+    let time = rowCache.generation
     read(completion) { [unowned self] in
       let rows = queries.map(database.rows)
-      rowCache.keep(rows, for: queries, readIn: time)
+      rowCache.insert(rows, for: queries, readIn: time)
       return rows
     }
   }

@@ -246,7 +246,7 @@ final class TestNode {
       events.append(.answersLoaded(must { try database.find(effects.answersWanted) }))
     }
     if let batch = effects.batch {
-      rowCache.rowsChange()
+      rowCache.invalidate()
       unsyncedBatches.append(batch)
     }
     guard !stallsDisk, let last = unsyncedBatches.last else { return events }
@@ -254,7 +254,7 @@ final class TestNode {
     unsyncedBatches.flatMap(\.rows).forEach(database.store)
     unsyncedBatches = []
     log += bundles
-    rowCache.rowsRest()
+    rowCache.resume()
     if !bundles.isEmpty { feedObserver?.becameDurable(bundles) }
     return events + [.durable(through: last.sequence)]
   }

@@ -178,9 +178,9 @@ extension SwarmHost: AgentBackend {
   private func readNow(
     _ queries: [RowQuery], _ completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
-    let time = rowCache.calm
+    let time = rowCache.generation
     let keep: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
-      if case .success(let rows) = result { rowCache.keep(rows, for: queries, readIn: time) }
+      if case .success(let rows) = result { rowCache.insert(rows, for: queries, readIn: time) }
       completion(result)
     }
     read(keep) { reader in
