@@ -22,14 +22,14 @@ extension Endpoint<ManagementHandler> {
 
 /// The health of a swarm, judged from the reports of its hosts.
 package struct SwarmHealth {
-  /// The time for which writes may wait for finality.
+  /// The highest finality lag of a healthy swarm.
   private static let finalSecondsMax: UInt64 = 30
 
   /// `healthy`, `degraded` or `unhealthy`.
   package let status: String
-  /// The greatest usage of any host, with the workers of all.
+  /// The highest usage of any host; worker counts are summed over all hosts.
   package private(set) var usage = SwarmUsage()
-  /// The present limits.
+  /// The current limits.
   package let limits: SwarmCapacity
   private let swarm: SwarmRecord
   private let hosts: [HostView]
@@ -151,7 +151,7 @@ extension ManagementHandler {
   }
 
   fileprivate func health() throws(APIProblem) -> Deferred<SwarmHealth> {
-    let swarm = try named()
+    let swarm = try requestedSwarm()
     let others = eligibleHosts.filter {
       swarm.settings.isEncrypted && $0.isReachable && swarm.host($0.node) == nil
     }
@@ -161,7 +161,7 @@ extension ManagementHandler {
   }
 
   fileprivate func history() throws(APIProblem) -> Deferred<UsageHistory> {
-    let swarm = try named()
+    let swarm = try requestedSwarm()
     return try reports(on: swarm.number, from: swarm.hosts.map(\.node), withHistory: true).map {
       UsageHistory(samples: $0.values.map(\.history).max { $0.count < $1.count } ?? [])
     }

@@ -160,7 +160,7 @@ extension ManagementHandler {
 
   /// Returns the swarm that the path names. In `main` only the operator may name one, and in any
   /// other swarm only that swarm can be named.
-  func named() throws(APIProblem) -> SwarmRecord {
+  func requestedSwarm() throws(APIProblem) -> SwarmRecord {
     let swarm = state.swarm(named: context.pathParameters[0])
     guard budget.map({ $0.number == swarm?.number }) ?? context.credentials.isOperator else {
       throw APIProblem(.unauthenticated, "the token is not valid in this swarm")
@@ -171,11 +171,11 @@ extension ManagementHandler {
       .unknownSwarm, "main runs on every node and has no hosts, limits or peerings; see /v1/status")
   }
 
-  /// The same once the control state here is current.
-  func current<Value>(_ body: @escaping (SwarmRecord) throws(APIProblem) -> Deferred<Value>)
+  /// Calls `body` with the requested swarm, once the local control state is current.
+  func withCurrentSwarm<Value>(_ body: @escaping (SwarmRecord) throws(APIProblem) -> Deferred<Value>)
     throws(APIProblem) -> Deferred<Value>
   {
-    try control.synchronize().then { () throws(APIProblem) in try body(named()) }
+    try control.synchronize().then { () throws(APIProblem) in try body(requestedSwarm()) }
   }
 
   private func order(
@@ -184,13 +184,13 @@ extension ManagementHandler {
   ) throws(APIProblem)
     -> Deferred<SwarmView>
   {
-    try current { swarm throws(APIProblem) in
+    try withCurrentSwarm { swarm throws(APIProblem) in
       try requireMasterKeys(hosts(swarm)).then { () throws(APIProblem) in
         try control.order(.swarm(swarm.number, command))
       }.map { _ in
-        let now = state.swarm(swarm.number)
+        let updated = state.swarm(swarm.number)
         return SwarmView(
-          swarm: now ?? swarm, members: members, state: now == nil ? "terminated" : nil,
+          swarm: updated ?? swarm, members: members, state: updated == nil ? "terminated" : nil,
           adminToken: token)
       }
     }
@@ -203,11 +203,11 @@ extension ManagementHandler {
   }
 
   fileprivate func get() throws(APIProblem) -> Deferred<SwarmView> {
-    try current { .now(SwarmView(swarm: $0, members: members)) }
+    try withCurrentSwarm { .now(SwarmView(swarm: $0, members: members)) }
   }
 
   fileprivate func genesis() throws(APIProblem) -> Deferred<GenesisView> {
-    try current { .now(GenesisView(document: directory?.genesis(of: $0) ?? [])) }
+    try withCurrentSwarm { .now(GenesisView(document: directory?.genesis(of: $0) ?? [])) }
   }
 
   fileprivate func scale(_ changes: SwarmChanges) throws(APIProblem) -> Deferred<SwarmView> {
@@ -259,9 +259,9 @@ extension ManagementHandler {
     guard request.hosts == nil || request.replicas == nil else {
       throw APIProblem(field: "replicas", rule: "conflict", "cannot be combined with hosts")
     }
-    let named = try request.hosts?.map(member)
+    let requestedHosts = try request.hosts?.map(member)
     return try place(
-      on: named.map { Array(Set($0)) }, count: request.replicas, encrypted: request.encrypted
+      on: requestedHosts.map { Array(Set($0)) }, count: request.replicas, encrypted: request.encrypted
     ).then { placement throws(APIProblem) in try create(request, on: placement) }
   }
 

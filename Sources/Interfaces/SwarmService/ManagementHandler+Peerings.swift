@@ -84,7 +84,7 @@ private struct PeeringList: DescribedObject {
 extension ManagementHandler {
 
   fileprivate func listPeerings() throws(APIProblem) -> Deferred<PeeringList> {
-    try current { own in
+    try withCurrentSwarm { own in
       .now(
         PeeringList(
           peerings: own.peerings.compactMap { state.swarm($0.other) }.map {
@@ -99,7 +99,7 @@ extension ManagementHandler {
 
   fileprivate func putPeering(_ request: PeeringRequest) throws(APIProblem) -> Deferred<PeeringView>
   {
-    try current { own throws(APIProblem) in
+    try withCurrentSwarm { own throws(APIProblem) in
       guard let other = state.swarm(named: context.pathParameters[1]), other.number != own.number else {
         throw APIProblem(.unknownSwarm, "the peer must be another existing swarm, and not main")
       }

@@ -34,7 +34,7 @@ extension ManagementHandler {
       guard encrypted ?? (keyed > 0 && keyed + nodes.count - reports.count >= count) else {
         return .now((named ?? spread(count, over: reachable, reports), false))
       }
-      guard keyed >= count else { throw lackOfMasterKeys(among: nodes, reports) }
+      guard keyed >= count else { throw missingMasterKeys(among: nodes, reports) }
       return .now(
         (
           named
@@ -49,13 +49,13 @@ extension ManagementHandler {
   func requireMasterKeys(_ nodes: [NodeID]) throws(APIProblem) -> Deferred<Void> {
     try reports(from: nodes).then { reports throws(APIProblem) in
       guard reports.values.count(where: \.hasMasterKey) == nodes.count else {
-        throw lackOfMasterKeys(among: nodes, reports)
+        throw missingMasterKeys(among: nodes, reports)
       }
       return .now(())
     }
   }
 
-  private func lackOfMasterKeys(among nodes: [NodeID], _ reports: [NodeID: HostReport])
+  private func missingMasterKeys(among nodes: [NodeID], _ reports: [NodeID: HostReport])
     -> APIProblem
   {
     let lacking = members.filter {
@@ -69,17 +69,17 @@ extension ManagementHandler {
         + "choose other hosts, or see 'swarmoracle keys init --help'")
   }
 
-  /// Chooses writable hosts over regions and zones, those with the fewest swarms first.
+  /// Spreads writable hosts across regions and zones, preferring those with the fewest swarms.
   private func spread(
     _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
   ) -> [NodeID] {
     var (free, chosen) = (candidates, [MemberStatus]())
     let swarms = state.swarms
     func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
-      let near = chosen.filter { $0.view?.region == member.view?.region }
+      let sameRegion = chosen.filter { $0.view?.region == member.view?.region }
       return (
-        reports[member.node]?.isReadOnly == true ? 1 : 0, near.count,
-        near.count { $0.view?.zone == member.view?.zone },
+        reports[member.node]?.isReadOnly == true ? 1 : 0, sameRegion.count,
+        sameRegion.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )
     }

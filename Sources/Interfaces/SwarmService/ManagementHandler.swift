@@ -20,6 +20,6 @@ package struct ManagementHandler: SwarmHandler {
 }
 
 extension Endpoint<ManagementHandler> {
-  /// The endpoints, in the order of the description.
+  /// The endpoints, in the order of the API description.
   package static let all = lifecycle + health + peerings
 }

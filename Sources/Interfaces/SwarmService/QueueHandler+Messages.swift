@@ -98,7 +98,7 @@ extension QueueHandler {
       )
       let page = state.queue.page(
         of: own, isInbox: isInbox, after: request.after, limit: request.limit + 1
-      ) { wanted == nil || $0.shownState == wanted }
+      ) { wanted == nil || $0.reportedState == wanted }
       return MessageList(
         messages: page.prefix(request.limit).map { MessageView($0, in: state) },
         more: page.count > request.limit)
@@ -162,13 +162,13 @@ extension QueueHandler {
     guard own != 0 else { return .now(MessageList(messages: [])) }
     return try claim(request, kinds).then {
       messages throws(APIProblem) in
-      try showingQuestions(messages, from: 0, until: backend.now + .seconds(2)).map {
+      try attachQuestions(messages, from: 0, until: backend.now + .seconds(2)).map {
         MessageList(messages: $0)
       }
     }
   }
 
-  /// Claims, and while that gives nothing, waits for a message and claims again.
+  /// Claims messages; while there are none, waits for one and retries.
   private func claim(
     _ request: ClaimRequest, _ kinds: [PeeringKind]
   ) throws(APIProblem) -> Deferred<[MessageView]> {
@@ -205,8 +205,9 @@ extension QueueHandler {
     }
   }
 
-  /// Adds tokens, and fetches questions one after another, since a peer takes few requests at once.
-  private func showingQuestions(_ messages: [MessageView], from index: Int, until deadline: Instant)
+  /// Attaches fencing tokens and fetches questions sequentially, since a peer limits concurrent
+  /// requests.
+  private func attachQuestions(_ messages: [MessageView], from index: Int, until deadline: Instant)
     throws(APIProblem) -> Deferred<[MessageView]>
   {
     guard index < messages.count else { return .now(messages) }
@@ -214,8 +215,8 @@ extension QueueHandler {
     return try (isWanted ? exchange.fetch(messages[index].message) : .now(nil)).then {
       content throws(APIProblem) in
       var messages = messages
-      (messages[index].showsToken, messages[index].question) = (true, content)
-      return try showingQuestions(messages, from: index + 1, until: deadline)
+      (messages[index].includesToken, messages[index].question) = (true, content)
+      return try attachQuestions(messages, from: index + 1, until: deadline)
     }
   }
 

@@ -65,7 +65,7 @@ struct MessageBody: Request {
 
   static func read(_ terms: MessageSpec) throws(APIProblem) -> MessageBody {
     guard terms.kind != .notify else { return MessageBody() }
-    // What is not JSON breaks the rule as null does.
+    // Invalid JSON fails validation just as null does.
     let value = (try? JSONValue.parse(terms.body)) ?? .null
     return MessageBody(try ObjectRule("", fields(of: terms.kind).map(\.rule)).read(value).get())
   }
@@ -141,7 +141,7 @@ struct PoolTarget: DescribedObject {
 struct MessageView: DescribedObject {
   let message: QueuedMessage
   private let names: (source: String?, target: String?)
-  var showsToken = false
+  var includesToken = false
   var question: [UInt8]?
 
   init(_ message: QueuedMessage, in state: ControlState) {
@@ -159,7 +159,7 @@ struct MessageView: DescribedObject {
     Property("kind", as: .choice(MessageRequest.kinds)) { "\($0.message.spec.kind)" },
     Property("body") { StoredJSON(String(decoding: $0.message.spec.body, as: UTF8.self)) },
     Property("priority") { Int($0.message.spec.priority) },
-    Property("state", as: .choice(states)) { "\($0.message.shownState)" },
+    Property("state", as: .choice(states)) { "\($0.message.reportedState)" },
     Property("attempts") { $0.message.attempts },
     Property("result") {
       $0.message.result.isEmpty ? nil : String(decoding: $0.message.result, as: UTF8.self)
@@ -167,7 +167,7 @@ struct MessageView: DescribedObject {
     Property("createdAt") { Timestamp($0.message.sentMilliseconds) },
     Property("expiresAt") { Timestamp($0.message.expiresMilliseconds) },
     Property(optional: "token", note: "The fencing token. Only in a claim.") {
-      $0.showsToken ? $0.message.token : nil
+      $0.includesToken ? $0.message.token : nil
     },
     Property(
       optional: "question",
@@ -177,7 +177,7 @@ struct MessageView: DescribedObject {
 }
 
 extension QueuedMessage {
-  var shownState: State { state == .delayed ? .queued : state }
+  var reportedState: State { state == .delayed ? .queued : state }
 }
 
 struct MessageList: DescribedObject {

@@ -15,7 +15,7 @@ internal import Primitives
 /// Moves the content of messages between swarms: a host of the source reads it, and a host of the
 /// target writes it through the endpoints that clients use, so that the same rules apply.
 package struct SwarmExchange {
-  /// The records in one response, whose values then fit a frame.
+  /// The number of records per response, chosen so that their values fit in a frame.
   private static let pageRecords = 32
   private static let recordsMax = 10_000
 
@@ -39,7 +39,7 @@ package struct SwarmExchange {
 
   /// Parses what a host of the source has sent.
   private static func parse(_ bytes: [UInt8]?) throws(APIProblem) -> JSONValue {
-    // A response that cannot be read counts as none.
+    // An unparsable response counts as missing.
     guard let bytes, let value = try? JSONValue.parse(bytes) else {
       throw APIProblem(
         .notReady, "no host of the source swarm has provided the content; retry", retryAfterSeconds: 1)
@@ -123,8 +123,8 @@ package struct SwarmExchange {
     .later { done in shared.directory?.content(of: message, after: key) { done(.success($0)) } }
   }
 
-  /// Asks a hand-off's question, and returns its ID. That follows from the message, so a second
-  /// delivery to any agent finds the question of the first.
+  /// Asks a hand-off's question, and returns its ID. The ID is derived from the message, so a
+  /// redelivery to any agent finds the same question.
   func ask(handedOff message: QueuedMessage, as caller: Credentials) throws(APIProblem) -> Deferred<
     String
   > {
@@ -200,21 +200,21 @@ package struct SwarmExchange {
     var request = context([collection, name.key], by: caller, level: "quorum")
     request.options.idempotencyKey = record["operation"]?.string
     let known = shared.backend.lookUp { $0.record(name.record) }
-    let standing = known?.writes ?? []
+    let liveWrites = known?.writes ?? []
     let hasWinner = shared.backend.lookUp { $0.collection(collection) }?.policy != .siblings
     let value = try record["value"]?.string.map { text throws(APIProblem) in
       try SwarmExchange.parse(Base64.bytes(urlText: text))
     }
     let handler = RecordHandler(shared: shared, context: request)
     return try handler.readWrites(
-      standing.map { (name.record, $0.stamp) }
+      liveWrites.map { (name.record, $0.stamp) }
     ).then { writes throws(APIProblem) in
       var latest = SortedMap<LaneID, HybridTime>()
       let copies = writes.map(\.row).filter { $0.agent == caller.agent?.agent }
       let hasWon = hasWinner && copies.contains { $0.stamp == known?.currentWrite?.stamp }
       for row in copies {
-        // A dot covers all earlier writes of its lane. Unless the target's own have lost already,
-        // the record waits until their conflict is resolved.
+        // A dot covers all earlier writes of its lane. Unless the target's own writes have already
+        // lost, the record waits until their conflict is resolved.
         guard
           hasWon
             || !writes.contains(where: {

@@ -61,7 +61,7 @@ extension SwarmOption {
 struct HostView: DescribedObject {
   let host: SwarmReplica
   let member: MemberStatus?
-  /// Whether it serves; `nil` where the hosts were not asked.
+  /// Whether the host serves the swarm; `nil` if the hosts were not queried.
   var isReady: Bool?
 
   init(_ host: SwarmReplica, among members: [MemberStatus], isReady: Bool? = nil) {
