@@ -8,12 +8,12 @@ struct APIClientTests {
   private static let problem = #"{"type": "/problems/some", "detail": "because"}"#
 
   private static func client(
-    _ nodes: [FakeServer], _ persistence: RetryPolicy = .patient, positions: PositionFiles? = nil
+    _ nodes: [FakeServer], _ persistence: RetryPolicy = .faultTolerant, positions: PositionFiles? = nil
   ) -> APIClient {
-    APIClient(endpoints: nodes.map(\.url), persistence: persistence, positions: positions)
+    APIClient(endpoints: nodes.map(\.url), retryPolicy: persistence, positions: positions)
   }
 
-  @Test(arguments: [RetryPolicy.once, .patient, .stubborn(tryMilliseconds: 2_000)])
+  @Test(arguments: [RetryPolicy.once, .faultTolerant, .untilConfirmed(attemptTimeoutMilliseconds: 2_000)])
   func `a node that is gone is passed over`(persistence: RetryPolicy) throws {
     let nodes = [try FakeServer([Self.done]), try FakeServer([Self.done])]
     defer { nodes[1].stop() }
@@ -21,7 +21,7 @@ struct APIClientTests {
     let client = Self.client(nodes, persistence)
     #expect(try client.get("/v1/status")["done"]?.bool == true)
     #expect(client.preferred == 1)
-    #expect(client.takeTrouble().failovers == 1 && client.takeTrouble() == .init())
+    #expect(client.takeRetryCounts().failovers == 1 && client.takeRetryCounts() == .init())
   }
 
   @Test(arguments: [401, 404, 504])
@@ -32,7 +32,7 @@ struct APIClientTests {
     _ = try client.post("/v1/questions", [:], key: "k")
     #expect(client.preferred == 0)
     let unknown = status == 504 ? 2 : 0
-    #expect(client.takeTrouble() == .init(retried: 2, unknown: unknown, failovers: 0))
+    #expect(client.takeRetryCounts() == .init(retried: 2, unknown: unknown, failovers: 0))
     #expect(node.requests.allSatisfy { $0.headers.contains("Idempotency-Key: k") })
   }
 
@@ -45,7 +45,7 @@ struct APIClientTests {
     #expect(client.preferred == 1)
   }
 
-  @Test(arguments: [RetryPolicy.once, .patient])
+  @Test(arguments: [RetryPolicy.once, .faultTolerant])
   func `a read-only node is left, and not asked again`(persistence: RetryPolicy) throws {
     let refusal = (421, #"{"type": "/problems/read-only", "detail": "elsewhere"}"#)
     let nodes = [try FakeServer([refusal, refusal]), try FakeServer([Self.done, refusal])]
@@ -61,9 +61,9 @@ struct APIClientTests {
   @Test func `a write is repeated at another node when its outcome is not known`() throws {
     let nodes = [try FakeServer([(504, Self.problem)]), try FakeServer([Self.done])]
     defer { for node in nodes { node.stop() } }
-    let client = Self.client(nodes, .stubborn(tryMilliseconds: 2_000))
+    let client = Self.client(nodes, .untilConfirmed(attemptTimeoutMilliseconds: 2_000))
     _ = try client.post("/v1/questions", ["text": "Why?"])
-    #expect(client.takeTrouble() == .init(retried: 1, unknown: 1, failovers: 1))
+    #expect(client.takeRetryCounts() == .init(retried: 1, unknown: 1, failovers: 1))
     let requests = nodes.flatMap(\.requests)
     #expect(requests.count == 2 && Set(requests.map(\.body)) == [#"{"text":"Why?"}"#])
   }

@@ -110,7 +110,7 @@ import Testing
     try cluster.start([1])
     var patience = Backoff(milliseconds: 60_000)
     while !Files.exists(ready) {
-      guard patience.pause() else {
+      guard patience.wait() else {
         Issue.record("the node did not start")
         return
       }

@@ -5,7 +5,7 @@ import Testing
 
 /// Locks with keep-alive.
 struct SwarmClientLockTests {
-  private static let gone = (404, #"{"type": "/problems/not-found", "detail": "gone"}"#)
+  private static let notFound = (404, #"{"type": "/problems/not-found", "detail": "gone"}"#)
   private static let taken = (409, #"{"type": "/problems/lock-taken", "detail": "taken"}"#)
   private static let held = (200, #"{"lease": 7, "token": 9}"#)
 
@@ -25,8 +25,8 @@ struct SwarmClientLockTests {
     #expect(calls.contains("POST /v1/locks/a%2Fb") && calls.contains("DELETE /v1/leases/7"))
   }
 
-  @Test func `a lease that ended during the critical section is an error`() throws {
-    let node = try FakeServer([Self.held, Self.held, Self.gone])
+  @Test func `a lease that expires during the critical section is an error`() throws {
+    let node = try FakeServer([Self.held, Self.held, Self.notFound])
     defer { node.stop() }
     let error = #expect(throws: LockLost.self) {
       try SwarmClient(nodes: [node.url]).withLock("job", ttlMilliseconds: 600_000) { _ in }

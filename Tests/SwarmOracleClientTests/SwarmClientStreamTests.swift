@@ -10,8 +10,8 @@ struct SwarmClientStreamTests {
   }
 
   private static func answer(_ id: String, cursor: String? = nil) -> String {
-    let members = #""at": "2026-01-01T00:00:01.500Z", "question": "q", "agent": "a", "value": "4""#
-    return frame("answer:submitted", #"{"id": "\#(id)", \#(members)}"#, cursor: cursor)
+    let fields = #""at": "2026-01-01T00:00:01.500Z", "question": "q", "agent": "a", "value": "4""#
+    return frame("answer:submitted", #"{"id": "\#(id)", \#(fields)}"#, cursor: cursor)
   }
 
   @Test func `a broken stream resumes at the next node without repeating an event`() throws {
@@ -34,7 +34,7 @@ struct SwarmClientStreamTests {
     #expect(answer.value == "4")
   }
 
-  @Test func `a state of an unknown type is delivered without waiting for a cursor`() throws {
+  @Test func `an event of an unknown type is delivered without waiting for a cursor`() throws {
     struct Weather: Decodable { let degrees: Int }
     let node = try FakeServer([(200, Self.frame("weather:updated", #"{"degrees": 3}"#))])
     defer { node.stop() }
@@ -45,7 +45,7 @@ struct SwarmClientStreamTests {
     }
   }
 
-  @Test func `a refused stream throws the problem`() throws {
+  @Test func `a rejected stream throws the error response`() throws {
     let node = try FakeServer([(403, #"{"type": "/problems/forbidden", "detail": "no"}"#)])
     defer { node.stop() }
     let error = #expect(throws: APIRefusal.self) {
@@ -54,7 +54,7 @@ struct SwarmClientStreamTests {
     #expect(error?.kind == "forbidden")
   }
 
-  @Test func `a stream gives up when no node answers`() throws {
+  @Test func `a stream throws when no node responds`() throws {
     let node = try FakeServer([(200, "")])
     node.stop()
     #expect(throws: SwarmUnreachable.self) {
@@ -62,7 +62,7 @@ struct SwarmClientStreamTests {
     }
   }
 
-  @Test func `a watch delivers changes and throws when its history is gone`() throws {
+  @Test func `a watch delivers changes and throws when its history is compacted`() throws {
     let deletion = #"{"key": "a/b", "formerVersion": 3, "revision": 7}"#
     let stream =
       Self.frame("bookmark", #"{"revision": 6}"#, cursor: "6")
@@ -82,9 +82,9 @@ struct SwarmClientStreamTests {
 
   @Test func `frames are the same however the bytes are split`() throws {
     let bytes = Array(": hello\n\nid: c\r\nevent: e\r\ndata: é\r\ndata:b\r\n\r\n".utf8)
-    for cut in bytes.indices {
+    for split in bytes.indices {
       var parser = EventFrames()
-      let frames = try parser.feed(bytes[..<cut]) + parser.feed(bytes[cut...])
+      let frames = try parser.feed(bytes[..<split]) + parser.feed(bytes[split...])
       #expect(frames.map(\.data) == [Array("é\nb".utf8)])
       #expect(frames.first?.type == "e" && frames.first?.cursor == "c")
     }

@@ -3,7 +3,7 @@ import ServerTestKit
 import SwarmOracleClient
 import Testing
 
-/// The client as other packages see it.
+/// Tests of the client's public API.
 struct SwarmClientTests {
   private struct Posted: Decodable { let id: String }
   private static let posted = #"{"id": "q", "position": "h5"}"#
@@ -13,7 +13,7 @@ struct SwarmClientTests {
   }
 
   @Test(arguments: [502, 503, 504])
-  func `a write goes on at another node under its name`(status: Int) throws {
+  func `a write fails over with the same idempotency key`(status: Int) throws {
     let nodes = [try FakeServer([(status, "{}")]), try FakeServer([(201, Self.posted)])]
     defer { for node in nodes { node.stop() } }
     let swarm = Self.client(nodes[0], nodes[1])
@@ -22,12 +22,12 @@ struct SwarmClientTests {
     let requests = nodes.flatMap(\.requests)
     #expect(requests.map(\.body) == [#"{"text":"Why?"}"#, #"{"text":"Why?"}"#])
     #expect(requests.allSatisfy { $0.headers.contains("Idempotency-Key: k") })
-    // What was written is what the next answer shows.
+    // Read-your-writes: the next request carries the write's position.
     _ = try swarm.get("/v1/questions/q", as: Posted.self)
     #expect(nodes[1].requests.last?.headers.contains("X-Position: h5") == true)
   }
 
-  @Test func `a refusal tells its kind`() throws {
+  @Test func `a refusal exposes its kind and status`() throws {
     let problem = #"{"type": "/problems/already-answered", "detail": "because"}"#
     let node = try FakeServer([(409, problem)])
     defer { node.stop() }
@@ -37,7 +37,7 @@ struct SwarmClientTests {
     #expect(error?.kind == "already-answered" && error?.status == 409)
   }
 
-  @Test func `a list is read until somebody has enough`() throws {
+  @Test func `pagination ends when the caller stops`() throws {
     let node = try FakeServer([
       (200, #"{"questions": [{"id": "a"}, {"id": "b"}], "next": "n"}"#),
       (200, #"{"questions": [{"id": "c"}, {"id": "d"}], "next": "m"}"#),
@@ -59,11 +59,11 @@ struct SwarmClientTests {
     #expect(try swarm.send(["query": "tea"], to: "/v1/memories/recall", as: Posted.self).id == "q")
   }
 
-  @Test func `an attempt lasts as long as the request needs`() {
-    let waiting = RetryPolicy.lasting(milliseconds: 30_000, waitMilliseconds: 60_000)
-    #expect(waiting.tryMilliseconds == 68_000 && waiting.milliseconds == 90_000)
-    let slow = RetryPolicy.lasting(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
-    let attempts = (0...2).map { slow.attemptMilliseconds(afterTimeouts: $0, left: 50_000) }
+  @Test func `attempt timeouts cover the request's wait and double after each timeout`() {
+    let waiting = RetryPolicy.standard(milliseconds: 30_000, waitMilliseconds: 60_000)
+    #expect(waiting.attemptTimeoutMilliseconds == 68_000 && waiting.milliseconds == 90_000)
+    let slow = RetryPolicy.standard(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
+    let attempts = (0...2).map { slow.attemptMilliseconds(afterTimeouts: $0, failoverStatuses: 50_000) }
     #expect(attempts == [23_000, 46_000, 50_000])
   }
 
@@ -78,7 +78,7 @@ struct SwarmClientTests {
     #expect(read.times == [date, date, date])
   }
 
-  @Test func `the variables of the command line are read as it reads them`() {
+  @Test func `environment variables are parsed as in the CLI`() {
     let environment = ClientEnvironment([
       "SWARMORACLE_API": " a:1, ,b:2\n", "SWARMORACLE_TOKEN": "so_x\n", "SSL_CERT_FILE": "",
     ])
@@ -97,7 +97,7 @@ struct SwarmClientTests {
     #expect(inherited != nil)
   }
 
-  @Test func `nobody answers`() throws {
+  @Test func `a request throws when no node responds`() throws {
     let node = try FakeServer([(200, "{}")])
     node.stop()
     #expect(throws: SwarmUnreachable.self) {

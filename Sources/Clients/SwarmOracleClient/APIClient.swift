@@ -3,28 +3,26 @@ internal import HTTPClient
 package import JSONText
 internal import Platform
 
-/// The HTTP client of the agent API that commands, the demo, drills and benchmarks share.
+/// The HTTP client of the agent API, shared by commands, the demo, drills and benchmarks.
 ///
-/// It asks one of several nodes, and the next one when that is gone; ``RetryPolicy`` says what else
-/// it puts up with. Whatever it repeats is the same to the last byte and may be repeated: a read,
-/// an answer, which nodes know by its question and agent, or a write with an idempotency key.
+/// It sends to one of several nodes and fails over when that node is down; ``RetryPolicy`` defines
+/// which other errors are retried. A retry is byte-identical and idempotent: a read, an answer
+/// (which nodes deduplicate by question and agent), or a write with an idempotency key.
 ///
-/// With a place for positions each answer shows what the client has written before, whichever node
-/// gives it. A node that does not have that in time, as one that is cut off, is asked again
-/// without: it serves what it holds.
+/// With a position store, the client has read-your-writes consistency on every node. If a node does
+/// not reach the position in time, as in a partition, the request is retried without it and may
+/// read stale data.
 ///
-/// One instance serves one thread at a time.
+/// Not thread-safe.
 package final class APIClient {
-  /// What was not answered at once.
-  package struct Trouble: Hashable, Sendable {
-    /// Requests that brought no answer, and were to be repeated.
+  /// Counts of retries and failovers.
+  package struct RetryCounts: Hashable, Sendable {
+    /// Attempts that failed with a retryable error.
     package var retried = 0
-    /// Those of them that may have had an effect.
+    /// Failed attempts that may have taken effect.
     package var unknown = 0
-    /// How often another node was turned to.
     package var failovers = 0
 
-    /// Sums up some trouble, or none.
     package init(retried: Int = 0, unknown: Int = 0, failovers: Int = 0) {
       self.retried = retried
       self.unknown = unknown
@@ -32,50 +30,50 @@ package final class APIClient {
     }
   }
 
-  /// The node that is asked first, by its place among the endpoints.
+  /// The index of the endpoint that is tried first.
   package var preferred: Int
   private(set) var endpoints: [String]
   let token: String?
   let authorityFile: String?
-  private let persistence: RetryPolicy
-  private let positions: (any PositionKeeping)?
+  private let retryPolicy: RetryPolicy
+  private let positions: (any PositionStoring)?
   private let connection: ProcessLocal<HTTPConnection>
   private let isCancelled: @Sendable () -> Bool
-  private var trouble = Trouble()
-  /// The last position that a node gave.
+  private var retryCounts = RetryCounts()
+  /// The last position returned by a node.
   private var position: String?
-  private var keptAt: Int?
+  private var savedAt: Int?
 
-  /// Makes a client for nodes at `endpoints`, such as `http://127.0.0.1:8001`, which goes on from
-  /// the position that was kept. When `isCancelled` says so it asks nobody any more; `endsAtOnce`
-  /// ends a request that is under way, too, so that its outcome stays unknown. `authorityFile`
-  /// takes the place of `SSL_CERT_FILE`.
+  /// Creates a client for nodes at `endpoints`, such as `http://127.0.0.1:8001`, resuming from the
+  /// stored position. No attempt starts once `isCancelled` returns true; `abortsInFlight` also
+  /// aborts the current one, leaving its outcome unknown. `authorityFile` overrides
+  /// `SSL_CERT_FILE`.
   package init(
     endpoints: [String], preferred: Int = 0, token: String? = nil,
-    persistence: RetryPolicy = .once, positions: (any PositionKeeping)? = nil,
+    retryPolicy: RetryPolicy = .once, positions: (any PositionStoring)? = nil,
     authorityFile: String? = nil,
-    endsAtOnce: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
+    abortsInFlight: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
     precondition(endpoints.indices.contains(preferred), "no endpoint has the number \(preferred)")
     self.endpoints = endpoints.map(APIClient.address)
     self.preferred = preferred
     self.token = token
     self.authorityFile = authorityFile
-    self.persistence = persistence
+    self.retryPolicy = retryPolicy
     self.positions = positions
     self.isCancelled = isCancelled
     position = positions?.read()
     connection = ProcessLocal {
-      APIClient.connection(trusting: authorityFile, isCancelled: endsAtOnce ? isCancelled : nil)
+      APIClient.connection(trusting: authorityFile, isCancelled: abortsInFlight ? isCancelled : nil)
     }
   }
 
-  /// Makes a client that looks at one node now and then.
-  package convenience init(lookingAt endpoint: String, milliseconds: Int = 1_000) {
-    self.init(endpoints: [endpoint], persistence: .look(milliseconds: milliseconds))
+  /// Creates a client for polling one node, without retries.
+  package convenience init(probing endpoint: String, milliseconds: Int = 1_000) {
+    self.init(endpoints: [endpoint], retryPolicy: .probe(milliseconds: milliseconds))
   }
 
-  /// The address of a node as paths are put behind it, of what somebody has written.
+  /// Normalizes a user-supplied endpoint to a base URL.
   package static func address(_ endpoint: String) -> String {
     var text = endpoint
     while text.hasSuffix("/") { text.removeLast() }
@@ -112,7 +110,7 @@ package final class APIClient {
 
   private static let certificateAuthorityPath = ClientEnvironment().certificateAuthorityPath
 
-  /// Makes a connection that trusts `SSL_CERT_FILE`, which libcurl does not read by itself.
+  /// Creates a connection that trusts `SSL_CERT_FILE`, which libcurl does not read by itself.
   static func connection(
     trusting file: String? = nil, isCancelled: (@Sendable () -> Bool)?
   ) -> HTTPConnection {
@@ -122,7 +120,7 @@ package final class APIClient {
 
   // MARK: Requests
 
-  /// The token and the position, which go with every request.
+  /// The token and position headers, sent with every request.
   var commonHeaders: [HTTPField] {
     [
       token.map { HTTPField("Authorization", "Bearer \($0)") },
@@ -130,17 +128,17 @@ package final class APIClient {
     ].compactMap(\.self)
   }
 
-  /// Goes on without a position that the node has not reached, or that is another swarm's; returns
-  /// whether there was one.
-  func forgetPosition(after error: any Error) -> Bool {
+  /// Drops the position if the node has not reached it or it belongs to another swarm; returns
+  /// whether one was dropped.
+  func dropPosition(after error: any Error) -> Bool {
     guard let refusal = error as? APIRefusal,
       refusal.kind == "not-ready" || refusal.detail.hasPrefix("X-Position")
     else { return false }
     return position.take() != nil
   }
 
-  /// Adds the hosts that a refusal names, with the present scheme, so that TLS is never dropped.
-  func follow(_ refusal: APIRefusal) {
+  /// Adds the hosts that a refusal names, with the current scheme, so that TLS is never dropped.
+  func addHosts(_ refusal: APIRefusal) {
     let (scheme, swarm) = (
       endpoints[preferred].prefix { $0 != ":" }, APIClient.split(endpoints[preferred]).swarm
     )
@@ -150,26 +148,26 @@ package final class APIClient {
     }
   }
 
-  /// Gets a JSON document.
+  /// Fetches a JSON document.
   package func get(_ path: String) throws -> JSONValue { try send("GET", path) }
 
-  /// Gets a text.
+  /// Fetches a response body as a string.
   package func text(_ path: String) throws -> String {
-    String(decoding: try exchange("GET", path, [], [], persistence), as: UTF8.self)
+    String(decoding: try exchange("GET", path, [], [], retryPolicy), as: UTF8.self)
   }
 
-  /// Posts a JSON document, with a key that lets nodes tell a repetition from a second request.
+  /// Posts a JSON document with an idempotency key.
   package func post(
     _ path: String, _ body: JSONValue, key: String = APIClient.freshKey()
   ) throws -> JSONValue {
     try send("POST", path, body, key: key)
   }
 
-  /// Sends a request and reads the JSON document of its answer; `persistence` replaces the
-  /// client's own for this call.
+  /// Sends a request and parses the JSON response; `retryPolicy` overrides the client's policy for
+  /// this call.
   package func send(
     _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
-    persistence: RetryPolicy? = nil
+    retryPolicy: RetryPolicy? = nil
   ) throws -> JSONValue {
     var headers = body.map { _ in [HTTPField("Content-Type", "application/json")] } ?? []
     if let key { headers.append(HTTPField("Idempotency-Key", key)) }
@@ -177,17 +175,17 @@ package final class APIClient {
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     limits.stringBytesMax = 1 << 20
-    let answer = try exchange(
-      method, path, body?.compact ?? [], headers, persistence ?? self.persistence)
-    let reply = try JSONValue.parse(answer, limits: limits)
-    if let positions, let given = reply["position"]?.string {
-      position = given
-      keep(given, in: positions)
+    let responseBody = try exchange(
+      method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
+    let reply = try JSONValue.parse(responseBody, limits: limits)
+    if let positions, let newPosition = reply["position"]?.string {
+      position = newPosition
+      save(newPosition, in: positions)
     }
     return reply
   }
 
-  /// Gets a list page by page, until it ends or `body` has enough of it.
+  /// Fetches a list page by page, until it ends or `body` returns false.
   package func forEachPage(
     of list: String, at path: String, cursor: String = "cursor",
     _ body: ([JSONValue]) throws -> Bool
@@ -201,7 +199,7 @@ package final class APIClient {
     }
   }
 
-  /// A name for a write that no other write has.
+  /// Generates a unique idempotency key.
   package static func freshKey() -> String {
     var entropy = SystemRandomNumberGenerator()
     return (0..<2).map { _ in String(entropy.next(), radix: 16) }.joined(separator: "-")
@@ -209,34 +207,34 @@ package final class APIClient {
 
   // MARK: Nodes
 
-  /// Has another node be asked first from now on.
-  package func turn() { preferred = (preferred + 1) % endpoints.count }
+  /// Makes the next endpoint the preferred one.
+  package func failOver() { preferred = (preferred + 1) % endpoints.count }
 
-  /// What has happened since this was last asked for.
-  package func takeTrouble() -> Trouble {
-    defer { trouble = Trouble() }
-    return trouble
+  /// Returns the retry counts and resets them.
+  package func takeRetryCounts() -> RetryCounts {
+    defer { retryCounts = RetryCounts() }
+    return retryCounts
   }
 
-  /// Whether an error of this client says that it has given up, and not what a node said.
+  /// Returns whether an error means cancellation or exhausted retries, not a definitive failure.
   package func hasGivenUp(_ error: any Error) -> Bool {
-    error is Interruption || persistence.consequence(of: error) != .final
+    error is Interruption || retryPolicy.action(of: error) != .final
   }
 
-  /// The body of the first answer that is a success.
+  /// Sends a request with retries, and returns the body of the first successful response.
   private func exchange(
     _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPField],
-    _ persistence: RetryPolicy
+    _ retryPolicy: RetryPolicy
   ) throws -> [UInt8] {
-    var patience = persistence.patience
+    var backoff = retryPolicy.backoff
     var timeouts: [Int: Int] = [:]
-    // What went wrong since the last pause, node after node.
-    var round: [any Error] = []
-    var unfitNodes: Set<Int> = []
+    // The errors since the last backoff, in the order of the nodes tried.
+    var roundErrors: [any Error] = []
+    var unwritableNodes: Set<Int> = []
     while true {
       guard !isCancelled() else { throw Interruption() }
-      let timeout = persistence.attemptMilliseconds(
-        afterTimeouts: timeouts[preferred, default: 0], left: patience.left)
+      let timeout = retryPolicy.attemptMilliseconds(
+        afterTimeouts: timeouts[preferred, default: 0], failoverStatuses: backoff.remaining)
       var isStalled = false
       let error: any Error
       do {
@@ -252,21 +250,21 @@ package final class APIClient {
         if failure.reason == .timedOut { timeouts[preferred, default: 0] += 1 }
         error = failure
       }
-      if forgetPosition(after: error) { continue }
-      let consequence = persistence.consequence(of: error)
-      if (error as? APIRefusal)?.kind == "read-only" || isStalled && consequence == .final {
-        // Nothing was done, and waiting does not help.
-        unfitNodes.insert(preferred)
-        guard unfitNodes.count < endpoints.count else { throw error }
-        turn()
+      if dropPosition(after: error) { continue }
+      let action = retryPolicy.action(of: error)
+      if (error as? APIRefusal)?.kind == "read-only" || isStalled && action == .final {
+        // The request had no effect, and retrying on this node will not help.
+        unwritableNodes.insert(preferred)
+        guard unwritableNodes.count < endpoints.count else { throw error }
+        failOver()
         continue
       }
-      guard consequence != .final else { throw error }
-      note(error, consequence)
-      round.append(error)
-      if consequence == .leave && round.count < endpoints.count { continue }
-      guard patience.pause() else { throw round[0] }
-      round = []
+      guard action != .final else { throw error }
+      recordRetry(error, action)
+      roundErrors.append(error)
+      if action == .leave && roundErrors.count < endpoints.count { continue }
+      guard backoff.wait() else { throw roundErrors[0] }
+      roundErrors = []
     }
   }
 
@@ -276,38 +274,37 @@ package final class APIClient {
       ?? false
   }
 
-  private func note(_ error: any Error, _ consequence: RetryPolicy.Consequence) {
-    trouble.retried += 1
+  private func recordRetry(_ error: any Error, _ action: RetryPolicy.Action) {
+    retryCounts.retried += 1
     switch error {
-    case let refusal as APIRefusal: trouble.unknown += refusal.status == 504 ? 1 : 0
-    case let failure as HTTPClientError: trouble.unknown += failure.reason == .cannotConnect ? 0 : 1
+    case let refusal as APIRefusal: retryCounts.unknown += refusal.status == 504 ? 1 : 0
+    case let failure as HTTPClientError: retryCounts.unknown += failure.reason == .cannotConnect ? 0 : 1
     default: break
     }
-    guard consequence == .leave, endpoints.count > 1 else { return }
-    turn()
-    trouble.failovers += 1
+    guard action == .leave, endpoints.count > 1 else { return }
+    failOver()
+    retryCounts.failovers += 1
   }
 
-  /// Stores a position, once a second at most: in less time other nodes have what came last anyway.
-  private func keep(_ position: String, in files: any PositionKeeping) {
+  /// Saves a position at most once a second; other nodes replicate a write faster than that anyway.
+  private func save(_ position: String, in store: any PositionStoring) {
     let now = SystemClock.milliseconds
-    if let keptAt, now - keptAt < 1_000 { return }
-    keptAt = now
-    files.write(position)
+    if let savedAt, now - savedAt < 1_000 { return }
+    savedAt = now
+    store.write(position)
   }
 }
 
-/// Where the last position that a node gave outlives a client.
-package protocol PositionKeeping: Sendable {
-  /// The position that was kept; `nil` when there is none.
+/// Storage for the last position, which outlives a client.
+package protocol PositionStoring: Sendable {
+  /// Returns the stored position, if any.
   func read() -> String?
-  /// Keeps a position.
+  /// Stores a position.
   func write(_ position: String)
 }
 
-/// Nobody waits for the answer any more.
+/// The error thrown when the caller has cancelled a request.
 package struct Interruption: Error, CustomStringConvertible {
-  /// One word.
   package let description = "interrupted"
 
   package init() {}

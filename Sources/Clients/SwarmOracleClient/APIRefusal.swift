@@ -18,13 +18,13 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     self.detail = detail
   }
 
-  /// Reads an answer that is no success.
+  /// Parses an error response.
   package init(_ response: HTTPClientResponse) {
     self.init(status: response.status, body: response.body)
   }
 
   init(status: Int, body: [UInt8]) {
-    // A refusal that is no problem document, such as a proxy's, is shown as it came.
+    // A body that is not a problem document, such as a proxy's, is shown verbatim.
     let problem = try? JSONValue.parse(body)
     let kind = problem?["type"]?.string?.split(separator: "/").last.map(String.init) ?? ""
     var detail =

@@ -3,25 +3,25 @@ internal import Platform
 /// Exponential backoff for polling, with a deadline.
 package struct Backoff: Sendable {
   private let deadlineMilliseconds: Int
-  private let pauseMillisecondsMax: Int
-  private var pauseMilliseconds: Int
+  private let delayMillisecondsMax: Int
+  private var delayMilliseconds: Int
 
-  /// Starts waiting for at most `milliseconds`; pauses grow from `pauseMin` to `pauseMax`.
-  package init(milliseconds: Int, pauseMin: Int = 2, pauseMax: Int = 100) {
-    pauseMilliseconds = pauseMin
+  /// Sets the deadline `milliseconds` from now; delays grow from `delayMin` to `delayMax`.
+  package init(milliseconds: Int, delayMin: Int = 2, delayMax: Int = 100) {
+    delayMilliseconds = delayMin
     deadlineMilliseconds = SystemClock.milliseconds + milliseconds
-    pauseMillisecondsMax = pauseMax
+    delayMillisecondsMax = delayMax
   }
 
   /// Milliseconds until the deadline; negative after it.
-  var left: Int { deadlineMilliseconds - SystemClock.milliseconds }
+  var remaining: Int { deadlineMilliseconds - SystemClock.milliseconds }
 
-  /// Pauses a little longer than the last time; `false` when time is up.
-  package mutating func pause() -> Bool {
-    let left = left
-    guard left > 0 else { return false }
-    SystemClock.pause(milliseconds: min(left, pauseMilliseconds))
-    pauseMilliseconds = min(pauseMilliseconds * 3 / 2 + 1, pauseMillisecondsMax)
+  /// Sleeps for the next delay; returns `false` if the deadline has passed.
+  package mutating func wait() -> Bool {
+    let remaining = remaining
+    guard remaining > 0 else { return false }
+    SystemClock.pause(milliseconds: min(remaining, delayMilliseconds))
+    delayMilliseconds = min(delayMilliseconds * 3 / 2 + 1, delayMillisecondsMax)
     return true
   }
 }

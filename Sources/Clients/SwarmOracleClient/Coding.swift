@@ -5,12 +5,12 @@ enum Coding {
   private static let precise = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
   /// A dictionary whose values have different types.
-  struct Members: Encodable {
-    let members: [String: any Encodable]
+  struct Fields: Encodable {
+    let fields: [String: any Encodable]
 
     func encode(to encoder: any Encoder) throws {
       var container = encoder.singleValueContainer()
-      try container.encode(members.mapValues(Value.init))
+      try container.encode(fields.mapValues(Value.init))
     }
   }
 

@@ -1,6 +1,6 @@
 /// An incremental parser of server-sent events (HTML, section 9.2).
 package struct EventFrames {
-  /// One event as it was sent.
+  /// One raw event.
   package struct Frame: Equatable {
     /// The `event` field.
     package var type = "message"
@@ -15,7 +15,6 @@ package struct EventFrames {
   private var line: [UInt8] = []
   private var frame = Frame()
 
-  /// Starts at the beginning of a stream.
   package init() {}
 
   /// Returns the events that `bytes` complete. Throws when one exceeds 16 MiB.
@@ -31,7 +30,7 @@ package struct EventFrames {
         if frame != Frame() { frames.append(frame) }
         frame = Frame()
       } else {
-        takeField()
+        parseField()
       }
       line.removeAll(keepingCapacity: true)
     }
@@ -41,7 +40,7 @@ package struct EventFrames {
     return frames
   }
 
-  private mutating func takeField() {
+  private mutating func parseField() {
     let name = line.prefix { $0 != UInt8(ascii: ":") }
     var value = line.dropFirst(name.count + 1)
     if value.first == UInt8(ascii: " ") { value = value.dropFirst() }

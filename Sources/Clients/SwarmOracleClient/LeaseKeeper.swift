@@ -2,7 +2,7 @@ internal import Dispatch
 internal import Platform
 internal import Synchronization
 
-/// Renews a lease on a thread of its own, three times per TTL.
+/// Renews a lease on a dedicated thread, three times per TTL.
 final class LeaseKeeper: Sendable {
   private let lease: Int
   private let ttlMilliseconds: Int
@@ -35,11 +35,11 @@ final class LeaseKeeper: Sendable {
       // Short attempts leave time to fail over from a hanging node before the lease expires.
       let client = APIClient(
         endpoints: endpoints, preferred: preferred, token: token,
-        persistence: .look(milliseconds: min(8_000, ttlMilliseconds / 4)),
+        retryPolicy: .probe(milliseconds: min(8_000, ttlMilliseconds / 4)),
         authorityFile: authorityFile)
-      var pause = ttlMilliseconds / 3
-      while stopped.wait(timeout: .now() + .milliseconds(pause)) == .timedOut, !isLost {
-        pause = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)
+      var delay = ttlMilliseconds / 3
+      while stopped.wait(timeout: .now() + .milliseconds(delay)) == .timedOut, !isLost {
+        delay = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)
       }
     }
   }
@@ -54,7 +54,7 @@ final class LeaseKeeper: Sendable {
       return true
     } catch {
       if (error as? APIRefusal)?.kind == "not-found" { expiry.withLock { $0 = .min } }
-      client.turn()
+      client.failOver()
       return false
     }
   }

@@ -11,7 +11,7 @@ package final class ProcessLocal<Value: AnyObject> {
   private var owner: Int32
   private var instance: Value
 
-  /// Makes the instance of this process. Tests replace `currentProcess`, since they cannot fork.
+  /// Creates this process's instance. Tests replace `currentProcess`, since they cannot fork.
   package init(currentProcess: (() -> Int32)? = nil, _ make: @escaping () -> Value) {
     self.make = make
     self.currentProcess = currentProcess ?? { getpid() }

@@ -1,111 +1,110 @@
 internal import HTTPClient
 
-/// How much trouble a client takes for one answer.
+/// The timeouts, backoff and retryable errors of a client call.
 package struct RetryPolicy: Sendable {
-  /// What follows from trouble.
-  enum Consequence {
-    /// The same request would fare no better.
+  /// The client's reaction to a failed attempt.
+  enum Action {
+    /// Do not retry: the error is permanent.
     case final
-    /// It may pass at this node.
+    /// Retry on the same node.
     case wait
-    /// Another node is asked.
+    /// Retry on the next node.
     case leave
   }
 
-  /// Milliseconds for one try at one node.
-  package private(set) var tryMilliseconds: Int
-  /// Milliseconds after which trouble is final; with 0 each node is tried once.
+  package private(set) var attemptTimeoutMilliseconds: Int
+  /// The time budget for retries; with 0 each node is tried once.
   package private(set) var milliseconds = 0
-  /// The first pause between two rounds of all nodes, in milliseconds.
-  private(set) var pauseMillisecondsMin = 2
-  /// The longest pause between two rounds of all nodes, in milliseconds.
-  private(set) var pauseMillisecondsMax = 100
+  /// The initial delay between two rounds over all nodes.
+  private(set) var delayMillisecondsMin = 2
+  /// The maximum delay between two rounds over all nodes.
+  private(set) var delayMillisecondsMax = 100
   /// Whether a node that timed out gets twice as long the next time.
-  private var triesGrow = false
-  /// Statuses that may pass at the same node.
-  private var waited: Set<Int> = []
-  /// Statuses of a node that cannot help now.
-  private var left: Set<Int> = []
-  /// Kinds of refusals that do not pass, whatever their status.
-  private var hopeless: Set<String> = []
+  private var doublesTimeout = false
+  /// HTTP statuses that are retried on the same node.
+  private var retryStatuses: Set<Int> = []
+  /// HTTP statuses that trigger a failover.
+  private var failoverStatuses: Set<Int> = []
+  /// Refusal kinds that are never retried, whatever their status.
+  private var permanentKinds: Set<String> = []
 
-  /// What people and their programs get: each node that is gone is passed over, once, and whatever
-  /// one says is said.
-  package static let once = RetryPolicy(tryMilliseconds: 30_000)
+  /// The policy for users and scripts: skips each unreachable node once, and retries no error
+  /// response.
+  package static let once = RetryPolicy(attemptTimeoutMilliseconds: 30_000)
 
-  /// A look at a node that may be gone, starting or standing still; whoever waits looks again.
-  package static func look(milliseconds: Int) -> RetryPolicy {
-    RetryPolicy(tryMilliseconds: milliseconds)
+  /// Returns a single-attempt policy for polling a node that may be down, starting or stalled.
+  package static func probe(milliseconds: Int) -> RetryPolicy {
+    RetryPolicy(attemptTimeoutMilliseconds: milliseconds)
   }
 
-  /// What it takes while nodes die and return.
+  /// The policy for a cluster whose nodes crash and restart.
   ///
-  /// An agent or a question that was registered elsewhere may not have arrived yet (401, 404), and
-  /// a write may not have reached its level (504). A node that has too much to do, or no quorum,
-  /// has done nothing (503 with `Retry-After`): another one may be able to.
-  package static let patient: RetryPolicy = {
-    // A try takes longer than a node does before it says that it does not know.
-    var persistence = RetryPolicy(tryMilliseconds: 8_000)
-    persistence.milliseconds = 20_000
-    persistence.waited = [401, 404, 504]
-    persistence.left = [500, 503]
-    return persistence
+  /// An agent or question registered on another node may not have replicated yet (401, 404), and a
+  /// write may not have reached its consistency level (504). A node that is overloaded or has no
+  /// quorum has applied nothing (503 with `Retry-After`), and another one may succeed.
+  package static let faultTolerant: RetryPolicy = {
+    // Longer than the node's own timeout, after which it reports an unknown outcome.
+    var policy = RetryPolicy(attemptTimeoutMilliseconds: 8_000)
+    policy.milliseconds = 20_000
+    policy.retryStatuses = [401, 404, 504]
+    policy.failoverStatuses = [500, 503]
+    return policy
   }()
 
-  /// For a write that is repeated, node after node, until it is confirmed. Nodes are told to give
-  /// up after `tryMilliseconds`; whatever else they say than that they could not do it is final.
-  package static func stubborn(tryMilliseconds: Int) -> RetryPolicy {
-    var persistence = RetryPolicy(tryMilliseconds: 2 * tryMilliseconds)
-    persistence.milliseconds = 60_000
-    persistence.pauseMillisecondsMax = 5
-    persistence.left = [503, 504]
-    return persistence
+  /// Returns a policy that retries a write across nodes until it is confirmed. The argument is the
+  /// timeout requested from the nodes; any response other than 503 or 504 is definitive.
+  package static func untilConfirmed(attemptTimeoutMilliseconds: Int) -> RetryPolicy {
+    var policy = RetryPolicy(attemptTimeoutMilliseconds: 2 * attemptTimeoutMilliseconds)
+    policy.milliseconds = 60_000
+    policy.delayMillisecondsMax = 5
+    policy.failoverStatuses = [503, 504]
+    return policy
   }
 
-  /// For programs that want a result, of nodes that may be far away.
+  /// Returns the policy for applications, whose nodes may be remote.
   ///
   /// An attempt outlasts the node's own timeout by three seconds. The time that the request asks
   /// the node to wait, as for a lock, is added to each attempt and to the whole call.
-  package static func lasting(
+  package static func standard(
     milliseconds: Int, nodeTimeoutMilliseconds: Int = 5_000, waitMilliseconds: Int = 0
   ) -> RetryPolicy {
     let attempt = min(nodeTimeoutMilliseconds + 3_000, milliseconds)
-    var persistence = RetryPolicy(tryMilliseconds: attempt + waitMilliseconds)
-    persistence.milliseconds = milliseconds + waitMilliseconds
-    persistence.triesGrow = true
-    persistence.pauseMillisecondsMin = 500
-    persistence.pauseMillisecondsMax = 8_000
-    persistence.left = [500, 502, 503, 504]
-    persistence.hopeless = ["no-finality"]
-    return persistence
+    var policy = RetryPolicy(attemptTimeoutMilliseconds: attempt + waitMilliseconds)
+    policy.milliseconds = milliseconds + waitMilliseconds
+    policy.doublesTimeout = true
+    policy.delayMillisecondsMin = 500
+    policy.delayMillisecondsMax = 8_000
+    policy.failoverStatuses = [500, 502, 503, 504]
+    policy.permanentKinds = ["no-finality"]
+    return policy
   }
 
-  private init(tryMilliseconds: Int) {
-    self.tryMilliseconds = tryMilliseconds
+  private init(attemptTimeoutMilliseconds: Int) {
+    self.attemptTimeoutMilliseconds = attemptTimeoutMilliseconds
   }
 
   /// The backoff of one call, starting now.
-  var patience: Backoff {
+  var backoff: Backoff {
     Backoff(
-      milliseconds: milliseconds, pauseMin: pauseMillisecondsMin, pauseMax: pauseMillisecondsMax)
+      milliseconds: milliseconds, delayMin: delayMillisecondsMin, delayMax: delayMillisecondsMax)
   }
 
-  /// The timeout of an attempt at a node that has timed out before during this call.
-  package func attemptMilliseconds(afterTimeouts count: Int, left: Int) -> Int {
-    guard triesGrow else { return tryMilliseconds }
-    return max(tryMilliseconds, min(tryMilliseconds << min(count, 10), left))
+  /// Returns the attempt timeout for a node that has timed out `count` times during this call.
+  package func attemptMilliseconds(afterTimeouts count: Int, failoverStatuses: Int) -> Int {
+    guard doublesTimeout else { return attemptTimeoutMilliseconds }
+    return max(attemptTimeoutMilliseconds, min(attemptTimeoutMilliseconds << min(count, 10), failoverStatuses))
   }
 
-  /// What follows from an error of a request.
-  func consequence(of trouble: any Error) -> Consequence {
-    switch trouble {
-    case let refusal as APIRefusal where hopeless.contains(refusal.kind): .final
+  /// Classifies a request's error.
+  func action(of error: any Error) -> Action {
+    switch error {
+    case let refusal as APIRefusal where permanentKinds.contains(refusal.kind): .final
     case let refusal as APIRefusal:
-      waited.contains(refusal.status) ? .wait : left.contains(refusal.status) ? .leave : .final
+      retryStatuses.contains(refusal.status) ? .wait : failoverStatuses.contains(refusal.status) ? .leave : .final
     case let failure as HTTPClientError:
       switch failure.reason {
       case .cannotConnect, .connectionLost: .leave
-      // Who tries once has waited long enough.
+      // Without a retry budget, one timeout ends the call.
       case .timedOut: milliseconds > 0 ? .leave : .final
       case .responseTooLarge, .tls, .cancelled, .other: .final
       }

@@ -15,7 +15,7 @@ extension SwarmClient {
     isCancelled: @escaping @Sendable () -> Bool = { false }, _ body: (SwarmEvent) throws -> Bool
   ) throws -> String? {
     let path = "/v1/events?rooms=" + Coding.escaped(rooms.joined(separator: ","))
-    return try follow(path, after: cursor, isCancelled: isCancelled) { frame, cursor in
+    return try subscribe(path, after: cursor, isCancelled: isCancelled) { frame, cursor in
       try body(SwarmEvent(type: frame.type, json: frame.data, cursor: cursor))
     }
   }
@@ -39,22 +39,22 @@ extension SwarmClient {
     let filters = ["prefix": prefix, "locks": locks, "leases": leases ? "true" : nil]
     let query = filters.compactMap { name, value in value.map { "\(name)=\(Coding.escaped($0))" } }
     let path = "/v1/watch" + (query.isEmpty ? "" : "?" + query.sorted().joined(separator: "&"))
-    let cursor = try follow(path, after: revision.map { "\($0)" }, isCancelled: isCancelled) {
+    let cursor = try subscribe(path, after: revision.map { "\($0)" }, isCancelled: isCancelled) {
       frame, _ in try WatchEvent(type: frame.type, json: frame.data).map(body) ?? true
     }
     return cursor.flatMap { Int($0) }
   }
 
-  private func follow(
+  private func subscribe(
     _ path: String, after cursor: String?, isCancelled: @escaping @Sendable () -> Bool,
     _ body: (EventFrames.Frame, String?) throws -> Bool
   ) throws -> String? {
-    let follower = EventFollower(
+    let reader = EventStreamReader(
       client: client, path: path, after: cursor, timeoutMilliseconds: timeoutMilliseconds,
       isCancelled: isCancelled)
     try withoutActuallyEscaping(body) { body in
-      try reaching { try follower.run { try body($0, follower.cursor) } }
+      try mappingErrors { try reader.run { try body($0, reader.cursor) } }
     }
-    return follower.cursor
+    return reader.cursor
   }
 }

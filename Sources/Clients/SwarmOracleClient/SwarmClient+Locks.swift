@@ -27,9 +27,9 @@ extension SwarmClient {
       .lease
     let keeper = LeaseKeeper(
       lease: lease, ttlMilliseconds: ttlMilliseconds, requestedAt: requestedAt)
-    // A failover during the grant may have used up much of the TTL as this side counts it.
+    // A failover during the grant may have used up much of the TTL as measured by the client.
     if SystemClock.milliseconds - requestedAt > ttlMilliseconds / 3 {
-      try keeper.restart { _ = try reaching { try client.send("POST", keeper.path) } }
+      try keeper.restart { _ = try mappingErrors { try client.send("POST", keeper.path) } }
     }
     keeper.start(like: client)
     let result: Result
@@ -49,14 +49,14 @@ extension SwarmClient {
   }
 
   private func acquire(_ name: String, lease: Int, waitMilliseconds: Int?) throws -> Int {
-    var left = waitMilliseconds ?? .max
+    var remaining = waitMilliseconds ?? .max
     while true {
-      let wait = min(left, SwarmClient.waitMillisecondsMax)
-      left -= wait
+      let wait = min(remaining, SwarmClient.waitMillisecondsMax)
+      remaining -= wait
       do {
         let request = ["lease": lease, "waitMilliseconds": wait]
         return try send(request, to: "/v1/locks/" + Coding.escaped(name), as: Acquired.self).token
-      } catch let refusal as APIRefusal where refusal.kind == "lock-taken" && left > 0 {
+      } catch let refusal as APIRefusal where refusal.kind == "lock-taken" && remaining > 0 {
         continue
       }
     }
@@ -69,7 +69,7 @@ extension SwarmClient {
     do {
       _ = try client.send(
         "DELETE", "/v1/leases/\(lease)", key: SwarmClient.freshKey(),
-        persistence: .lasting(milliseconds: min(ttlMilliseconds, timeoutMilliseconds)))
+        retryPolicy: .standard(milliseconds: min(ttlMilliseconds, timeoutMilliseconds)))
       return wasHeld
     } catch {
       // A lease that cannot be revoked expires by itself.

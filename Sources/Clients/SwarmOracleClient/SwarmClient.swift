@@ -18,7 +18,7 @@ internal import JSONText
 /// A `Date` is sent and read as an RFC 3339 timestamp. Calls block. One instance serves one thread
 /// at a time; after a fork the child opens connections of its own.
 public final class SwarmClient {
-  private struct Unkept: PositionKeeping {
+  private struct NullPositionStore: PositionStoring {
     func read() -> String? { nil }
     func write(_ position: String) {}
   }
@@ -44,7 +44,7 @@ public final class SwarmClient {
     client = APIClient(
       endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },
       token: token == "" ? nil : token ?? ClientEnvironment().token,
-      persistence: .lasting(milliseconds: timeoutMilliseconds), positions: Unkept())
+      retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore())
   }
 
   /// Wraps a client that has its own credentials and retry policy.
@@ -81,28 +81,28 @@ public final class SwarmClient {
   /// Sends a dictionary whose values differ in type, such as `["value": 4, "content": "four"]`.
   @_disfavoredOverload
   public func send<Answer: Decodable>(
-    _ members: [String: any Encodable], to path: String, method: String = "POST",
+    _ fields: [String: any Encodable], to path: String, method: String = "POST",
     key: String = SwarmClient.freshKey(), as type: Answer.Type = Answer.self
   ) throws -> Answer {
-    let body = try JSONValue.parse(Coding.encode(Coding.Members(members: members)))
+    let body = try JSONValue.parse(Coding.encode(Coding.Fields(fields: fields)))
     return try call(method, path, body, key: key)
   }
 
   /// Iterates over the rows of a paginated list until `body` returns `false`.
   ///
   /// - Parameters:
-  ///   - member: The response field that contains the rows, such as `questions`.
+  ///   - field: The response field that contains the rows, such as `questions`.
   ///   - path: The list's path with its query.
   ///   - body: Handles a row, and returns whether to continue.
   /// - Throws: ``APIRefusal``, ``SwarmUnreachable``, a decoding error, or what `body` throws.
   public func forEach<Row: Decodable>(
-    _ member: String, at path: String, _ body: (Row) throws -> Bool
+    _ field: String, at path: String, _ body: (Row) throws -> Bool
   ) throws {
-    try reaching {
-      try client.forEachPage(of: member, at: path) { page in
+    try mappingErrors {
+      try client.forEachPage(of: field, at: path) { page in
         for row in page {
-          let goesOn = try body(decode(row))
-          if !goesOn { return false }
+          let shouldContinue = try body(decode(row))
+          if !shouldContinue { return false }
         }
         return true
       }
@@ -128,28 +128,28 @@ public final class SwarmClient {
   /// Generates a unique idempotency key.
   public static func freshKey() -> String { APIClient.freshKey() }
 
-  private func call<Answer: Decodable>(
+  private func call<Response: Decodable>(
     _ method: String, _ path: String, _ body: JSONValue?, key: String?
-  ) throws -> Answer {
+  ) throws -> Response {
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
     let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
     let poll = query.first { $0.hasPrefix("waitSeconds=") }.flatMap { Int64($0.dropFirst(12)) }
     let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? poll ?? 0))
     let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 1_000 * seconds)
-    // The node refuses values outside these ranges at once.
-    let persistence = RetryPolicy.lasting(
+    // The node immediately rejects values outside these ranges.
+    let retryPolicy = RetryPolicy.standard(
       milliseconds: timeoutMilliseconds,
       nodeTimeoutMilliseconds: min(max(timeout ?? 5_000, 0), 30_000),
       waitMilliseconds: min(max(wait, 0), SwarmClient.waitMillisecondsMax))
     return try decode(
-      try reaching { try client.send(method, path, body, key: key, persistence: persistence) })
+      try mappingErrors { try client.send(method, path, body, key: key, retryPolicy: retryPolicy) })
   }
 
-  private func decode<Answer: Decodable>(_ value: JSONValue) throws -> Answer {
+  private func decode<Response: Decodable>(_ value: JSONValue) throws -> Response {
     try Coding.decode(value.compact)
   }
 
-  func reaching<Result>(_ body: () throws -> Result) throws -> Result {
+  func mappingErrors<Result>(_ body: () throws -> Result) throws -> Result {
     do {
       return try body()
     } catch let error as HTTPClientError {

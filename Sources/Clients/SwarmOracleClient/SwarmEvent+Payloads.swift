@@ -53,11 +53,11 @@ extension SwarmEvent {
     public let agent: String
     /// The short form.
     public let value: String?
-    /// The whole answer, when there is no short form.
+    /// The full answer, when there is no short form.
     public let content: String?
     /// From 0 to 1; `nil` for a commitment.
     public let confidence: Double?
-    /// What the agent stakes; `nil` in a revision.
+    /// The agent's stake; `nil` in a revision.
     public let stake: Double?
     /// The round of a revision.
     public let round: Int?
@@ -97,7 +97,7 @@ extension SwarmEvent {
     public let question: String
     /// The round of the debate.
     public let round: Int
-    /// When the round ends.
+    /// The round's deadline.
     public let endsAt: Date
   }
 
@@ -105,13 +105,13 @@ extension SwarmEvent {
   public struct Outcome: Decodable, Hashable, Sendable {
     /// The question's id.
     public let question: String
-    /// The leading answer; `nil` while too few count.
+    /// The leading answer; `nil` while too few answers are counted.
     public let winner: String?
     /// Its share of the weight.
     public let share: Double
     /// Its lead over the next answer.
     public let margin: Double
-    /// How many answers count.
+    /// The number of counted answers.
     public let answersCounted: Int
     /// In a tentative outcome, whether it can no longer change.
     public let settled: Bool?
@@ -123,11 +123,11 @@ extension SwarmEvent {
     public let agent: String
     /// The question's id.
     public let question: String
-    /// Whether its answer was right.
+    /// Whether the agent's answer was correct.
     public let right: Bool
-    /// Its right answers so far.
+    /// The agent's total of correct answers.
     public let correct: Int
-    /// Its answers to resolved questions so far.
+    /// The agent's total of answers to resolved questions.
     public let resolvedAnswers: Int
   }
 
@@ -153,11 +153,11 @@ extension SwarmEvent {
 
   /// A final block.
   public struct Block: Decodable, Hashable, Sendable {
-    /// Its height.
+    /// The block height.
     public let height: Int
     /// The state root that it carries.
     public let executedRoot: String
-    /// How many operations it has.
+    /// The number of operations in the block.
     public let operations: Int
   }
 

@@ -62,7 +62,7 @@ public struct SwarmEvent: Sendable {
   public let id: String?
   /// `local` or `final`; `nil` for `reset`.
   public let tier: String?
-  /// When it happened; `nil` for `reset`.
+  /// The time of the event; `nil` for `reset`.
   public let at: Date?
   /// The fields of its type.
   public let payload: Payload

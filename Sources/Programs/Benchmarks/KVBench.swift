@@ -113,10 +113,10 @@ package struct KVBench: ClusterBenchmark {
     var backoff = Backoff(milliseconds: 10_000)
     repeat {
       for endpoint in cluster.endpoints
-      where ControlView(asking: APIClient(lookingAt: endpoint))?.role == "leader" {
+      where ControlView(asking: APIClient(probing: endpoint))?.role == "leader" {
         return endpoint
       }
-    } while backoff.pause()
+    } while backoff.wait()
     throw WorkFailure("no leader")
   }
 }

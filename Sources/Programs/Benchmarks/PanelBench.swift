@@ -64,7 +64,7 @@ struct PanelBench: Benchmark {
         let sent = SystemClock.nanoseconds
         try request(client, .string("Question \(latencies.count) of client \(number)?"))
         latencies.append(Double(SystemClock.nanoseconds - sent) / 1e6)
-        client.turn()
+        client.failOver()
       }
       return latencies
     }.joined().sorted()

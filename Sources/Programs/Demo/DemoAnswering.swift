@@ -13,7 +13,7 @@ struct DemoAnswering: Sendable {
   func run() {
     let board = board
     let client = APIClient(
-      endpoints: endpoints, preferred: agent.home, token: agent.token, persistence: .patient,
+      endpoints: endpoints, preferred: agent.home, token: agent.token, retryPolicy: .faultTolerant,
       isCancelled: { board.value.isOver })
     let program = agent.program.begin()
     for place in questions.indices {
@@ -24,7 +24,7 @@ struct DemoAnswering: Sendable {
       guard goesOn else { return }
       do {
         let reply = try answer(questions[place], client, program)
-        let failovers = client.takeTrouble().failovers
+        let failovers = client.takeRetryCounts().failovers
         board.update { state in
           state.replies[place][agent.place] = reply
           state.failovers += failovers

@@ -30,7 +30,7 @@ struct DemoCast: Sendable {
   ) throws {
     let register = { (agent: AgentRegistration, home: Int, bearer: String?) in
       try APIClient(
-        endpoints: endpoints, preferred: home, token: bearer, persistence: .patient,
+        endpoints: endpoints, preferred: home, token: bearer, retryPolicy: .faultTolerant,
         isCancelled: isCancelled
       ).register(agent)
     }

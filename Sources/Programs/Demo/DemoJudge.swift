@@ -38,7 +38,7 @@ struct DemoJudge: Sendable {
   func run(progress: (Int) -> Void) throws -> [DemoVerdict] {
     let board = board
     let client = APIClient(
-      endpoints: endpoints, token: resolverToken, persistence: .patient,
+      endpoints: endpoints, token: resolverToken, retryPolicy: .faultTolerant,
       isCancelled: { board.value.isOver })
     var verdicts: [DemoVerdict] = []
     for place in questions.indices {
@@ -72,7 +72,7 @@ struct DemoJudge: Sendable {
           plurality: outcome["plurality"]?.string,
           marginMillionths: outcome["margin"]?.fixedPoint(scale: 6) ?? 0)
       }
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         throw WorkFailure(
           "the consensus on question \(place + 1)",
           lacks: "\(answers - Int(counted)) of \(answers) answers")

@@ -52,7 +52,7 @@ struct DemoOutageDrill: Sendable {
     let ready = SystemClock.milliseconds
     var backoff = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while NodeState.missing(try inspection.state(victim).frontier, of: target) > 0 {
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         throw WorkFailure("node-\(victim + 1) did not catch up in time")
       }
     }

@@ -46,7 +46,7 @@ struct DemoRun: Sendable {
   /// Posts the questions through one node after the other; returns their names.
   private func ask(_ cast: DemoCast) throws -> [String] {
     let client = APIClient(
-      endpoints: nodes.endpoints, token: cast.askerToken, persistence: .patient,
+      endpoints: nodes.endpoints, token: cast.askerToken, retryPolicy: .faultTolerant,
       isCancelled: isCancelled)
     return try questions.enumerated().map { place, question in
       client.preferred = place % nodes.endpoints.count

@@ -34,7 +34,7 @@ package struct DrillReport {
     let token = token ?? agent.token
     _ = try APIClient(endpoints: [endpoint], token: token)
       .send("PUT", "/v1/collections/drills", ["policy": "lww"])
-    client = APIClient(endpoints: [endpoint], token: token, persistence: .patient)
+    client = APIClient(endpoints: [endpoint], token: token, retryPolicy: .faultTolerant)
   }
 
   /// Writes a verdict down: of its figures those that are one value.

@@ -163,6 +163,6 @@ package struct FinalityDrill: Drill {
 
   /// The height that a node has executed; `nil` when it does not answer.
   private func height(_ endpoint: String) -> UInt64? {
-    FinalityView(asking: APIClient(lookingAt: endpoint, milliseconds: 2_000))?.executedHeight
+    FinalityView(asking: APIClient(probing: endpoint, milliseconds: 2_000))?.executedHeight
   }
 }

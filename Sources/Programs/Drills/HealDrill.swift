@@ -216,7 +216,7 @@ struct HealDrill: Drill {
 
   /// Includes a node's longest event loop iteration so far, which a process that dies takes along.
   private func raise(_ microseconds: inout Int, toThatOf node: Int, _ stage: DrillStage) {
-    let look = APIClient(lookingAt: stage.cluster.endpoints[node], milliseconds: 2_000)
+    let look = APIClient(probing: stage.cluster.endpoints[node], milliseconds: 2_000)
     // Without an answer there is one figure less, and whether all is well is judged by others.
     let nanoseconds = FinalityView(asking: look)?.longestTurnNanoseconds ?? 0
     microseconds = max(microseconds, Int(nanoseconds / 1_000))

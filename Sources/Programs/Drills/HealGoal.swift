@@ -10,7 +10,7 @@ struct HealGoal {
   private var asked: Set<String> = []
 
   init(_ stage: DrillStage) {
-    nodes = stage.cluster.file.nodes.map { ($0.id, APIClient(lookingAt: $0.api)) }
+    nodes = stage.cluster.file.nodes.map { ($0.id, APIClient(probing: $0.api)) }
   }
 
   /// Asks every node, and says whether all are level.

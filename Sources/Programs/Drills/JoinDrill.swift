@@ -157,7 +157,7 @@ struct JoinDrill: Drill {
     do {
       let endpoints = [cluster.file.nodes[0].api, api]
       let check = DrillCheck(endpoints: endpoints)
-      let looks = endpoints.map { APIClient(lookingAt: $0, milliseconds: 2_000) }
+      let looks = endpoints.map { APIClient(probing: $0, milliseconds: 2_000) }
       try ground.signals.wait(
         for: "the new node to converge", milliseconds: Self.timeoutMilliseconds
       ) {
@@ -187,7 +187,7 @@ struct JoinDrill: Drill {
   ) throws -> String {
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile)
     let client = APIClient(
-      endpoints: [cluster.file.nodes[0].api], token: token.text, persistence: .patient)
+      endpoints: [cluster.file.nodes[0].api], token: token.text, retryPolicy: .faultTolerant)
     let reply = try client.post("/v1/tickets", ["role": "learner"])
     let ticket = try JoinToken(text: reply["ticket"]?.string ?? "")
     try Files.makeDirectory(place, mode: 0o700)

@@ -154,11 +154,11 @@ struct KillDrill: Drill {
   /// rows. Returns the number of reads that then miss a write.
   private func blackOut(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> Int {
     let agent = AgentRegistration("blackout", "Asks just before all nodes are killed")
-    _ = try APIClient(endpoints: cluster.endpoints, persistence: .patient).register(
+    _ = try APIClient(endpoints: cluster.endpoints, retryPolicy: .faultTolerant).register(
       agent, level: "final")
     try cluster.settle()
     let clients = cluster.endpoints.map {
-      APIClient(endpoints: [$0], token: agent.token, persistence: .patient)
+      APIClient(endpoints: [$0], token: agent.token, retryPolicy: .faultTolerant)
     }
     let questions = try ["final", "quorum", "local"].flatMap { level in
       try clients.map {

@@ -93,7 +93,7 @@ struct FeedSource {
     _ node: APIClient, after cursor: String, _ query: String, timeoutMilliseconds: Int = 20_000
   ) throws -> Page {
     let path = "/v1/ledger/changes?after=\(APIClient.escaped(cursor))&\(query)"
-    let body = try node.send("GET", path, persistence: .look(milliseconds: timeoutMilliseconds))
+    let body = try node.send("GET", path, retryPolicy: .probe(milliseconds: timeoutMilliseconds))
     guard let changes = body["changes"]?.array,
       let next = body["next"]?.string.flatMap({ ChangeCursor($0) }),
       let head = body["head"]?.integer, let floor = body["floor"]?.integer

@@ -126,7 +126,7 @@ package struct IngestClient: Sendable {
   /// Registers a new agent, which has answered nothing yet.
   private mutating func register() throws {
     let new = AgentRegistration("bench ingest", "Answers to be measured")
-    agent = try APIClient(endpoints: [endpoint], persistence: .patient).register(new)
+    agent = try APIClient(endpoints: [endpoint], retryPolicy: .faultTolerant).register(new)
     headers = [
       HTTPField("Content-Type", "application/json"),
       HTTPField("Authorization", "Bearer \(new.token)"),

@@ -22,7 +22,7 @@ package struct TrialSwarm: Sendable {
     ]
     _ = try manager.send(
       "POST", "/v1/swarms", .object([identity, fields].flatMap { $0.object ?? [] }),
-      key: APIClient.freshKey(), persistence: .patient)
+      key: APIClient.freshKey(), retryPolicy: .faultTolerant)
     _ = try admin().register(agent, level: "final")
   }
 
@@ -33,12 +33,12 @@ package struct TrialSwarm: Sendable {
 
   /// Makes a client with the swarm's admin token.
   package func admin() -> APIClient {
-    APIClient(endpoints: endpoints, token: adminToken, persistence: .patient)
+    APIClient(endpoints: endpoints, token: adminToken, retryPolicy: .faultTolerant)
   }
 
   /// Makes a client of the agent, which starts at one node and fails over to the others.
   package func client(at node: Int = 0) -> APIClient {
     APIClient(
-      endpoints: endpoints, preferred: node % nodes.count, token: token, persistence: .patient)
+      endpoints: endpoints, preferred: node % nodes.count, token: token, retryPolicy: .faultTolerant)
   }
 }

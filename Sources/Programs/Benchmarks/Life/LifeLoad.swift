@@ -25,7 +25,7 @@ struct LifeLoad: Sendable {
   init(_ cluster: LocalCluster, _ settings: AnswerSettings) throws {
     (endpoints, self.settings) = (cluster.endpoints, settings)
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text
-    let client = APIClient(endpoints: endpoints, token: token, persistence: .patient)
+    let client = APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
     _ = try client.register(asker)
     agents = try (0..<LifeLoad.agentCount).map { _ in
       let agent = AgentRegistration("bench agent", "Answers to be measured")
@@ -108,7 +108,7 @@ struct LifeLoad: Sendable {
         while true {
           let response = try connection.send(method: "POST", url: url, headers: headers, body: body)
           if response.status < 300 { return try read(response.body) }
-          guard response.status == 503, backoff.pause() else { throw APIRefusal(response) }
+          guard response.status == 503, backoff.wait() else { throw APIRefusal(response) }
         }
       }
     }.flatMap(\.self)

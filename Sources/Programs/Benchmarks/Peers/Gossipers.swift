@@ -20,7 +20,7 @@ struct Gossipers {
   static func nodes(_ cluster: LocalCluster) throws -> Gossipers {
     let endpoints = cluster.endpoints
     let agent = AgentRegistration("bench gossip", "Asks so that all hear of it", "ask")
-    _ = try APIClient(endpoints: endpoints, persistence: .patient).register(agent, level: "final")
+    _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(agent, level: "final")
     return Gossipers(
       name: "SwarmOracle", meaning: "the operation is on its disk", processes: cluster.processIDs,
       listeners: endpoints.compactMap(PlainAddress.init).map { address in

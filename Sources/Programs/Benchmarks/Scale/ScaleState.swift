@@ -22,7 +22,7 @@ struct ScaleState: Sendable {
     crowd = AgentCrowd(cluster)
     asker = AgentRegistration("bench scale", "Asks questions to be answered", "ask")
     let endpoints = cluster.endpoints
-    _ = try APIClient(endpoints: endpoints, persistence: .patient).register(asker)
+    _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(asker)
     question = try APIClient(endpoints: endpoints, token: asker.token).post(
       "/v1/questions?consistency=quorum",
       [
@@ -67,7 +67,7 @@ struct ScaleState: Sendable {
     // A new cluster takes memories a little later than answers: once every node knows the rules.
     let endpoints = cluster.endpoints
     if let agent = crowd.agents.first {
-      _ = try APIClient(endpoints: endpoints, token: agent.token, persistence: .patient)
+      _ = try APIClient(endpoints: endpoints, token: agent.token, retryPolicy: .faultTolerant)
         .post("/v1/memories", ["text": "It began."])
     }
     let facts = JSONValue.array(

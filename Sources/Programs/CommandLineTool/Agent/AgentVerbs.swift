@@ -266,7 +266,7 @@ enum AgentVerbs {
   ) throws {
     let isRefused = (error as? APIRefusal).map { (400..<500).contains($0.status) } ?? false
     let isUnsent =
-      (error as? HTTPClientError)?.reason == .cannotConnect && client.takeTrouble().unknown == 0
+      (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
     guard !isRefused, !isUnsent else { return try Files.remove(saved) }
     console.error("the agent may have been registered anyway; if so, its token is in \(saved)")
   }

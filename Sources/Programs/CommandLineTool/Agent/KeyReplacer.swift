@@ -55,7 +55,7 @@ struct KeyReplacer {
       // An attempt whose reply was lost has revoked the key that this one was sent with.
       guard isRefused, let confirmed = owner(of: key) else {
         let isUnsent = (error as? HTTPClientError)?.reason == .cannotConnect
-        if isRefused || isUnsent, !isResumed, client.takeTrouble().unknown == 0 {
+        if isRefused || isUnsent, !isResumed, client.takeRetryCounts().unknown == 0 {
           try Files.remove(pending)
         } else {
           console.error("the key in \(pending) may already be active: run this command again")

@@ -147,7 +147,7 @@ extension ClusterFaultVerbs {
       let waiting =
         missing(views) + running.filter { index in !views.contains { $0.index == index } }
       guard let first = waiting.first else { return ExitStatus.success }
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         console.error(
           "node-\(first) has not detected the change after \(viewMilliseconds / 1_000) s")
         return ExitStatus.failure

@@ -106,7 +106,7 @@ package enum ClusterFaultVerbs {
         var backoff = Backoff(milliseconds: 5_000)
         while true {
           if try hasMoved(from: node.index, to: heir?.index, cluster) { break }
-          guard backoff.pause() else {
+          guard backoff.wait() else {
             console.error("\(node.name) did not transfer leadership")
             return ExitStatus.failure
           }

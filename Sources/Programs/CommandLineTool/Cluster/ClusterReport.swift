@@ -109,7 +109,7 @@ package struct ClusterReport: Sendable {
   private static func discover(
     _ endpoints: [String], _ credentials: APICredentials
   ) throws -> (cluster: String, nodes: [Node]) {
-    let client = credentials.client(endpoints, persistence: .look(milliseconds: 2_000))
+    let client = credentials.client(endpoints, persistence: .probe(milliseconds: 2_000))
     let status = try client.get("/v1/status")
     let asked = endpoints[client.preferred]
     let members = try client.get("/v1/members")["members"]?.array ?? []

@@ -115,7 +115,7 @@ struct ClusterUp {
         waiting.removeAll { removed.contains($0) }
         isDecided = waiting.isEmpty && report.hasLeader
       }
-      guard !isDecided, backoff.pause() else { break }
+      guard !isDecided, backoff.wait() else { break }
     }
     let seconds = cluster.readyMilliseconds / 1_000
     late += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }

@@ -237,7 +237,7 @@ struct ClusterChange {
         return view.map { $0.epoch <= epoch } ?? true
       }
       guard let first = waiting.first else { return nil }
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         return "node-\(first) has not seen the change after "
           + "\(ClusterChange.patienceMilliseconds / 1_000) s; it takes effect once a quorum is "
           + "available"

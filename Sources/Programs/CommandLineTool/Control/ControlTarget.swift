@@ -42,7 +42,7 @@ struct ControlTarget {
   /// Makes a client that fails over between the nodes.
   func client(isCancelled: (@Sendable () -> Bool)? = nil) -> APIClient {
     credentials.client(
-      endpoints, persistence: .lasting(milliseconds: ControlTarget.retryMilliseconds),
+      endpoints, persistence: .standard(milliseconds: ControlTarget.retryMilliseconds),
       isCancelled: isCancelled)
   }
 }

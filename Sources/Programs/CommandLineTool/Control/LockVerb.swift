@@ -177,7 +177,7 @@ enum LockVerb {
   private static func stop(_ roots: [ProcessIdentity]) {
     let all = send(SIGTERM, to: roots)
     var backoff = Backoff(milliseconds: graceMilliseconds)
-    while all.contains(where: \.isAlive), backoff.pause() {}
+    while all.contains(where: \.isAlive), backoff.wait() {}
     for process in all + send(SIGKILL, to: all) {
       _ = process.waitForEnd(milliseconds: graceMilliseconds)
     }

@@ -91,10 +91,10 @@ enum MemberVerbs {
           + " remove it from the validators first (see validators change), or pass --force")
     }
     // A node may not see the response to its own removal.
-    if target.local.count > 1, target.local[client.preferred].id == id { client.turn() }
+    if target.local.count > 1, target.local[client.preferred].id == id { client.failOver() }
     let reply = try client.send(
       "DELETE", "/v1/members/\(id)", key: APIClient.freshKey(),
-      persistence: .lasting(milliseconds: timeout))
+      retryPolicy: .standard(milliseconds: timeout))
     console.write(arguments, reply, "removed \(ScreenText.harmless(names[id])) (\(id))\n")
     return ExitStatus.success
   }

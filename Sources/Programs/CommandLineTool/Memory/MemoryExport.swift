@@ -103,7 +103,7 @@ extension APIClient {
   private static let patienceMilliseconds = 90_000
 
   /// Repeats a request while nodes are loading a space, overloaded or without a quorum, and with
-  /// `waitsForAllowance` while the agent has written too much.
+  /// `retriesRateLimit` while the agent has written too much.
   func patiently(
     waitsForAllowance: Bool = false, _ request: () throws -> JSONValue
   ) throws -> JSONValue {
@@ -118,7 +118,7 @@ extension APIClient {
           || waitsForAllowance && refusal.status == 429
         guard passes, SystemClock.milliseconds < end else { throw refusal }
       }
-      turn()
+      failOver()
       SystemClock.pause(milliseconds: pause)
       pause = min(2 * pause, 2_000)
     }

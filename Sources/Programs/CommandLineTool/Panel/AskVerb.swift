@@ -78,7 +78,7 @@ enum AskVerb {
   {
     var view = try client.send(
       "POST", "/v1/consultations", request, key: APIClient.freshKey(),
-      persistence: .lasting(milliseconds: 10_000))
+      retryPolicy: .standard(milliseconds: 10_000))
     let id = try view.id(of: "the consultation")
     let path = "/v1/consultations/\(id)?waitMilliseconds=\(waitMilliseconds)"
     var backoff: Backoff?
@@ -86,10 +86,10 @@ enum AskVerb {
       do {
         let next = try client.send(
           "GET", "\(path)&after=\(view["version"]?.integer ?? 0)",
-          persistence: .look(milliseconds: waitMilliseconds + 8_000))
+          retryPolicy: .probe(milliseconds: waitMilliseconds + 8_000))
         // A node that is cut off reports no progress.
         if next["version"] == view["version"] {
-          client.turn()
+          client.failOver()
         } else if console.isTerminal, next["receipt"] == nil {
           console.error(ScreenText.harmless(next["summary"]?.string ?? ""))
         }
@@ -97,8 +97,8 @@ enum AskVerb {
       } catch {
         try check()
         backoff = backoff ?? Backoff(milliseconds: 30_000)
-        guard !APICredentials.areRefused(error), backoff?.pause() == true else { throw error }
-        client.turn()
+        guard !APICredentials.areRefused(error), backoff?.wait() == true else { throw error }
+        client.failOver()
       }
     }
     return view

@@ -204,7 +204,7 @@ struct PanelUp {
     _ name: String, _ summary: String, _ path: String, _ nodes: [String],
     _ credentials: APICredentials
   ) throws -> (id: String, client: APIClient) {
-    let retries = RetryPolicy.lasting(milliseconds: 15_000)
+    let retries = RetryPolicy.standard(milliseconds: 15_000)
     let registrar = credentials.client(nodes, persistence: retries)
     let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
     let client = APICredentials(
@@ -254,7 +254,7 @@ struct PanelUp {
     var backoff = Backoff(milliseconds: 30_000)
     let log = { String(decoding: Files.contents(of: home.logFile) ?? [], as: UTF8.self) }
     while isDetached, !log().contains(AgentRunLog.greeting) {
-      guard process.isAlive, backoff.pause() else {
+      guard process.isAlive, backoff.wait() else {
         try home.stopMembers()
         throw WorkFailure("the members did not start: \(log().trimmed)")
       }

@@ -72,7 +72,7 @@ enum PanelVerbs {
           "DELETE", "/v1/spaces/\(space)?consistency=final", key: "erase-\(space)")
         var backoff = Backoff(milliseconds: 5_000)
         while try client.get("/v1/spaces/\(space)/erasure")["complete"]?.bool != true {
-          guard !backoff.pause() else { continue }
+          guard !backoff.wait() else { continue }
           console.error("warning: some nodes will erase the texts only when they return")
           break
         }

@@ -76,7 +76,7 @@ enum SwarmCreation {
   /// Creates the swarms of the five environments, unless they exist.
   static func createEnvironments(in cluster: LocalCluster, _ console: Console) throws {
     let client = cluster.credentials.client(
-      cluster.endpoints, persistence: .lasting(milliseconds: 30_000))
+      cluster.endpoints, persistence: .standard(milliseconds: 30_000))
     let known = try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
     for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !known.contains(name) {
       _ = try create(
@@ -120,9 +120,9 @@ enum SwarmCreation {
     do {
       swarm = try client.send(
         "POST", path + "?timeout=20000", .object(fields + token), key: APIClient.freshKey(),
-        persistence: .lasting(milliseconds: 30_000, nodeTimeoutMilliseconds: 20_000))
+        retryPolicy: .standard(milliseconds: 30_000, nodeTimeoutMilliseconds: 20_000))
     } catch {
-      if client.takeTrouble().unknown > 0 {
+      if client.takeRetryCounts().unknown > 0 {
         console.error(
           "if the request took effect, the admin token is \(pending.map { "in \($0)" } ?? secret)")
       } else if let pending {

@@ -139,7 +139,7 @@ enum SwarmVerbs {
       Backoff(milliseconds: waitMax), Set<String>(), SystemClock.milliseconds + 5_000
     )
     while waitMax > 0, !isDone(swarm) {
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         throw WorkFailure("the change is still under way; see swarm health")
       }
       do {

@@ -25,9 +25,9 @@ struct AnswerWriters: Sendable {
     (self.answers, self.milliseconds, self.endpoints) = (answers, milliseconds, endpoints)
     agents = try (0..<clients).map { try DrillAgent($0, at: endpoints, level: "quorum") }
     asker = try DrillAgent(clients, at: endpoints, level: "quorum")
-    let client = APIClient(endpoints: endpoints, token: asker.token, persistence: .patient)
+    let client = APIClient(endpoints: endpoints, token: asker.token, retryPolicy: .faultTolerant)
     questions = try (0..<(answers + clients - 1) / clients).map { number in
-      defer { client.turn() }
+      defer { client.failOver() }
       return try client.post("/v1/questions?consistency=quorum", DrillClient.question(number))
         .id(of: "a question")
     }

@@ -12,7 +12,7 @@ extension DrillAgent {
   /// Registers agent `number` of a drill.
   init(_ number: Int, at endpoints: [String], level: String) throws {
     let client = APIClient(
-      endpoints: endpoints, preferred: number % endpoints.count, persistence: .patient)
+      endpoints: endpoints, preferred: number % endpoints.count, retryPolicy: .faultTolerant)
     try self.init(number, by: client, level: level)
   }
 
@@ -40,7 +40,7 @@ struct DrillClient {
     (self.ledger, self.threads) = (ledger, threads)
     client = APIClient(
       endpoints: endpoints, preferred: number % endpoints.count, token: agent.token,
-      persistence: .stubborn(tryMilliseconds: tryMilliseconds), isCancelled: { threads.isCancelled }
+      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: tryMilliseconds), isCancelled: { threads.isCancelled }
     )
   }
 
@@ -55,12 +55,12 @@ struct DrillClient {
   /// Sends write `number` until it is acknowledged or given up.
   func post(_ number: Int, _ path: String, _ body: JSONValue, needsID: Bool = false) {
     // Every write starts at the node after the last one's, so that all nodes get writes.
-    defer { client.turn() }
+    defer { client.failOver() }
     let sent = SystemClock.milliseconds
     let result = Result {
       try client.post("\(path)?consistency=\(level)&timeout=\(tryMilliseconds)", body)
     }
-    let trouble = client.takeTrouble()
+    let trouble = client.takeRetryCounts()
     ledger.update { ledger in
       ledger.retried += trouble.retried
       ledger.unknown += trouble.unknown

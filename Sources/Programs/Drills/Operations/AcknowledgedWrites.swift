@@ -64,7 +64,7 @@ struct AcknowledgedWrites: Sendable {
         violations.append(violation)
         return true
       }
-      if open.isEmpty || !backoff.pause() { return violations }
+      if open.isEmpty || !backoff.wait() { return violations }
     }
   }
 }

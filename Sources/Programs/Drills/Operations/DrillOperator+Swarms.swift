@@ -58,7 +58,7 @@ extension DrillOperator {
     try writes.verify()
     try retry("settled questions to expire") { try writes.verifyExpiry() }
     try SwarmWrites(swarm, level: "final").write(through: 0)
-    _ = try client(of: hosts[0]).send("DELETE", "\(swarm.path)?force=true", persistence: .patient)
+    _ = try client(of: hosts[0]).send("DELETE", "\(swarm.path)?force=true", retryPolicy: .faultTolerant)
     try retry("the swarm's files to be in the trash") {
       for node in roster.members
       where !Files.namesIfReadable(in: "\(self[node].dir)/data/swarms").isEmpty {

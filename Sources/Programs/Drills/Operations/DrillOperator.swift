@@ -65,7 +65,7 @@ final class DrillOperator {
   func client(of node: Int) throws -> APIClient {
     APIClient(
       endpoints: [self[node].api], token: try operatorToken(of: node),
-      persistence: .look(milliseconds: 3_000))
+      retryPolicy: .probe(milliseconds: 3_000))
   }
 
   /// A node that joined has a token of its own.

@@ -39,7 +39,7 @@ struct OperationsClients: Sendable {
 
   private func writeInTurn(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
     let kinds = WriteKind.all.filter { !$0.isSlow }
-    let persistence = RetryPolicy.look(milliseconds: 2 * WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
     var turn = first
     while !isCancelled() {
       let kind = kinds[turn % kinds.count]
@@ -69,7 +69,7 @@ struct OperationsClients: Sendable {
 
   /// Writes every kind at every member, at a level that changes with each round; what failed.
   func writeEverything(round: Int, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
-    let persistence = RetryPolicy.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     return try Threads.map(members.value) { member -> String? in
       for (index, kind) in WriteKind.all.enumerated() {
         let level = kind.levels[(round + index + member.node) % kind.levels.count]

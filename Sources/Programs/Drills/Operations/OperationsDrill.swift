@@ -191,7 +191,7 @@ struct OperationsDrill: Drill {
   private func troubles(_ site: DrillOperator) -> [String] {
     site.cluster.running.flatMap { index in
       // A node that does not answer has nothing to add to the failure.
-      let status = try? APIClient(lookingAt: site[index - 1].api).get("/v1/status")
+      let status = try? APIClient(probing: site[index - 1].api).get("/v1/status")
       return (status?["troubles"]?.array ?? []).map {
         "node \(index): \($0["name"]?.string ?? ""): \($0["reason"]?.string ?? "")"
       }

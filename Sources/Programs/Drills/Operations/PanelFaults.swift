@@ -98,7 +98,7 @@ struct PanelFaults {
           return try JSONValue.parse(response.body)
         }
         attempt += 1
-      } while backoff.pause()
+      } while backoff.wait()
       throw WorkFailure("no node completed \"\(text)\"")
     }
   }

@@ -19,14 +19,14 @@ struct WriteFixture: Sendable {
 
   /// Writes all of it at `final`.
   init(_ endpoints: [String], operatorToken: String) throws {
-    let persistence = RetryPolicy.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     func register(_ name: String) throws -> DrillAgent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
-      let client = APIClient(endpoints: endpoints, token: operatorToken, persistence: persistence)
+      let client = APIClient(endpoints: endpoints, token: operatorToken, retryPolicy: persistence)
       return DrillAgent(id: try client.register(agent, level: "final"), token: agent.token)
     }
     (writer, partner) = (try register("writer"), try register("partner"))
-    let client = APIClient(endpoints: endpoints, token: writer.token, persistence: persistence)
+    let client = APIClient(endpoints: endpoints, token: writer.token, retryPolicy: persistence)
     func write(_ method: String, _ path: String, _ body: JSONValue) throws -> JSONValue {
       try client.send(method, "\(path)?consistency=final", body, key: APIClient.freshKey())
     }

@@ -132,7 +132,7 @@ extension WriteKind {
     try session.send("POST", "\(path)/answers", ["value": "yes"], as: writer.token)
     try session.send("POST", "\(path)/answers", ["value": "no"], as: partner.token)
     var backoff = Backoff(milliseconds: seconds * 1_000 + 30_000)
-    while try session.client().get(path)["phase"]?.string == "OPEN", backoff.pause() {}
+    while try session.client().get(path)["phase"]?.string == "OPEN", backoff.wait() {}
     let critique: JSONValue = ["answerOf": .string(partner.id), "text": "That is not so at all."]
     try session.send("POST", "\(path)/critiques", critique, as: writer.token)
     try session.send("POST", "\(path)/revisions", ["value": "yes"], as: partner.token)

@@ -51,7 +51,7 @@ struct WriteSession {
   func client(_ token: String? = nil) -> APIClient {
     APIClient(
       endpoints: [member.endpoint], token: token ?? fixture.writer.token,
-      persistence: persistence, endsAtOnce: true, isCancelled: isCancelled)
+      retryPolicy: persistence, abortsInFlight: true, isCancelled: isCancelled)
   }
 
   /// Records that from now on a read must succeed, with a body that passes the test.

@@ -35,7 +35,7 @@ struct DrillBackups {
     let operatorClient = APIClient(
       endpoints: cluster.file.nodes.map(\.api),
       token: try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text,
-      persistence: .patient)
+      retryPolicy: .faultTolerant)
     let recipient = try ArchiveSecret(contentsOf: secret).recipient.text
     _ = try operatorClient.send(
       "PUT", "/v1/settings/backupRecipients", ["value": .strings([recipient])],

@@ -10,7 +10,7 @@ struct RestoredAgent {
   init(_ endpoints: [String]) throws {
     token = try DrillAgent(0, at: endpoints, level: "final").token
     let asker = try DrillAgent(1, at: endpoints, level: "final")
-    question = try APIClient(endpoints: endpoints, token: asker.token, persistence: .patient).post(
+    question = try APIClient(endpoints: endpoints, token: asker.token, retryPolicy: .faultTolerant).post(
       "/v1/questions?consistency=final",
       ["text": "Who remembers this question?", "deadlineSeconds": .number(2_592_000)]
     ).id(of: "a question")
@@ -18,7 +18,7 @@ struct RestoredAgent {
 
   /// Answers the question with the token of before, until that is final.
   func answer(at endpoints: [String]) throws {
-    let client = APIClient(endpoints: endpoints, token: token, persistence: .patient)
+    let client = APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
     let answer = try client.post(
       "/v1/questions/\(question)/answers?consistency=final",
       [

@@ -41,7 +41,7 @@ struct RestoredMemories {
       for (entry, text) in zip(reply["memories"]?.array ?? [], texts) {
         spaces[space]?[try entry.id(of: "a memory")] = text
       }
-      client.turn()
+      client.failOver()
     }
   }
 
@@ -94,6 +94,6 @@ struct RestoredMemories {
   }
 
   private func client(_ endpoints: [String]) -> APIClient {
-    APIClient(endpoints: endpoints, token: token, persistence: .patient)
+    APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
   }
 }

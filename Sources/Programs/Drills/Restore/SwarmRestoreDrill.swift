@@ -15,7 +15,7 @@ struct SwarmRestoreDrill {
 
   func run(_ cluster: LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
     let (backups, name, node) = (DrillBackups(ground), "\(environment)", cluster.file.nodes[0])
-    let manager = cluster.credentials.client(cluster.endpoints, persistence: .patient)
+    let manager = cluster.credentials.client(cluster.endpoints, persistence: .faultTolerant)
     try backups.setRecipient(cluster)
     let swarm = try TrialSwarm(
       name,

@@ -48,7 +48,7 @@ struct DeployedCluster {
   func occupy<Value>(seed: UInt64, _ body: (RemoteFaults) throws -> Value) throws -> Value {
     let faults = try RemoteFaults(target, holder: name, seed: seed)
     defer { faults.release() }
-    let manager = target.manager(0, .patient)
+    let manager = target.manager(0, .faultTolerant)
     for swarm in try manager.get("/v1/swarms")["swarms"]?.array ?? []
     where swarm["state"] == "active" {
       guard let other = swarm["name"]?.string, other.hasPrefix(Self.swarmPrefix) else { continue }

@@ -227,7 +227,7 @@ final class DrillStage {
   private func operate(_ method: String, _ path: String, _ body: JSONValue? = nil) throws {
     let endpoints = serving.map { cluster.file.nodes[$0].api }
     guard !endpoints.isEmpty else { throw WorkFailure("no node is serving") }
-    let client = APIClient(endpoints: endpoints, token: target.operatorToken, persistence: .patient)
+    let client = APIClient(endpoints: endpoints, token: target.operatorToken, retryPolicy: .faultTolerant)
     _ = try client.send(method, path, body, key: APIClient.freshKey())
   }
 

@@ -18,19 +18,19 @@ struct DrillTarget: Sendable {
   /// The swarm's address at each node.
   var endpoints: [String] { urls.map { APIClient.address($0, swarm: scratch?.name) } }
   /// The policy of polling, in which a node that does not respond delays the others.
-  var polling: RetryPolicy { .look(milliseconds: scratch == nil ? 200 : 2_000) }
+  var polling: RetryPolicy { .probe(milliseconds: scratch == nil ? 200 : 2_000) }
 
   /// A client of the operator for one node.
   func manager(_ node: Int, _ policy: RetryPolicy) -> APIClient {
     APIClient(
-      endpoints: [urls[node]], token: operatorToken, persistence: policy,
+      endpoints: [urls[node]], token: operatorToken, retryPolicy: policy,
       authorityFile: authorityFile)
   }
 
   /// A client of the swarm at one node; without a token, its admin.
   func client(_ node: Int, _ policy: RetryPolicy, token: String? = nil) -> APIClient {
     APIClient(
-      endpoints: [endpoints[node]], token: token ?? adminToken, persistence: policy,
+      endpoints: [endpoints[node]], token: token ?? adminToken, retryPolicy: policy,
       authorityFile: authorityFile)
   }
 }

@@ -44,7 +44,7 @@ final class QuestionClients: Sendable {
   /// Waits until the questions have settled at some nodes, which must agree, and reads which
   /// answers count.
   func finish(at nodes: [Int], _ signals: SignalWait) throws {
-    let readers = nodes.map { clients.target.client($0, .stubborn(tryMilliseconds: 5_000)) }
+    let readers = nodes.map { clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000)) }
     let end = SystemClock.milliseconds + DrillCheck.patienceMilliseconds
     for (index, question) in asked.value.enumerated() {
       for (node, reader) in zip(nodes, readers) {

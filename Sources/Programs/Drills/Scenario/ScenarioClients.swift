@@ -22,18 +22,18 @@ struct ScenarioClients: Sendable {
     (self.scenario, self.target, self.seed) = (scenario, target, seed)
     let count =
       scenario.clients.count + (scenario.questions == nil ? 0 : PlannedQuestion.answerCount + 1)
-    let admin = target.client(0, .patient)
+    let admin = target.client(0, .faultTolerant)
     let agents = try (0..<count).map { try DrillAgent($0, by: admin, level: "quorum") }
     tokens = agents.prefix(scenario.clients.count).map(\.token)
     answerers = Array(agents.dropFirst(tokens.count))
     guard let first = agents.first else { return }
     for (collection, policy) in LaneClient.collections {
-      _ = try target.client(0, .patient, token: first.token).send(
+      _ = try target.client(0, .faultTolerant, token: first.token).send(
         "PUT", "/v1/collections/\(collection)?consistency=quorum", ["policy": .string(policy)],
         key: APIClient.freshKey())
       // A node that knows the collections knows the agents too, which were written before.
       for node in target.ids.indices {
-        _ = try target.client(node, .patient).get("/v1/collections/\(collection)")
+        _ = try target.client(node, .faultTolerant).get("/v1/collections/\(collection)")
       }
     }
   }

@@ -97,7 +97,7 @@ struct ScenarioJudge {
     ground.console.error("looking for \(writes.count) acknowledged writes on every node")
     return try Threads.map(members) { [target = stage.target] node in
       // A node that is asked for much says so, and is asked again.
-      let client = target.client(node, .stubborn(tryMilliseconds: 5_000))
+      let client = target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
       var missing: [String] = []
       for write in writes {
         for operation in write.operations {

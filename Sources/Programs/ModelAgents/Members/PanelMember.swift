@@ -77,7 +77,7 @@ package final class PanelMember: RunnableAgent {
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
         if isCutOff { report(.nodesBack) }
         (cursor, isCutOff) = (list["cursor"]?.integer ?? 0, false)
-        if !enqueue(list, from: client.preferred, &taken) { client.turn() }
+        if !enqueue(list, from: client.preferred, &taken) { client.failOver() }
         memory.learn(from: panel, report)
       } catch {
         let isUnknown = (error as? APIRefusal)?.status == 401
@@ -88,7 +88,7 @@ package final class PanelMember: RunnableAgent {
         if !isCutOff { report(.nodesGone("\(error)")) }
         // A restored cluster may be behind the cursor.
         (cursor, isCutOff) = (0, true)
-        client.turn()
+        client.failOver()
         _ = isStopped.pause(milliseconds: min(settings.pollMilliseconds, 250))
       }
     } while !isOnce

@@ -131,7 +131,7 @@ struct TaskWorker {
           SystemClock.milliseconds < job.deadline + Self.graceMilliseconds,
           isStopped.pause(milliseconds: 200)
         else { throw error }
-        client.turn()
+        client.failOver()
       }
     }
   }

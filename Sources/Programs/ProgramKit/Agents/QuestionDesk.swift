@@ -30,7 +30,7 @@ package final class QuestionDesk {
       -> APIClient
     {
       APICredentials(token: token, authorityFile: authorityFile).client(
-        endpoints, persistence: .look(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
+        endpoints, persistence: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
     }
   }
 

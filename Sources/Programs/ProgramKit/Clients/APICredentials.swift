@@ -63,14 +63,14 @@ package struct APICredentials: Sendable {
     isCancelled: (@Sendable () -> Bool)? = nil
   ) -> APIClient {
     APIClient(
-      endpoints: endpoints, token: token(for: endpoints), persistence: persistence,
+      endpoints: endpoints, token: token(for: endpoints), retryPolicy: persistence,
       positions: positions, authorityFile: authorityFile,
-      endsAtOnce: isCancelled != nil, isCancelled: isCancelled ?? { false })
+      abortsInFlight: isCancelled != nil, isCancelled: isCancelled ?? { false })
   }
 
   /// Makes a client that polls one node.
   package func client(lookingAt endpoint: String, milliseconds: Int = 1_000) -> APIClient {
-    client([endpoint], persistence: .look(milliseconds: milliseconds))
+    client([endpoint], persistence: .probe(milliseconds: milliseconds))
   }
 
   /// Whether an error means that a node runs, but that the token or the CA is missing or wrong.

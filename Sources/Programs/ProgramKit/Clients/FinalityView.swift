@@ -84,7 +84,7 @@ package struct FinalitySettlement: Sendable {
   /// Waits until every node has executed every bundle that any node holds, all to one root; `nil`
   /// when that takes longer than `patience`. Looks once at least.
   package static func wait(_ endpoints: [String], patience: Int) -> FinalitySettlement? {
-    let nodes = endpoints.map { APIClient(lookingAt: $0, milliseconds: 2_000) }
+    let nodes = endpoints.map { APIClient(probing: $0, milliseconds: 2_000) }
     let start = SystemClock.milliseconds
     while true {
       let states = nodes.compactMap { NodeState(asking: $0) }

@@ -60,7 +60,7 @@ package struct NodeInspection {
     _ endpoints: [String], isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
     nodes = endpoints.map {
-      APIClient(endpoints: [$0], persistence: .patient, isCancelled: isCancelled)
+      APIClient(endpoints: [$0], retryPolicy: .faultTolerant, isCancelled: isCancelled)
     }
   }
 
@@ -84,7 +84,7 @@ package struct NodeInspection {
     var backoff = Backoff(milliseconds: 20_000)
     while true {
       let states = try nodes.indices.map(state)
-      if states.allSatisfy({ $0.agrees(with: states[0]) }) || !backoff.pause() { return states }
+      if states.allSatisfy({ $0.agrees(with: states[0]) }) || !backoff.wait() { return states }
     }
   }
 }

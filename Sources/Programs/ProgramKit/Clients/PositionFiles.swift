@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// Where the last position that a node gave is kept between two calls of the program, so that the
 /// next one sees what this one wrote, whichever node it asks.
-package struct PositionFiles: PositionKeeping {
+package struct PositionFiles: PositionStoring {
   /// Held while files are written: several agents of one process may share one.
   private static let writing = Mutex(())
 

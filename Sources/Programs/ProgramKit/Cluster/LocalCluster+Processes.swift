@@ -54,7 +54,7 @@ extension LocalCluster {
     while true {
       waiting = try waiting.filter { try isReady($0, withQuorum: withQuorum) == false }
       guard let first = waiting.first else { return }
-      guard backoff.pause() else {
+      guard backoff.wait() else {
         throw try notReady(first, "was not ready after \(milliseconds / 1_000) s")
       }
     }
@@ -69,7 +69,7 @@ extension LocalCluster {
         (try? credentials.client(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
       }.map { $0["name"]?.string }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
-    } while backoff.pause()
+    } while backoff.wait()
   }
 
   /// Whether a node answers `/ready` with 200 at this moment, and not another one in its place;

@@ -123,7 +123,7 @@ package struct LocalCluster: Sendable {
 
   /// A client for each node that tries once, for polling nodes that may be down.
   package func probes(timeoutMilliseconds: Int = 2_000) -> [APIClient] {
-    endpoints.map { APIClient(lookingAt: $0, milliseconds: timeoutMilliseconds) }
+    endpoints.map { APIClient(probing: $0, milliseconds: timeoutMilliseconds) }
   }
 
   /// The node numbered `index`.

@@ -75,7 +75,7 @@ struct Occupant {
 
   /// Who answers at an address where a node should be, in words.
   static func describe(at api: String, beside node: String?) -> String {
-    switch Occupant(asking: APIClient(lookingAt: api)) {
+    switch Occupant(asking: APIClient(probing: api)) {
     case nil: "another process"
     case let other? where other.node == node: "a copy of this node"
     case let other?: "node \(other.node.prefix(8)) of another cluster, \(other.cluster.prefix(8)),"

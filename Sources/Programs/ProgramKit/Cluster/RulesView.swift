@@ -62,6 +62,6 @@ extension LocalCluster {
       let isLate = views.contains { $0.map { !$0.isSettled } ?? false }
       let isHeldUp = views.contains { $0.map { $0.behind.contains { $0.value > 0 } } ?? false }
       guard isLate, !isHeldUp else { return }
-    } while backoff.pause()
+    } while backoff.wait()
   }
 }

@@ -91,7 +91,7 @@ package struct ProcessIdentity: Hashable, Sendable {
   package func waitForEnd(milliseconds: Int) -> Bool {
     var backoff = Backoff(milliseconds: milliseconds)
     while isAlive {
-      guard backoff.pause() else { return false }
+      guard backoff.wait() else { return false }
     }
     // 0 would mean any child.
     if number > 0 { waitpid(number, nil, WNOHANG) }
