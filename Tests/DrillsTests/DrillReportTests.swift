@@ -3,9 +3,9 @@ import JSONText
 import ProgramTestKit
 import Testing
 
-@Suite struct `The report of a drill` {
+@Suite struct DrillReportTests {
   @Test(arguments: [nil, "so_known"])
-  func `is a record under the drill's name, with what fits`(token: String?) throws {
+  func `is stored as a record under the drill's name, truncated to fit`(token: String?) throws {
     let server = try FakeServer([(200, #"{"id":"a"}"#)])
     defer { server.stop() }
     let report = try DrillReport(to: server.url, token: token)
@@ -26,7 +26,7 @@ import Testing
     #expect(value["figures"]?.object?.map(\.key) == ["lost", "command"])
   }
 
-  @Test func `is refused before the drill when the cluster does not take it`() throws {
+  @Test func `fails before the drill if the cluster rejects the token`() throws {
     let server = try FakeServer([(401, #"{"type":"/problems/unauthenticated","detail":"no"}"#)])
     defer { server.stop() }
     #expect(throws: (any Error).self) { try DrillReport(to: server.url, token: "so_wrong") }

@@ -3,7 +3,7 @@ import Histories
 import Simulator
 import Testing
 
-@Suite struct `A scenario for processes` {
+@Suite struct ScenarioPlanTests {
   @Test(arguments: [
     ("at 1s slow disk 2 50ms for 1s", ["slow disk"]), ("at 1s clock 2 jump 3s", ["clock jump"]),
     ("at 1s equivocate 2", ["equivocate"]), ("at 1s forge 2", ["forge"]),
@@ -20,12 +20,12 @@ import Testing
     ("at 1s wipe 2 for 1s\nat 2s role 3 learner\nat 3s remove 4\nat 4s transfer", []),
     ("at 1s validators remove 5\nat 2s rejoin 3 for 1s", ["rejoin"]),
     ("from 1s every 500ms repeat 5 crash leader for 100ms", []),
-  ]) func `names what processes cannot be made to do`(text: String, refused: [String]) throws {
+  ]) func `names the faults that real processes do not support`(text: String, unsupported: [String]) throws {
     let scenario = try Scenario(name: "x", parsing: text)
-    #expect(ScenarioPlan.refusals(of: scenario) == refused)
+    #expect(ScenarioPlan.refusals(of: scenario) == unsupported)
   }
 
-  @Test func `lists what it skips, and harms no process of a deployed cluster`() throws {
+  @Test func `lists skipped settings, and rejects process faults on a deployed cluster`() throws {
     let scenario = try Scenario(
       name: "x", parsing: "disk latency 5ms\nat 1s kill 2\nat 2s partition 1/2\nat 3s wipe 3 for 1s"
     )
@@ -33,34 +33,34 @@ import Testing
     #expect(ScenarioPlan.refusals(of: scenario, isDeployed: true) == ["crash", "wipe"])
   }
 
-  @Test func `has a page and a picture of one name`() {
+  @Test func `uses one base name for its HTML and SVG files`() {
     for name in ["/a/b", "/a/b.html", "/a/b.svg"] {
-      let files = DrillVerbs.pictureFiles(name)
+      let files = DrillCommands.pictureFiles(name)
       #expect(files.html == "/a/b.html")
       #expect(files.svg == "/a/b.svg")
     }
   }
 }
 
-@Suite struct `A drill of finality` {
+@Suite struct FinalityDrillReportTests {
   @Test(arguments: [
     (4, 4, [3, 4]), (7, 7, [5, 6, 7]), (10, 10, [7, 8, 9, 10]), (11, 10, [7, 8, 9, 10]),
     (30, 10, [7, 8, 9, 10]),
-  ]) func `harms nodes that validate`(nodes: Int, validators: Int, stopping: [Int]) {
+  ]) func `injects faults into validators`(nodes: Int, validators: Int, stopping: [Int]) {
     let plan = FinalityDrill.victims(of: nodes)
     #expect(plan.validators == 1...validators)
     #expect(plan.stopping == stopping)
   }
 }
 
-@Suite struct `An answer about a key` {
+@Suite struct KeyResponseTests {
   private func result(
     _ status: Int, _ body: String, _ operation: HistoryOperation
   ) -> HistoryResult? {
-    KeyAnswer.result(status: status, body: Array(body.utf8), to: operation)
+    KeyResponse.result(status: status, body: Array(body.utf8), to: operation)
   }
 
-  @Test func `means what the history's reference says`() {
+  @Test func `maps to the documented history result`() {
     #expect(result(200, #"{"version":5}"#, .put(value: "v")) == .written(version: 5))
     let cas = HistoryOperation.compareAndSet(expected: 4, value: "v")
     #expect(result(200, #"{"version":5}"#, cas) == .written(version: 5))
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func `that nothing explains is none`() {
+  @Test func `maps to nil when it is unexpected`() {
     #expect(result(200, "{}", .put(value: "v")) == nil)
     #expect(result(200, "no JSON", .get) == nil)
     #expect(result(500, "{}", .get) == nil)

@@ -16,7 +16,7 @@ extension Tool {
       faults.contains($0.name) ? $0.listed(under: .fault) : $0
     }
     let development: [[Subcommand]] = [
-      DrillVerbs.all(.thisProgram()),
+      DrillCommands.all(.thisProgram()),
       [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
       BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
     ]

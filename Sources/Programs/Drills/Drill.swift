@@ -4,37 +4,37 @@ internal import Glibc
 internal import ProgramKit
 internal import Telemetry
 
-/// A `drill` command: faults injected into a temporary cluster, and the checks of what is left.
+/// A `drill` command, which injects faults into a temporary cluster and checks the resulting state.
 protocol Drill: ParsedCommand {
   /// The size of the cluster.
   var nodes: Int { get }
   /// Changes the settings with which every node starts.
-  func change(_ settings: inout NodeSettings)
-  /// Carries it out on nodes that are ready.
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict
-  /// Lays the verdict out for people.
+  func configure(_ settings: inout NodeSettings)
+  /// Runs the drill on a cluster that is ready.
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict
+  /// Formats the verdict as text.
   func text(of verdict: DrillVerdict, _ console: Console) -> String
 }
 
 extension Drill {
-  func change(_ settings: inout NodeSettings) {}
+  func configure(_ settings: inout NodeSettings) {}
 
   func text(of verdict: DrillVerdict, _ console: Console) -> String {
     verdict.table.text(console) + verdict.facts(console) + verdict.conclusion(console)
   }
 
   static func subcommand(_ launcher: NodeLauncher) -> Subcommand {
-    subcommand(adding: DrillGround.reportOptions + [DrillGround.directoryOption]) {
+    subcommand(adding: DrillContext.reportOptions + [DrillContext.directoryOption]) {
       drill, arguments, console in
       let report = try DrillReport(arguments)
-      let verdict = try DrillGround.with(arguments, launcher, console) { ground in
-        try ground.withCluster(of: drill.nodes, changing: drill.change) {
-          try drill.run(&$0, ground)
+      let verdict = try DrillContext.with(arguments, launcher, console) { context in
+        try context.withCluster(of: drill.nodes, changing: drill.configure) {
+          try drill.run(&$0, context)
         }
       }
       console.write(drill.text(of: verdict, console))
       if let path = arguments.value("json") { try Files.save(path, JSONLayout.bytes(verdict.json)) }
-      report?.tell(
+      report?.publish(
         String(help.name.trimmingPrefix("drill ")), isPassed: verdict.isPassed,
         failures: verdict.failures, figures: verdict.figures.json(of: ()), console)
       return verdict.isPassed ? ExitStatus.success : ExitStatus.failure
@@ -43,28 +43,28 @@ extension Drill {
 }
 
 /// The directory, console and signals of a running drill.
-struct DrillGround {
+struct DrillContext {
   static let reportOptions = [
     Option.value("json", "FILE", "also write the verdict to FILE as JSON"), DrillReport.option,
   ]
   static let directoryOption = Option.value(
     "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)")
 
-  /// The cluster's directory, which goes away with the drill.
+  /// The cluster's directory, which is removed after the drill.
   let directory: String
   let launcher: NodeLauncher
   let console: Console
   let signals: SignalWait
 
-  /// Makes the directory for as long as a body runs.
+  /// Creates the directory, runs `body`, and removes the directory.
   static func with<Value>(
     _ arguments: ArgumentList, _ launcher: NodeLauncher, _ console: Console,
-    _ body: (DrillGround) throws -> Value
+    _ body: (DrillContext) throws -> Value
   ) throws -> Value {
     let directory: String
     if let name = arguments.value("dir") {
       directory = try Files.absolute(name)
-      // What is removed at the end must be what was made here.
+      // The directory must be new, because it is deleted at the end.
       guard mkdir(directory, 0o700) == 0 else {
         throw IOError("make directory", directory, code: errno)
       }
@@ -75,11 +75,11 @@ struct DrillGround {
     var signals = SignalWait()
     signals.begin()
     return try body(
-      DrillGround(directory: directory, launcher: launcher, console: console, signals: signals))
+      DrillContext(directory: directory, launcher: launcher, console: console, signals: signals))
   }
 
-  /// Starts a cluster whose nodes all have the same further settings, and hands it over when they
-  /// are ready; whatever goes wrong, none is left running.
+  /// Starts a cluster with the same extra settings on every node, and calls `body` once it is
+  /// ready. Kills all nodes on any error.
   func withCluster<Value>(
     of nodes: Int, changing change: (inout NodeSettings) -> Void = { _ in },
     _ body: (inout LocalCluster) throws -> Value
@@ -92,7 +92,7 @@ struct DrillGround {
       try cluster.waitUntilReady(cluster.indices, withQuorum: true)
       return try body(&cluster)
     } catch {
-      // As `cluster.json` has them: the drill may have started some again.
+      // Reload `cluster.json`: the drill may have restarted some nodes.
       try LocalCluster(opening: directory, launcher: launcher).killAll()
       throw error
     }

@@ -2,17 +2,17 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// Asks the nodes of a drill what they hold.
+/// Convergence and read-back checks on a drill's nodes.
 struct DrillCheck {
-  /// How long nodes may take to become equal before the drill stops waiting, in milliseconds.
-  static let patienceMilliseconds = 60_000
+  /// The timeout for the nodes to converge.
+  static let timeoutMilliseconds = 60_000
 
-  /// Where the nodes are, in order.
+  /// The nodes' API URLs, in order.
   let endpoints: [String]
   var credentials = APICredentials()
 
-  /// Waits until every node says the same of its lanes and rows, all of it durable; `nil` when that
-  /// takes longer than `milliseconds`. Looks once at least.
+  /// Waits until all nodes report the same durable lanes and rows. Returns `nil` after
+  /// `milliseconds`. Checks at least once.
   func waitUntilEqual(milliseconds: Int) -> (state: NodeState, atMilliseconds: Int)? {
     let nodes = endpoints.map { credentials.client(lookingAt: $0, milliseconds: 2_000) }
     let deadline = SystemClock.milliseconds + milliseconds
@@ -28,19 +28,19 @@ struct DrillCheck {
 
   /// The ids of all questions that a node lists.
   static func questions(_ reader: APIClient) throws -> Set<String> {
-    var asked: Set<String> = []
+    var listed: Set<String> = []
     try reader.forEachPage(of: "questions", at: "/v1/questions") { page in
-      asked.formUnion(page.compactMap { $0["id"]?.string })
+      listed.formUnion(page.compactMap { $0["id"]?.string })
       return true
     }
-    return asked
+    return listed
   }
 
-  /// For each node, how many of the confirmed questions it does not show.
+  /// Returns, for each node, the number of acknowledged questions that it does not list.
   func missing(questions: [String]) throws -> [Int] {
     try Threads.map(endpoints) { endpoint in
-      let asked = try DrillCheck.questions(APIClient(endpoints: [endpoint]))
-      return questions.count { !asked.contains($0) }
+      let listed = try DrillCheck.questions(APIClient(endpoints: [endpoint]))
+      return questions.count { !listed.contains($0) }
     }
   }
 }

@@ -2,30 +2,30 @@ package import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// Keeps the verdict of a drill where others see it: at a running cluster, whose page shows the
-/// latest verdict of each drill.
+/// A publisher that stores a drill's verdict in a running cluster, whose web UI shows the latest
+/// verdict of each drill.
 ///
-/// It is a record of the collection `drills` under the drill's name, written by the agent whose
-/// token `SWARMORACLE_TOKEN` has, or by a new one.
+/// The verdict is a record in the `drills` collection, keyed by the drill's name. It is written by
+/// the agent whose token is in `SWARMORACLE_TOKEN`, or by a new agent.
 package struct DrillReport {
   static let option = Option.value(
     "report", "URL", "also store the verdict in a running cluster, for its web UI")
 
-  /// What a record has room for.
+  /// Limits that keep a verdict within the size of a record.
   private static let failuresMax = 16
   private static let charactersMax = 200
 
   private let client: APIClient
 
-  /// Finds out before the drill whether that cluster will take the verdict; `nil` when the command
-  /// line asks for no report.
+  /// Checks before the drill that the cluster will accept the verdict. Returns `nil` without
+  /// `--report`.
   init?(_ arguments: ArgumentList) throws {
     guard let endpoint = arguments.value("report") else { return nil }
-    // The token of a deployed cluster is its operator's, who writes no records.
+    // With a deployed cluster, the token is the operator's, which cannot write records.
     try self.init(to: endpoint, token: arguments.has("api") ? nil : try APIOptions.token(arguments))
   }
 
-  /// Makes ready to write to the cluster of a node, as a new agent if there is no token.
+  /// Prepares to write through `endpoint`, registering a new agent if there is no token.
   package init(to endpoint: String, token: String?) throws {
     let agent = AgentRegistration("drills", "keeps the verdicts of drills")
     if token == nil {
@@ -37,11 +37,11 @@ package struct DrillReport {
     client = APIClient(endpoints: [endpoint], token: token, retryPolicy: .faultTolerant)
   }
 
-  /// Writes a verdict down: of its figures those that are one value.
+  /// Stores a verdict, with only its scalar figures.
   package func write(
     _ drill: String, isPassed: Bool, failures: [String], figures: JSONValue
   ) throws {
-    let plain = (figures.object ?? []).filter { figure in
+    let scalars = (figures.object ?? []).filter { figure in
       switch figure.value {
       case .bool, .integer, .decimal: true
       case .string(let text): text.count <= DrillReport.charactersMax
@@ -52,17 +52,17 @@ package struct DrillReport {
       .map { String($0.prefix(DrillReport.charactersMax)) }
     let value: JSONValue = [
       "passed": .bool(isPassed), "atMilliseconds": .number(SystemClock.wallMilliseconds),
-      "failures": .strings(shown), "figures": .object(plain),
+      "failures": .strings(shown), "figures": .object(scalars),
     ]
-    // A scenario may be called anything.
+    // Scenario names can contain any character.
     let key = String(
       drill.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") ? $0 : "-" })
     _ = try client.send(
       "PUT", "/v1/records/drills/\(key)", ["value": value], key: APIClient.freshKey())
   }
 
-  /// Writes a verdict down, or says why not: the verdict itself is what the drill was for.
-  func tell(
+  /// Stores a verdict. An error is only printed, so that it does not mask the drill's result.
+  func publish(
     _ drill: String, isPassed: Bool, failures: [String], figures: JSONValue, _ console: Console
   ) {
     do {

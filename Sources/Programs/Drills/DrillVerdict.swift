@@ -22,7 +22,7 @@ struct DrillVerdict {
     figures.append(ReportField(key, label) { _ in value })
   }
 
-  /// Sets the table, which JSON has under `key`.
+  /// Sets the table, which appears in JSON under `key`.
   mutating func addTable<Row>(_ key: String, _ rows: [Row], _ columns: [ReportField<Row>]) {
     add(key, .rows(columns, rows))
     table = columns.table(of: rows)
@@ -31,28 +31,28 @@ struct DrillVerdict {
   /// Records the acknowledged writes that each node lacks.
   mutating func require(noneMissing missing: [[String]]) {
     for (node, writes) in zip(1..., missing) where !writes.isEmpty {
-      let some = writes.prefix(5).joined(separator: ", ")
-      failures.append("node \(node) is missing \(writes.count) acknowledged writes: \(some)")
+      let examples = writes.prefix(5).joined(separator: ", ")
+      failures.append("node \(node) is missing \(writes.count) acknowledged writes: \(examples)")
     }
   }
 
-  /// Records writes that were given up, and responses that no fault explains.
+  /// Records abandoned writes, and responses that no fault explains.
   mutating func require(noneUndecided count: Int = 0, noneUnexpected responses: [String]) {
     require(count == 0, else: "\(count) writes were never decided")
     failures += responses.map { "unexpected response: \($0)" }
   }
 
   /// Stops the nodes, verifies their directories, and records the result.
-  mutating func addEnding(of cluster: LocalCluster) throws {
-    let ending = try DrillEnding(stopping: cluster)
-    failures += ending.failures(nodes: cluster.indices.count)
-    add("directoriesVerified", .number(ending.verified), "directories verified")
+  mutating func addShutdown(of cluster: LocalCluster) throws {
+    let shutdown = try DrillShutdown(stopping: cluster)
+    failures += shutdown.failures(nodes: cluster.indices.count)
+    add("directoriesVerified", .number(shutdown.verified), "directories verified")
   }
 
   /// The labelled figures, one per line.
   func facts(_ console: Console) -> String { figures.facts(of: ()).text(console) }
 
-  /// The last lines for people: details, failures, and PASS or FAIL.
+  /// Returns the last lines of the text report: details, failures, and PASS or FAIL.
   func conclusion(_ console: Console) -> String {
     let last = isPassed ? console.colored("PASS", .green) : console.colored("FAIL", .red)
     return (details + failures.map { console.colored($0, .red) } + [last]).map { $0 + "\n" }

@@ -2,10 +2,10 @@ internal import Configuration
 internal import Platform
 package import ProgramKit
 
-/// Kills validators while clients write with `final`, and judges what was confirmed.
+/// Kills validators while clients write with `final`, and checks the acknowledged writes.
 ///
 /// ```
-/// start ─ load ─┬─ kill 1 ─ final goes on ─ start 1 ─ caught up ─┬─ kill f + 1 ─ final stops ─┐
+/// start ─ load ─┬─ kill 1 ─ still final ─ ─ start 1 ─ caught up ─┬─ kill f + 1 ─ final stops ─┐
 ///               └──────────────── the same with 2 … n ───────────┘                            │
 ///   verify ─ stop ─ read back ─ equal height and root? ─ clients end ─ final again ─ start 1 ─┘
 /// ```
@@ -26,8 +26,8 @@ package struct FinalityDrill: Drill {
       "drill finality --nodes 7 --json verdict.json": "seven nodes; finality stops with three down",
     ])
 
-  /// A killed node, the longest time without a final write until it had caught up, and the time
-  /// from its start until it had executed what the others had then.
+  /// A killed node, the longest gap between final writes until it caught up, and the time from its
+  /// restart until it reached the height that the others had then.
   private typealias Kill = (node: Int, gapMilliseconds: Int, catchUpMilliseconds: Int)
 
   private static let timeoutMilliseconds = 60_000
@@ -52,21 +52,21 @@ package struct FinalityDrill: Drill {
       "gap", "longest gap allowed with one node down", default: 10_000)
   }
 
-  /// The nodes that validate, and the fewest of them whose absence stops finality.
+  /// Returns the validators, and a smallest subset whose failure stops finality.
   package static func victims(of nodes: Int) -> (validators: ClosedRange<Int>, stopping: [Int]) {
     let validators = Founders.validators(of: nodes)
     return (validators, Array(validators.suffix((validators.count - 1) / 3 + 1)))
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     let writers = try FinalWriters(clients, cluster.endpoints)
     defer { writers.threads.stop() }
     let (validators, victims) = Self.victims(of: nodes)
-    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, ground)
-    ground.console.error(
+    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, context)
+    context.console.error(
       "\(validators.count) validators are producing blocks; killing one at a time")
-    let kills = try validators.map { try killAndReturn($0, &cluster, writers, ground) }
-    let stall = try stopAndResume(victims, &cluster, writers, ground)
+    let kills = try validators.map { try killAndRestart($0, &cluster, writers, context) }
+    let stall = try stopAndResume(victims, &cluster, writers, context)
     let gap = kills.map(\.gapMilliseconds).max() ?? 0
     var verdict = DrillVerdict()
     verdict.require(
@@ -89,79 +89,81 @@ package struct FinalityDrill: Drill {
       "stoppedMilliseconds", .number(stall.length), "finality stalled without nodes \(names), ms")
     verdict.add("confirmedWhileStopped", .faults(stall.acknowledged), "acknowledged meanwhile")
     verdict.add("resumedMilliseconds", .number(stall.resumed), "finality resumed after restart, ms")
-    try writers.judge(&verdict, cluster, ground, timeout: Self.timeoutMilliseconds)
+    try writers.verify(&verdict, cluster, context, timeout: Self.timeoutMilliseconds)
     return verdict
   }
 
   // MARK: Faults
 
-  /// Kills one node, sees writes become final without it, and waits until it has caught up.
-  private func killAndReturn(
-    _ index: Int, _ cluster: inout LocalCluster, _ writers: FinalWriters, _ ground: DrillGround
+  /// Kills one node, checks that writes become final without it, restarts it, and waits until it
+  /// has caught up.
+  private func killAndRestart(
+    _ index: Int, _ cluster: inout LocalCluster, _ writers: FinalWriters, _ context: DrillContext
   ) throws -> Kill {
     writers.ledger.update {
       ($0.lastMilliseconds, $0.longestGapMilliseconds) = (SystemClock.milliseconds, 0)
     }
     try cluster.kill(index)
     let killed = SystemClock.milliseconds
-    try hold(ground)
-    try waitForFinal(sentAfter: killed, writers, ground)
+    try hold(context)
+    try waitForFinal(sentAfter: killed, writers, context)
     let other = try cluster.node(index == 1 ? 2 : 1).api
     let goal = height(other) ?? 0
     let started = SystemClock.milliseconds
     try cluster.start([index])
     let api = try cluster.node(index).api
-    try ground.signals.wait(
+    try context.signals.wait(
       for: "node \(index) to execute height \(goal)",
       milliseconds: Self.timeoutMilliseconds
     ) {
       height(api).map { $0 >= goal } ?? false
     }
     let caughtUp = SystemClock.milliseconds
-    try waitForFinal(sentAfter: caughtUp, writers, ground)
+    try waitForFinal(sentAfter: caughtUp, writers, context)
     let gap = writers.ledger.read { $0.longestGapMilliseconds }
-    ground.console.error("node \(index) was down; the longest gap was \(gap) ms")
+    context.console.error("node \(index) was down; the longest gap was \(gap) ms")
     return (index, gap, caughtUp - started)
   }
 
-  /// Kills as many as must be there, sees that nothing becomes final, and brings one back.
+  /// Kills enough validators to lose the quorum, checks that nothing becomes final, and restarts
+  /// one.
   private func stopAndResume(
-    _ victims: [Int], _ cluster: inout LocalCluster, _ writers: FinalWriters, _ ground: DrillGround
+    _ victims: [Int], _ cluster: inout LocalCluster, _ writers: FinalWriters, _ context: DrillContext
   ) throws -> (length: Int, acknowledged: Int, resumed: Int) {
     for victim in victims { try cluster.kill(victim) }
     let killed = SystemClock.milliseconds
-    ground.console.error("nodes \(victims) are down: nothing may become final")
-    try hold(ground)
-    // What was sent since then and is final was so before anybody came back.
+    context.console.error("nodes \(victims) are down: nothing may become final")
+    try hold(context)
+    // Counted before any restart, so these writes became final without a quorum.
     let acknowledged = writers.ledger.value.acknowledged.count { $0.sentMilliseconds > killed }
     let started = SystemClock.milliseconds
     try cluster.start(victims.prefix(1))
-    try waitForFinal(sentAfter: started, writers, ground)
+    try waitForFinal(sentAfter: started, writers, context)
     let resumed = SystemClock.milliseconds - started
-    ground.console.error("finality resumed \(resumed) ms after one was restarted")
+    context.console.error("finality resumed \(resumed) ms after one was restarted")
     try cluster.start(victims.dropFirst())
     try cluster.waitUntilReady(cluster.indices, withQuorum: true)
-    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, ground)
+    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, context)
     return (started - killed, acknowledged, resumed)
   }
 
   // MARK: Waiting
 
   /// Lets the clients write for as long as nodes stay down.
-  private func hold(_ ground: DrillGround) throws {
-    _ = try ground.signals.wait(milliseconds: downMilliseconds) { false }
+  private func hold(_ context: DrillContext) throws {
+    _ = try context.signals.wait(milliseconds: downMilliseconds) { false }
   }
 
-  /// Waits until a write is final that was sent after a moment.
-  private func waitForFinal(sentAfter moment: Int, _ writers: FinalWriters, _ ground: DrillGround)
+  /// Waits until a write sent after `time` is final.
+  private func waitForFinal(sentAfter time: Int, _ writers: FinalWriters, _ context: DrillContext)
     throws
   {
-    try ground.signals.wait(
+    try context.signals.wait(
       for: "a write to become final", milliseconds: Self.timeoutMilliseconds
-    ) { writers.ledger.read { $0.lastSentMilliseconds > moment } }
+    ) { writers.ledger.read { $0.lastSentMilliseconds > time } }
   }
 
-  /// The height that a node has executed; `nil` when it does not answer.
+  /// Returns a node's executed height, or `nil` if it does not respond.
   private func height(_ endpoint: String) -> UInt64? {
     FinalityView(asking: APIClient(probing: endpoint, milliseconds: 2_000))?.executedHeight
   }

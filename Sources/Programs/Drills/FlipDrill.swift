@@ -4,7 +4,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// Flips a byte of each database of a running node under load and judges what is left.
+/// Flips a byte of each database of a running node under load and checks the recovery.
 ///
 /// ```
 /// start ─ prepare ─┬─ load ──────────────────────────────── all answered ─ equal? ─┬─ read back
@@ -27,22 +27,22 @@ struct FlipDrill: Drill {
       "drill flip-byte --scrub 1 --seed 7": "faster detection, on different nodes",
     ])
 
-  /// How soon after the flip all nodes must be equal again, in milliseconds.
-  private static let equalMillisecondsMax = 60_000
+  /// The maximum time from the flip until all nodes have converged.
+  private static let convergenceMillisecondsMax = 60_000
 
-  /// One byte and what became of it; times count from the flip.
+  /// One flipped byte and its recovery times, measured from the flip.
   private struct Flip {
     let file: String
     let node: Int
     let offset: Int
     let old: UInt8
     let new: UInt8
-    /// When the node had written down the damage.
+    /// The time until the node recorded the corruption.
     var detectedMilliseconds: Int?
-    /// When the node served again, its databases repaired.
+    /// The time until the node served again, with repaired databases.
     var servingMilliseconds: Int?
-    /// When all nodes had the same roots and digests.
-    var equalMilliseconds: Int?
+    /// The time until all nodes had the same roots and digests.
+    var convergedMilliseconds: Int?
 
     var failures: [String] {
       var failures: [String] = []
@@ -50,9 +50,9 @@ struct FlipDrill: Drill {
         failures.append("\(file): the corruption was never detected")
       }
       if servingMilliseconds == nil { failures.append("\(file): the node never served again") }
-      if let equalMilliseconds {
-        if equalMilliseconds > FlipDrill.equalMillisecondsMax {
-          failures.append("\(file): the nodes converged only after \(equalMilliseconds) ms")
+      if let convergedMilliseconds {
+        if convergedMilliseconds > FlipDrill.convergenceMillisecondsMax {
+          failures.append("\(file): the nodes converged only after \(convergedMilliseconds) ms")
         }
       } else {
         failures.append("\(file): the nodes never converged again")
@@ -73,7 +73,7 @@ struct FlipDrill: Drill {
       .number($0.servingMilliseconds, none: "never")
     },
     ReportField("equalMilliseconds", "CONVERGED, ms") {
-      .number($0.equalMilliseconds, none: "never")
+      .number($0.convergedMilliseconds, none: "never")
     },
   ]
 
@@ -95,29 +95,29 @@ struct FlipDrill: Drill {
     seed = options.seed("random seed for which nodes are corrupted")
   }
 
-  func change(_ settings: inout NodeSettings) { settings.scrubSeconds = scrubSeconds }
+  func configure(_ settings: inout NodeSettings) { settings.scrubSeconds = scrubSeconds }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    ground.console.error("\(nodes) nodes are ready in \(ground.directory)")
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    context.console.error("\(nodes) nodes are ready in \(context.directory)")
     let writers = try AnswerWriters(
       answers: answers, clients: clients, milliseconds: seconds * 1_000,
       endpoints: cluster.endpoints)
     defer { writers.threads.stop() }
     var random = Xoshiro256(seed: seed, purpose: "drill flip-byte")
-    let share = answers / Self.files.count / clients * clients
+    let answersPerFile = answers / Self.files.count / clients * clients
     let flips = try Self.files.enumerated().map { index, file in
-      let numbers = index * share..<(index == Self.files.count - 1 ? answers : (index + 1) * share)
+      let numbers = index * answersPerFile..<(index == Self.files.count - 1 ? answers : (index + 1) * answersPerFile)
       writers.start(numbers)
-      // When half of this load is given there is something to flip, and something under way.
-      _ = try ground.signals.wait(milliseconds: .max) {
+      // Halfway through this load, there are rows to corrupt and writes in flight.
+      _ = try context.signals.wait(milliseconds: .max) {
         writers.acknowledged >= numbers.lowerBound + numbers.count / 2 || !writers.isBusy
       }
-      let flip = try flip(file, of: 1 + random.next(below: nodes), cluster, writers, ground)
+      let flip = try flip(file, of: 1 + random.next(below: nodes), cluster, writers, context)
       writers.threads.join()
       return flip
     }
     _ = DrillCheck(endpoints: cluster.endpoints)
-      .waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
+      .waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
     let (quorum, missing) = (writers.quorum.value, try writers.missing())
     var verdict = DrillVerdict()
     verdict.failures = flips.flatMap(\.failures)
@@ -131,7 +131,7 @@ struct FlipDrill: Drill {
     }
     verdict.require(
       noneUndecided: quorum.undecided, noneUnexpected: Array(writers.unexpected.prefix(5)))
-    verdict.failures += try DrillEnding(stopping: cluster).failures(nodes: nodes)
+    verdict.failures += try DrillShutdown(stopping: cluster).failures(nodes: nodes)
     verdict.addTable("flips", flips, Self.columns)
     verdict.add("acknowledged", .number(writers.acknowledged), "# writes acknowledged meanwhile, ")
     verdict.add(
@@ -144,32 +144,32 @@ struct FlipDrill: Drill {
     verdict.table.text(console) + verdict.figures.prose(of: ()) + verdict.conclusion(console)
   }
 
-  /// Flips a byte and waits until that is found, repaired and forgotten.
+  /// Flips a byte, and waits for detection, repair and convergence.
   private func flip(
     _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ writers: AnswerWriters,
-    _ ground: DrillGround
+    _ context: DrillContext
   ) throws -> Flip {
-    let (signals, console) = (ground.signals, ground.console)
-    let timeout = Self.equalMillisecondsMax
-    let place = Files.resolve("data/main", in: try cluster.node(victim).dir)
-    let books = RepairLog(directory: place)
-    let before = try books.history().count
-    // Rows are written behind, so the file may have none yet. A lasting error is thrown below.
-    _ = try signals.wait(milliseconds: timeout) { (try? FlipPlace(file, in: place)) != nil }
-    let target = try FlipPlace(file, in: place)
+    let (signals, console) = (context.signals, context.console)
+    let timeout = Self.convergenceMillisecondsMax
+    let directory = Files.resolve("data/main", in: try cluster.node(victim).dir)
+    let repairLog = RepairLog(directory: directory)
+    let before = try repairLog.history().count
+    // Rows use write-behind, so the file may have none yet. A persistent error is thrown below.
+    _ = try signals.wait(milliseconds: timeout) { (try? FlipTarget(file, in: directory)) != nil }
+    let target = try FlipTarget(file, in: directory)
     let start = SystemClock.milliseconds
-    let (old, new) = try target.flip(in: place)
+    let (old, new) = try target.flip(in: directory)
     var flip = Flip(file: file.name, node: victim, offset: target.offset, old: old, new: new)
     console.error("flipped byte \(target.offset) of \(file.name) of node \(victim)")
-    // A book that is being replaced is read again.
-    let isFound = try signals.wait(milliseconds: timeout) {
-      (try? books.history().count) ?? before > before
+    // Reading can fail while the repair log is being replaced; the next poll retries.
+    let isDetected = try signals.wait(milliseconds: timeout) {
+      (try? repairLog.history().count) ?? before > before
     }
-    guard isFound else { return flip }
+    guard isDetected else { return flip }
     flip.detectedMilliseconds = SystemClock.milliseconds - start
     console.error("the node detected it after \(SystemClock.milliseconds - start) ms")
     let isRepaired = try signals.wait(milliseconds: timeout) {
-      (try? books.marker()) == .some(nil)
+      (try? repairLog.marker()) == .some(nil)
     }
     guard isRepaired else { return flip }
     try cluster.waitUntilReady([victim], withQuorum: true)
@@ -177,7 +177,7 @@ struct FlipDrill: Drill {
     console.error("the node is serving again after \(SystemClock.milliseconds - start) ms")
     _ = try signals.wait(milliseconds: .max) { !writers.isBusy }
     let check = DrillCheck(endpoints: cluster.endpoints)
-    flip.equalMilliseconds = check.waitUntilEqual(milliseconds: timeout).map {
+    flip.convergedMilliseconds = check.waitUntilEqual(milliseconds: timeout).map {
       $0.atMilliseconds - start
     }
     return flip

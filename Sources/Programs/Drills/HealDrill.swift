@@ -6,12 +6,12 @@ internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// Cuts a cluster in one way and then in another, kills a node meanwhile, and measures how soon all
-/// is well again, round after round.
+/// A drill whose rounds partition a cluster in two different ways, kill a node meanwhile, and
+/// measure the recovery time.
 ///
 /// ```
-/// start ─ load ─┬─ one alone ─ heal ─ two halves ─ kill one ─ heal ─ start it ─ level? final? ─┐
-///               └────────────────────────── so many rounds ───────────────────────────────────┤
+/// start ─ load ─┬─ isolate 1 ─ heal ─ two halves ─ kill one ─ heal ─ start it ─ equal? final? ─┐
+///               └────────────────────────── for each round ───────────────────────────────────┤
 ///                            verify ─ stop ─ read back ─ equal height and root? ─ load ends ───┘
 /// ```
 struct HealDrill: Drill {
@@ -31,38 +31,37 @@ struct HealDrill: Drill {
       "drill heal-storm --rounds 2": "a shorter run",
     ])
 
-  /// The result of one round; times count from when all was given back.
+  /// The result of one round. Times are measured from the end of the last fault.
   private struct Round {
     let number: Int
     /// The node that was killed, from 1.
     let victim: Int
-    /// When all nodes had one view, and all that any of them had held; `nil` for never.
-    var levelMilliseconds: Int?
-    /// When a write sent since then was final through every node; `nil` for never.
+    /// The time until all nodes had the same view and every node's data; `nil` for never.
+    var convergedMilliseconds: Int?
+    /// The time until a new write was final through every node; `nil` for never.
     var finalMilliseconds: Int?
 
-    /// Whether all was well in the end.
-    var isOver: Bool { levelMilliseconds != nil && finalMilliseconds != nil }
+    /// Whether the cluster both converged and finalized new writes.
+    var hasRecovered: Bool { convergedMilliseconds != nil && finalMilliseconds != nil }
 
     var text: String {
-      let times = [levelMilliseconds, finalMilliseconds].map { $0.map { "\($0) ms" } ?? "never" }
+      let times = [convergedMilliseconds, finalMilliseconds].map { $0.map { "\($0) ms" } ?? "never" }
       return "round \(number): converged after \(times[0]), final after \(times[1])"
     }
   }
 
-  /// For how long the cluster is divided each time, in milliseconds.
-  private static let cutMilliseconds = 2_000
-  /// How long after the second cut a node dies, and how long after either heal the next thing
-  /// happens, in milliseconds.
+  /// The duration of each partition.
+  private static let partitionMilliseconds = 2_000
+  /// The delay from the second partition to the kill, and from each heal to the next step.
   private static let pauseMilliseconds = 500
-  /// How long anything that must happen is waited for, in milliseconds.
+  /// The timeout for each step that must complete.
   private static let timeoutMilliseconds = 60_000
 
   private static let columns: [ReportField<Round>] = [
     ReportField("round", "ROUND") { .number($0.number) },
     ReportField("killed", "KILLED") { .number($0.victim) },
     ReportField("levelMilliseconds", "CONVERGED, MS") {
-      .number($0.levelMilliseconds, none: "never")
+      .number($0.convergedMilliseconds, none: "never")
     },
     ReportField("finalMilliseconds", "FINAL, MS") { .number($0.finalMilliseconds, none: "never") },
   ]
@@ -86,42 +85,42 @@ struct HealDrill: Drill {
     limitMilliseconds = options.milliseconds("limit", "time limit for recovery", default: 5_000)
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    let stage = try DrillStage(cluster, network: nil, seed: 1)
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    let injector = try FaultInjector(cluster, network: nil, seed: 1)
     var load = Scenario(name: "heal-storm")
     (load.clients.count, load.commands.count) = (clients, clients)
-    let others = try ScenarioClients(load, stage.target, seed: 1)
+    let others = try ScenarioClients(load, injector.target, seed: 1)
     let writers = try FinalWriters(clients * nodes, cluster.endpoints, arePinned: true)
     let threads = writers.threads
     defer { threads.stop() }
     others.start(in: threads)
     for _ in 0..<busyThreads { threads.start { while !threads.isCancelled {} } }
-    ground.console.error("\(nodes) nodes and \(busyThreads) busy threads share the CPUs")
+    context.console.error("\(nodes) nodes and \(busyThreads) busy threads share the CPUs")
     var rounds: [Round] = []
     var longestTurn = 0
-    for number in 0..<roundCount where rounds.allSatisfy(\.isOver) {
-      let victim = try harm(number, &longestTurn, stage, ground.signals)
-      rounds.append(try recover(number, victim, stage, writers, ground.signals))
-      ground.console.error(rounds[number].text)
+    for number in 0..<roundCount where rounds.allSatisfy(\.hasRecovered) {
+      let victim = try injectFaults(number, &longestTurn, injector, context.signals)
+      rounds.append(try recover(number, victim, injector, writers, context.signals))
+      context.console.error(rounds[number].text)
     }
-    for node in 0..<nodes { raise(&longestTurn, toThatOf: node, stage) }
+    for node in 0..<nodes { raise(&longestTurn, toThatOf: node, injector) }
     var verdict = DrillVerdict()
-    judge(rounds, &verdict)
+    evaluate(rounds, &verdict)
     verdict.add(
       "longestTurnMicroseconds", FigureValue(.number(longestTurn), "\(longestTurn / 1_000)"),
       "longest event loop iteration, ms")
     writers.finish(&verdict)
-    let books = others.books.value
-    let count = books.attempts.count { $0.outcome == .acknowledged }
+    let log = others.log.value
+    let count = log.attempts.count { $0.outcome == .acknowledged }
     verdict.add("confirmedAtOtherLevels", .number(count), "acknowledged at other levels")
-    verdict.require(noneUnexpected: Array(books.unexpected.prefix(10)))
-    try writers.judge(&verdict, stage.cluster, ground, timeout: Self.timeoutMilliseconds)
+    verdict.require(noneUnexpected: Array(log.unexpected.prefix(10)))
+    try writers.verify(&verdict, injector.cluster, context, timeout: Self.timeoutMilliseconds)
     return verdict
   }
 
-  private func judge(_ rounds: [Round], _ verdict: inout DrillVerdict) {
+  private func evaluate(_ rounds: [Round], _ verdict: inout DrillVerdict) {
     for round in rounds {
-      let worst = max(round.levelMilliseconds ?? .max, round.finalMilliseconds ?? .max)
+      let worst = max(round.convergedMilliseconds ?? .max, round.finalMilliseconds ?? .max)
       verdict.require(
         worst <= limitMilliseconds, else: "\(round.text); the limit is \(limitMilliseconds) ms")
     }
@@ -131,94 +130,95 @@ struct HealDrill: Drill {
     verdict.add("nodes", .number(nodes))
     verdict.add("busyThreads", .number(busyThreads))
     verdict.addTable("rounds", rounds, Self.columns)
-    verdict.add("worstLevelMilliseconds", worst(\.levelMilliseconds), "worst time to converge, ms")
+    verdict.add("worstLevelMilliseconds", worst(\.convergedMilliseconds), "worst time to converge, ms")
     verdict.add("worstFinalMilliseconds", worst(\.finalMilliseconds), "worst time to finality, ms")
   }
 
-  // MARK: Harm
+  // MARK: Faults
 
-  /// Takes everything away and gives it back but for the node that was killed; nodes take turns at
-  /// each part, and every other time it is the one that leads that dies.
-  private func harm(
-    _ number: Int, _ longestTurn: inout Int, _ stage: DrillStage, _ signals: SignalWait
+  /// Injects and heals one round's faults, and returns the killed node, which stays down. Roles
+  /// rotate between nodes, and every other round kills the leader.
+  private func injectFaults(
+    _ number: Int, _ longestTurn: inout Int, _ injector: FaultInjector, _ signals: SignalWait
   ) throws -> Int {
     let ring = (0..<nodes).map { (number + $0) % nodes }
-    divide([[ring[0]], Array(ring.dropFirst())], stage)
-    try hold(HealDrill.cutMilliseconds, stage, signals)
-    stage.heal()
-    try hold(HealDrill.pauseMilliseconds, stage, signals)
-    // Asked for while there is a majority: neither half has one.
-    let victim = number.isMultiple(of: 2) ? stage.leader() ?? ring[1] : ring[1]
+    partition([[ring[0]], Array(ring.dropFirst())], injector)
+    try hold(HealDrill.partitionMilliseconds, injector, signals)
+    injector.heal()
+    try hold(HealDrill.pauseMilliseconds, injector, signals)
+    // Query the leader before the split, since neither half has a majority.
+    let victim = number.isMultiple(of: 2) ? injector.leader() ?? ring[1] : ring[1]
     let half = nodes / 2
-    divide([Array(ring.prefix(half)), Array(ring.dropFirst(half))], stage)
-    try hold(HealDrill.pauseMilliseconds, stage, signals)
-    raise(&longestTurn, toThatOf: victim, stage)
-    try stage.kill(victim, .crash(victim))
-    try hold(HealDrill.cutMilliseconds - HealDrill.pauseMilliseconds, stage, signals)
-    stage.heal()
-    try hold(HealDrill.pauseMilliseconds, stage, signals)
+    partition([Array(ring.prefix(half)), Array(ring.dropFirst(half))], injector)
+    try hold(HealDrill.pauseMilliseconds, injector, signals)
+    raise(&longestTurn, toThatOf: victim, injector)
+    try injector.kill(victim, .crash(victim))
+    try hold(HealDrill.partitionMilliseconds - HealDrill.pauseMilliseconds, injector, signals)
+    injector.heal()
+    try hold(HealDrill.pauseMilliseconds, injector, signals)
     return victim
   }
 
-  private func divide(_ groups: [[Int]], _ stage: DrillStage) {
-    stage.change(.partition(groups)) { links in
+  private func partition(_ groups: [[Int]], _ injector: FaultInjector) {
+    injector.change(.partition(groups)) { links in
       links.heal()
       links.partition(groups)
     }
   }
 
-  /// Waits, and until every node that runs knows whom it must not reach.
-  private func hold(_ milliseconds: Int, _ stage: DrillStage, _ signals: SignalWait) throws {
+  /// Waits for `milliseconds`, and until every running node has applied the link faults.
+  private func hold(_ milliseconds: Int, _ injector: FaultInjector, _ signals: SignalWait) throws {
     let end = SystemClock.milliseconds + milliseconds
     try signals.wait(
       for: "every node to detect the partition", milliseconds: Self.timeoutMilliseconds
     ) {
-      stage.tellNodes()
-      return SystemClock.milliseconds >= end && stage.isTold
+      injector.applyLinkFaults()
+      return SystemClock.milliseconds >= end && injector.areLinksApplied
     }
   }
 
   // MARK: Recovery
 
-  /// Starts the node that was killed, and measures from then on how soon all nodes are level, and
-  /// how soon writes through each are final.
+  /// Restarts the killed node, and measures the time until all nodes converge and writes through
+  /// each are final.
   private func recover(
-    _ index: Int, _ victim: Int, _ stage: DrillStage, _ writers: FinalWriters, _ signals: SignalWait
+    _ index: Int, _ victim: Int, _ injector: FaultInjector, _ writers: FinalWriters, _ signals: SignalWait
   ) throws -> Round {
     var round = Round(number: index + 1, victim: victim + 1)
     let start = SystemClock.milliseconds
-    try stage.start(victim)
-    var goal = HealGoal(stage)
+    try injector.start(victim)
+    var goal = HealGoal(injector)
     _ = try signals.wait(milliseconds: Self.timeoutMilliseconds) {
-      if round.levelMilliseconds == nil, goal.isReached() {
-        round.levelMilliseconds = SystemClock.milliseconds - start
+      if round.convergedMilliseconds == nil, goal.isReached() {
+        round.convergedMilliseconds = SystemClock.milliseconds - start
       }
       round.finalMilliseconds = finalMilliseconds(after: start, writers.ledger.value)
-      // Looking costs the nodes time.
-      if !round.isOver { try signals.pause(milliseconds: 20) }
-      return round.isOver
+      // Polling adds load to the nodes.
+      if !round.hasRecovered { try signals.pause(milliseconds: 20) }
+      return round.hasRecovered
     }
     return round
   }
 
-  /// How long after a moment a write was final through every node that was sent since then, in
-  /// milliseconds; `nil` when that is still to come.
-  private func finalMilliseconds(after moment: Int, _ ledger: WriteLedger) -> Int? {
+  /// Returns the time from `time` until every node had finalized a write sent after it; `nil` if
+  /// one has not yet.
+  private func finalMilliseconds(after time: Int, _ ledger: WriteLedger) -> Int? {
     var first = [Int?](repeating: nil, count: nodes)
     for write in ledger.acknowledged.reversed() {
-      if write.atMilliseconds < moment { break }
-      guard write.sentMilliseconds >= moment else { continue }
-      first[write.client % nodes] = write.atMilliseconds - moment
+      if write.atMilliseconds < time { break }
+      guard write.sentMilliseconds >= time else { continue }
+      first[write.client % nodes] = write.atMilliseconds - time
     }
     let times = first.compactMap(\.self)
     return times.count == nodes ? times.max() : nil
   }
 
-  /// Includes a node's longest event loop iteration so far, which a process that dies takes along.
-  private func raise(_ microseconds: inout Int, toThatOf node: Int, _ stage: DrillStage) {
-    let look = APIClient(probing: stage.cluster.endpoints[node], milliseconds: 2_000)
-    // Without an answer there is one figure less, and whether all is well is judged by others.
-    let nanoseconds = FinalityView(asking: look)?.longestTurnNanoseconds ?? 0
+  /// Raises the maximum to a node's longest event loop iteration, a metric that is lost when the
+  /// process dies.
+  private func raise(_ microseconds: inout Int, toThatOf node: Int, _ injector: FaultInjector) {
+    let client = APIClient(probing: injector.cluster.endpoints[node], milliseconds: 2_000)
+    // A missing response only loses one sample; other checks cover the node's health.
+    let nanoseconds = FinalityView(asking: client)?.longestTurnNanoseconds ?? 0
     microseconds = max(microseconds, Int(nanoseconds / 1_000))
   }
 }

@@ -3,10 +3,10 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// Has nodes let go of their history while clients write, and one come back that missed it.
+/// A drill in which nodes prune their history under load, and a node that missed it rejoins.
 ///
 /// ```
-/// start ─ load ─ all let go ─ kill one ─ what it lacks is gone ─ start it ─ joined again ─┐
+/// start ─ load ─ all pruned ─ kill one ─ missed history pruned ─ start it ─ rejoined ─── ─┐
 ///                              verify ─ stop ─ read back ─ same root? ─ clients end ──────┘
 /// ```
 struct HistoryDrill: Drill {
@@ -23,12 +23,12 @@ struct HistoryDrill: Drill {
       """,
     examples: ["drill history": "four nodes, about twenty seconds"])
 
-  /// The bundles that a node holds, and all that were written.
-  private typealias Held = (node: Int, held: Int64, written: Int64)
+  /// The numbers of bundles that a node retains and that were ever written.
+  private typealias Retained = (node: Int, held: Int64, written: Int64)
 
-  /// Blocks between two snapshots: few, so that there is one soon.
+  /// The snapshot interval, short so that a snapshot exists soon.
   private static let snapshotBlocks = 32
-  private static let columns: [ReportField<Held>] = [
+  private static let columns: [ReportField<Retained>] = [
     ReportField("node", "NODE") { .number($0.node) },
     ReportField("bundlesHeld", "BUNDLES HELD") { .number($0.held) },
     ReportField("bundlesWritten", "OF") { .number($0.written) },
@@ -51,54 +51,54 @@ struct HistoryDrill: Drill {
   /// Two minutes on top of the retention.
   private var timeoutMilliseconds: Int { 120_000 + 1_000 * (historySeconds + absenceSeconds) }
 
-  func change(_ settings: inout NodeSettings) {
+  func configure(_ settings: inout NodeSettings) {
     settings.limits.snapshotBlocks = HistoryDrill.snapshotBlocks
     settings.historySeconds = historySeconds
     settings.absenceSeconds = absenceSeconds
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    let looks = cluster.probes()
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    let probes = cluster.probes()
     let writers = try FinalWriters(clients, cluster.endpoints)
     defer { writers.threads.stop() }
-    ground.console.error("\(nodes) nodes retain \(historySeconds) s of history")
-    var held: [Held] = []
-    try ground.signals.wait(
+    context.console.error("\(nodes) nodes retain \(historySeconds) s of history")
+    var held: [Retained] = []
+    try context.signals.wait(
       for: "every node to delete some history", milliseconds: timeoutMilliseconds
     ) {
-      held = zip(1..., looks.compactMap(Lane.all)).map { node, lanes in
+      held = zip(1..., probes.compactMap(Lane.all)).map { node, lanes in
         let written = lanes.map(\.number).reduce(0, +)
         return (node, written - lanes.map(\.base).reduce(0, +), written)
       }
-      return held.count == looks.count && held.allSatisfy { $0.held < $0.written }
+      return held.count == probes.count && held.allSatisfy { $0.held < $0.written }
     }
-    let (away, back) = try leaveAndReturn(nodes, looks, &cluster, ground)
+    let (downtime, rejoinTime) = try killAndRejoin(nodes, probes, &cluster, context)
     var verdict = DrillVerdict()
     verdict.addTable("nodes", held, Self.columns)
     writers.finish(&verdict)
     verdict.add(
-      "awayMilliseconds", .number(away),
+      "awayMilliseconds", .number(downtime),
       "node \(nodes) down until its missed history was deleted, ms")
-    verdict.add("returnMilliseconds", .number(back), "rejoined from a snapshot and caught up, ms")
-    try writers.judge(&verdict, cluster, ground, timeout: timeoutMilliseconds)
+    verdict.add("returnMilliseconds", .number(rejoinTime), "rejoined from a snapshot and caught up, ms")
+    try writers.verify(&verdict, cluster, context, timeout: timeoutMilliseconds)
     return verdict
   }
 
-  /// Kills a node, waits until the others have let go of what it lacks, and brings it back.
-  private func leaveAndReturn(
-    _ index: Int, _ looks: [APIClient], _ cluster: inout LocalCluster, _ ground: DrillGround
-  ) throws -> (awayMilliseconds: Int, returnMilliseconds: Int) {
-    let own = looks[index - 1]
-    let others = looks.indices.filter { $0 != index - 1 }.map { looks[$0] }
+  /// Kills a node, waits until the others have pruned the history that it missed, and restarts it.
+  private func killAndRejoin(
+    _ index: Int, _ probes: [APIClient], _ cluster: inout LocalCluster, _ context: DrillContext
+  ) throws -> (downMilliseconds: Int, rejoinMilliseconds: Int) {
+    let victim = probes[index - 1]
+    let others = probes.indices.filter { $0 != index - 1 }.map { probes[$0] }
     try cluster.kill(index)
     let killed = SystemClock.milliseconds
-    ground.console.error(
+    context.console.error(
       "node \(index) is down; waiting until the others delete the history that it missed")
-    func wait(_ what: String, until condition: () -> Bool) throws {
-      try ground.signals.wait(for: what, milliseconds: timeoutMilliseconds, until: condition)
+    func wait(_ description: String, until condition: () -> Bool) throws {
+      try context.signals.wait(for: description, milliseconds: timeoutMilliseconds, until: condition)
     }
-    // Asked before the kill, the node could still receive more, and then need no snapshot. Now it
-    // cannot have more of a lane than its author.
+    // If queried before the kill, the node could still receive more bundles and then need no
+    // snapshot. After the kill, it cannot have more of a lane than the lane's author.
     var known: [String: Int64] = [:]
     for other in others {
       try wait("the lanes of the others") {
@@ -115,30 +115,30 @@ struct HistoryDrill: Drill {
     let started = SystemClock.milliseconds
     try cluster.start([index])
     try wait("node \(index) to rejoin from a snapshot") {
-      FinalityView(asking: own).map { $0.joinedHeight > 0 } ?? false
+      FinalityView(asking: victim).map { $0.joinedHeight > 0 } ?? false
     }
     let goal = FinalityView(asking: others[0])?.executedHeight ?? 0
     try wait("node \(index) to execute height \(goal)") {
-      FinalityView(asking: own).map { $0.executedHeight >= goal } ?? false
+      FinalityView(asking: victim).map { $0.executedHeight >= goal } ?? false
     }
-    let back = SystemClock.milliseconds - started
-    ground.console.error("it caught up after \(back) ms")
-    return (started - killed, back)
+    let rejoinTime = SystemClock.milliseconds - started
+    context.console.error("it caught up after \(rejoinTime) ms")
+    return (started - killed, rejoinTime)
   }
 }
 
-/// A lane as a node holds it.
+/// The range of a lane that a node stores.
 struct Lane {
   let name: String
-  /// The last of its bundles.
+  /// The number of the last bundle.
   let number: Int64
-  /// The last of those that the node has let go of.
+  /// The number of the last pruned bundle.
   let base: Int64
 
-  /// Asks a node for its lanes; `nil` when it does not answer, as one that is gone or starting.
+  /// Queries a node's lanes; `nil` if it does not respond, such as when it is down or starting.
   static func all(at node: APIClient) -> [Lane]? {
-    guard let answer = try? node.get("/v1/lanes") else { return nil }
-    return answer["lanes"]?.array?.compactMap { lane in
+    guard let response = try? node.get("/v1/lanes") else { return nil }
+    return response["lanes"]?.array?.compactMap { lane in
       guard let name = lane["lane"]?.string, let number = lane["number"]?.integer,
         let base = lane["base"]?.integer
       else { return nil }

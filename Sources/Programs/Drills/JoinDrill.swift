@@ -5,10 +5,10 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// Has fresh nodes join a cluster that holds much, and compares how soon they are equal.
+/// A drill that joins new nodes to a cluster with much data, and compares their catch-up times.
 ///
 /// ```
-/// start ─ load ─ all final ─┬─ ticket ─ fresh node ─ equal? ─ ends ─┬─ verdict
+/// start ─ load ─ all final ─┬─ token ── fresh node ─ equal? ─ stop ─┬─ verdict
 ///                           └───── by snapshot, then by replay ─────┘
 /// ```
 struct JoinDrill: Drill {
@@ -28,25 +28,25 @@ struct JoinDrill: Drill {
       "drill snapshot-join --operations 1000000": "about ten minutes",
     ])
 
-  /// One fresh node's way to what the others have.
+  /// The result of one new node's join.
   private struct Join {
-    let way: Bootstrap
+    let method: Bootstrap
     /// The height of the snapshot that it fetched, if it did.
     let snapshotHeight: Int64?
-    /// From the start of its process until it had the cluster's lanes, rows and root.
+    /// The time from process start until the node had the cluster's lanes, rows and root.
     let milliseconds: Int
-    /// Whether it ended when it was told to.
-    let hasEndedWell: Bool
+    /// Whether the node exited after SIGTERM.
+    let exitedCleanly: Bool
   }
 
-  /// Seconds of load between two looks at how much there is.
+  /// The duration of the load between two checks of the operation count.
   private static let loadSeconds = 5
-  /// How long all may take to become final, and a fresh node to become equal, in milliseconds.
+  /// The timeout for all writes to become final, and for a new node to converge.
   private static let timeoutMilliseconds = 3_600_000
 
   private static let columns: [ReportField<Join>] = [
     ReportField("way", "NEW NODE", .left) {
-      FigureValue(.string($0.way.rawValue), "by \($0.way.rawValue)")
+      FigureValue(.string($0.method.rawValue), "by \($0.method.rawValue)")
     },
     ReportField("milliseconds", "CONVERGED, ms") { .number($0.milliseconds) },
     ReportField("snapshotHeight", "FROM", .left) {
@@ -69,26 +69,27 @@ struct JoinDrill: Drill {
     clients = options.clients(atMost: 100, default: 64)
   }
 
-  /// Blocks between two snapshots: few, since batches make large blocks, and about a tenth of all.
+  /// The snapshot interval: about a tenth of all blocks, which are few because batches make them
+  /// large.
   private var snapshotBlocks: Int { min(max(operations / 8_192, 32), 1_024) }
-  /// Blocks after which there is a snapshot for sure.
+  /// The height by which a snapshot is guaranteed to exist.
   private var heightMin: UInt64 { 3 * UInt64(snapshotBlocks) }
 
-  func change(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = snapshotBlocks }
+  func configure(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = snapshotBlocks }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     var verdict = DrillVerdict()
-    try load(cluster, &verdict, ground)
-    let joins = try [Bootstrap.snapshot, .replay].map { way in
-      ground.console.error("a new node joins by \(way.rawValue)")
-      let join = try join(way, cluster, ground)
+    try load(cluster, &verdict, context)
+    let joins = try [Bootstrap.snapshot, .replay].map { method in
+      context.console.error("a new node joins by \(method.rawValue)")
+      let join = try join(method, cluster, context)
       verdict.require(
-        (join.snapshotHeight != nil) == (way == .snapshot),
-        else: way == .snapshot
+        (join.snapshotHeight != nil) == (method == .snapshot),
+        else: method == .snapshot
           ? "no peer sent the new node a snapshot"
           : "a node configured to replay fetched a snapshot")
       verdict.require(
-        join.hasEndedWell, else: "the node that joined by \(way.rawValue) did not shut down cleanly"
+        join.exitedCleanly, else: "the node that joined by \(method.rawValue) did not shut down cleanly"
       )
       return join
     }
@@ -105,36 +106,36 @@ struct JoinDrill: Drill {
       + verdict.figures.prose(of: ()) + verdict.table.text(console)
   }
 
-  // MARK: What there is to have
+  // MARK: Load
 
   private func load(
-    _ cluster: LocalCluster, _ verdict: inout DrillVerdict, _ ground: DrillGround
+    _ cluster: LocalCluster, _ verdict: inout DrillVerdict, _ context: DrillContext
   ) throws {
     let start = SystemClock.milliseconds
     let endpoints = cluster.endpoints
     let inspection = NodeInspection(endpoints)
-    let looks = cluster.probes()
+    let probes = cluster.probes()
     var answers = try AnswerLoad(endpoints: endpoints, clientCount: clients, bytes: 64)
     while true {
-      let held = try inspection.state(0).operations
-      let height = FinalityView(asking: looks[0])?.height ?? 0
-      ground.console.error("\(held) operations, height \(height)")
-      if held >= Int64(operations), height >= heightMin { break }
-      // Small blocks, when only their number is wanting.
-      let isEnough = held >= Int64(operations)
+      let stored = try inspection.state(0).operations
+      let height = FinalityView(asking: probes[0])?.height ?? 0
+      context.console.error("\(stored) operations, height \(height)")
+      if stored >= Int64(operations), height >= heightMin { break }
+      // Use small blocks once only the height is still too low.
+      let isEnough = stored >= Int64(operations)
       try answers.giveFinal(
         seconds: isEnough ? 1 : JoinDrill.loadSeconds, inBatches: !isEnough)
-      try ground.signals.pause(milliseconds: 10)
+      try context.signals.pause(milliseconds: 10)
     }
     guard
       let settled = FinalitySettlement.wait(
         endpoints, patience: Self.timeoutMilliseconds)
     else { throw WorkFailure("the nodes did not execute the same blocks") }
-    // What they write now would be in the way of the first fresh node, and not of the second.
-    try ground.signals.wait(
+    // Snapshots in progress would slow down the first new node but not the second.
+    try context.signals.wait(
       for: "the nodes to write their snapshots", milliseconds: Self.timeoutMilliseconds
     ) {
-      looks.allSatisfy { FinalityView(asking: $0)?.isWritingSnapshot == false }
+      probes.allSatisfy { FinalityView(asking: $0)?.isWritingSnapshot == false }
     }
     verdict.add("nodes", .number(nodes), "# nodes, ")
     verdict.add("operations", .number(try inspection.state(0).operations), "# operations final ")
@@ -148,22 +149,22 @@ struct JoinDrill: Drill {
   // MARK: Joining
 
   private func join(
-    _ way: Bootstrap, _ cluster: LocalCluster, _ ground: DrillGround
+    _ method: Bootstrap, _ cluster: LocalCluster, _ context: DrillContext
   ) throws -> Join {
-    let place = Files.resolve("fresh-\(way.rawValue)", in: ground.directory)
-    let api = try prepare(way, cluster, in: place)
+    let directory = Files.resolve("fresh-\(method.rawValue)", in: context.directory)
+    let api = try prepare(method, cluster, in: directory)
     let start = SystemClock.milliseconds
-    let process = try ground.launcher.start(place)
+    let process = try context.launcher.start(directory)
     do {
       let endpoints = [cluster.file.nodes[0].api, api]
       let check = DrillCheck(endpoints: endpoints)
-      let looks = endpoints.map { APIClient(probing: $0, milliseconds: 2_000) }
-      try ground.signals.wait(
+      let probes = endpoints.map { APIClient(probing: $0, milliseconds: 2_000) }
+      try context.signals.wait(
         for: "the new node to converge", milliseconds: Self.timeoutMilliseconds
       ) {
-        guard process.isAlive else { throw WorkFailure("the new node exited; see \(place)") }
+        guard process.isAlive else { throw WorkFailure("the new node exited; see \(directory)") }
         guard check.waitUntilEqual(milliseconds: 0) != nil else { return false }
-        let views = looks.compactMap { FinalityView(asking: $0) }
+        let views = probes.compactMap { FinalityView(asking: $0) }
         return views.count == 2 && views[0].agrees(with: views[1])
       }
     } catch {
@@ -173,42 +174,42 @@ struct JoinDrill: Drill {
     }
     let time = SystemClock.milliseconds - start
     process.send(SIGTERM)
-    let hasEndedWell = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
-    if !hasEndedWell { process.send(SIGKILL) }
-    ground.console.error("it converged after \(time) ms")
+    let exitedCleanly = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
+    if !exitedCleanly { process.send(SIGKILL) }
+    context.console.error("it converged after \(time) ms")
     return Join(
-      way: way, snapshotHeight: try snapshotHeight(place), milliseconds: time,
-      hasEndedWell: hasEndedWell)
+      method: method, snapshotHeight: try snapshotHeight(directory), milliseconds: time,
+      exitedCleanly: exitedCleanly)
   }
 
-  /// Makes the directory of a node with a ticket of the cluster; returns its API.
+  /// Creates a node directory with a join token for the cluster, and returns the node's API URL.
   private func prepare(
-    _ way: Bootstrap, _ cluster: LocalCluster, in place: String
+    _ method: Bootstrap, _ cluster: LocalCluster, in directory: String
   ) throws -> String {
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile)
     let client = APIClient(
       endpoints: [cluster.file.nodes[0].api], token: token.text, retryPolicy: .faultTolerant)
     let reply = try client.post("/v1/tickets", ["role": "learner"])
-    let ticket = try JoinToken(text: reply["ticket"]?.string ?? "")
-    try Files.makeDirectory(place, mode: 0o700)
-    _ = try NodeKey.create(at: Files.resolve(NodeKey.fileName, in: place))
+    let joinToken = try JoinToken(text: reply["ticket"]?.string ?? "")
+    try Files.makeDirectory(directory, mode: 0o700)
+    _ = try NodeKey.create(at: Files.resolve(NodeKey.fileName, in: directory))
     let reservation = PortReservation()
     let (api, quic) = (try reservation.reserve(.tcp), try reservation.reserve(.udp))
     guard let apiAddress = NetworkAddress("127.0.0.1:\(api)"),
       let quicAddress = NetworkAddress("127.0.0.1:\(quic)")
     else { preconditionFailure("ports \(api) and \(quic) make no address") }
     var settings = NodeSettings(
-      name: "fresh-\(way.rawValue)", transport: quicAddress, api: apiAddress)
-    settings.bootstrap = way
+      name: "fresh-\(method.rawValue)", transport: quicAddress, api: apiAddress)
+    settings.bootstrap = method
     settings.limits.snapshotBlocks = snapshotBlocks
     try NodeConfiguration.write(
-      settings, genesis: ticket.genesis, operatorToken: .generate(), joinToken: ticket, in: place)
+      settings, genesis: joinToken.genesis, operatorToken: .generate(), joinToken: joinToken, in: directory)
     return "http://\(apiAddress)"
   }
 
-  /// The height of the snapshot by which a node's log says that it joined.
-  private func snapshotHeight(_ place: String) throws -> Int64? {
-    let log = try Files.read(Files.resolve(LocalCluster.logName, in: place), limit: 64 << 20)
+  /// Returns the height of the snapshot from which a node joined, according to its log.
+  private func snapshotHeight(_ directory: String) throws -> Int64? {
+    let log = try Files.read(Files.resolve(LocalCluster.logName, in: directory), limit: 64 << 20)
     let line = String(decoding: log, as: UTF8.self).split(separator: "\n")
       .first { $0.contains("joined by a snapshot") }
     guard let line else { return nil }

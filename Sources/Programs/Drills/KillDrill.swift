@@ -3,7 +3,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// Kills nodes of a cluster under load and judges what is left.
+/// Kills nodes of a cluster under load and checks that no acknowledged write is lost.
 ///
 /// ```
 /// start ─ prepare ─ load ─────────────────────────── all answered
@@ -12,8 +12,8 @@ internal import ProgramKit
 ///                    └──── last round: kill … ── start ─ equal? ─ read back ─ stop ─ verify
 /// ```
 ///
-/// The last victims come back only when the load is over, so that they have something to catch up
-/// with, and the time until all nodes are equal counts from their start.
+/// The last victims restart only after the load ends, so that they must catch up. Convergence time
+/// is measured from their restart.
 struct KillDrill: Drill {
   static let help = CommandHelp(
     "drill kills", summary: "Kill nodes under load and check that no acknowledged write is lost",
@@ -30,10 +30,10 @@ struct KillDrill: Drill {
       "drill kills --nodes 5 --kills 20 --seed 7": "up to two nodes down at once",
     ])
 
-  /// The least duration of the load per kill: what a node needs to come back and be found again.
+  /// The minimum load duration per kill, enough for a node to restart and be rediscovered.
   private static let millisecondsPerKill = 2_000
-  /// The time after the last restart within which all nodes must be equal.
-  private static let equalMillisecondsMax = 5_000
+  /// The time after the last restart within which all nodes must converge.
+  private static let convergenceMillisecondsMax = 5_000
 
   private static let tiers: [ReportField<WriteLedger>] = [
     ReportField("acknowledged", "acknowledged") { .number($0.acknowledged.count) },
@@ -58,35 +58,35 @@ struct KillDrill: Drill {
     seed = options.seed("random seed for which nodes are killed, and when")
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    ground.console.error("\(nodes) nodes are ready in \(ground.directory)")
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    context.console.error("\(nodes) nodes are ready in \(context.directory)")
     let writers = try AnswerWriters(
       answers: answers, clients: clients, milliseconds: kills * Self.millisecondsPerKill,
       endpoints: cluster.endpoints)
     let check = DrillCheck(endpoints: cluster.endpoints)
-    guard check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds) != nil else {
+    guard check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds) != nil else {
       throw WorkFailure("the nodes did not converge before the load began")
     }
-    ground.console.error("asked \(writers.questions.count) questions; starting the load")
+    context.console.error("asked \(writers.questions.count) questions; starting the load")
     let start = SystemClock.milliseconds
     writers.start(0..<answers)
     defer { writers.threads.stop() }
-    let restarted = try kill(&cluster, writers, start, ground)
+    let restarted = try kill(&cluster, writers, start, context)
     writers.threads.join()
     var verdict = DrillVerdict()
     describeLoad(writers, &verdict)
     verdict.add("loadMilliseconds", .number(SystemClock.milliseconds - start), "load, ms")
-    ground.console.error("all answers submitted; waiting for the nodes to converge")
-    let equal = check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
+    context.console.error("all answers submitted; waiting for the nodes to converge")
+    let converged = check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try writers.missing()
-    // The same digest after the reading as before: what was read was there when they became equal.
-    let isStable = equal != nil && check.waitUntilEqual(milliseconds: 0)?.state == equal?.state
+    // An unchanged digest proves that the data read back was already there at convergence.
+    let isStable = converged != nil && check.waitUntilEqual(milliseconds: 0)?.state == converged?.state
     let read = SystemClock.milliseconds - restarted
-    let delay = equal.map { $0.atMilliseconds - restarted }
+    let delay = converged.map { $0.atMilliseconds - restarted }
     verdict.require(noneMissing: missing)
-    judgeResponses(writers, &verdict)
+    checkResponses(writers, &verdict)
     verdict.require(delay != nil, else: "the nodes never converged")
-    if let delay, delay > Self.equalMillisecondsMax {
+    if let delay, delay > Self.convergenceMillisecondsMax {
       verdict.failures.append("the nodes converged only after \(delay) ms")
     }
     verdict.require(isStable, else: "the nodes' state changed while it was being read")
@@ -94,11 +94,11 @@ struct KillDrill: Drill {
     verdict.add(
       "equalMilliseconds", .number(delay, none: "never"), "converged after last restart, ms")
     verdict.add("readBackMilliseconds", .number(read), "read back on every node, ms")
-    let lostInBlackout = try blackOut(&cluster, ground) + writers.missing().joined().count
+    let lostInBlackout = try blackOut(&cluster, context) + writers.missing().joined().count
     verdict.require(
       lostInBlackout == 0, else: "acknowledged writes were lost when all nodes were killed")
     verdict.add("lostInBlackout", .faults(lostInBlackout), "lost when all were killed")
-    try verdict.addEnding(of: cluster)
+    try verdict.addShutdown(of: cluster)
     return verdict
   }
 
@@ -118,7 +118,7 @@ struct KillDrill: Drill {
     verdict.add("local", FigureValue(Self.tiers.json(of: local)))
   }
 
-  private func judgeResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
+  private func checkResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
     let (undecided, unexpected) = (writers.quorum.value.undecided, writers.unexpected)
     verdict.require(
       writers.acknowledged + undecided + unexpected.count >= answers,
@@ -128,20 +128,20 @@ struct KillDrill: Drill {
     verdict.failures += unexpected.prefix(5).map { "  \($0)" }
   }
 
-  /// Goes through the rounds; returns when the last victims were started.
+  /// Runs all rounds, and returns the time at which the last victims were restarted.
   private func kill(
-    _ cluster: inout LocalCluster, _ writers: AnswerWriters, _ start: Int, _ ground: DrillGround
+    _ cluster: inout LocalCluster, _ writers: AnswerWriters, _ start: Int, _ context: DrillContext
   ) throws -> Int {
     let rounds = self.rounds
     for (index, round) in rounds.enumerated() {
       let isLast = index == rounds.count - 1
-      try wait(ground) { SystemClock.milliseconds >= start + round.atMilliseconds }
+      try wait(context) { SystemClock.milliseconds >= start + round.atMilliseconds }
       let confirmed = writers.acknowledged
       for victim in round.victims { try cluster.kill(victim) }
       let names = round.victims.map { "\($0)" }.joined(separator: ", ")
-      ground.console.error("killed node \(names) after \(confirmed) acknowledged answers")
+      context.console.error("killed node \(names) after \(confirmed) acknowledged answers")
       let up = SystemClock.milliseconds + round.downMilliseconds
-      try wait(ground) { SystemClock.milliseconds >= up && !(isLast && writers.isBusy) }
+      try wait(context) { SystemClock.milliseconds >= up && !(isLast && writers.isBusy) }
       let restarted = SystemClock.milliseconds
       try cluster.start(round.victims)
       if isLast { return restarted }
@@ -152,7 +152,7 @@ struct KillDrill: Drill {
 
   /// Writes at every level through every node, and kills all nodes before they have flushed the
   /// rows. Returns the number of reads that then miss a write.
-  private func blackOut(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> Int {
+  private func blackOut(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> Int {
     let agent = AgentRegistration("blackout", "Asks just before all nodes are killed")
     _ = try APIClient(endpoints: cluster.endpoints, retryPolicy: .faultTolerant).register(
       agent, level: "final")
@@ -167,40 +167,40 @@ struct KillDrill: Drill {
       }
     }
     for node in 1...nodes { try cluster.kill(node) }
-    ground.console.error("killed all nodes")
+    context.console.error("killed all nodes")
     try cluster.start(Array(1...nodes))
     try cluster.waitUntilReady(Array(1...nodes), withQuorum: true)
     try cluster.settle()
     let paths = questions.flatMap {
       ["/v1/questions/\($0)", "/v1/questions/\($0)?consistency=final"]
     }
-    // The clients retry whatever is temporary, so any error is a miss.
+    // The clients retry transient errors, so any error is a miss.
     return clients.reduce(0) { sum, client in sum + paths.count { (try? client.get($0)) == nil } }
   }
 
-  /// Waits as long as it takes.
-  private func wait(_ ground: DrillGround, until condition: () -> Bool) throws {
-    _ = try ground.signals.wait(milliseconds: .max, until: condition)
+  /// Waits without a timeout.
+  private func wait(_ context: DrillContext, until condition: () -> Bool) throws {
+    _ = try context.signals.wait(milliseconds: .max, until: condition)
   }
 
-  /// The nodes that are killed together, never more than a minority, with the time since the load
-  /// began and for how long they stay down.
+  /// The kill schedule: each round's offset from the start of the load, its victims (at most a
+  /// minority), and their downtime.
   private var rounds: [(atMilliseconds: Int, victims: [Int], downMilliseconds: Int)] {
     var random = Xoshiro256(seed: seed, purpose: "drill kills")
     var groups: [[Int]] = []
-    var left = kills
-    while left > 0 {
-      let size = 1 + random.next(below: min((nodes - 1) / 2, left))
-      var everybody = Array(1...nodes)
-      random.shuffle(&everybody)
-      groups.append(everybody.prefix(size).sorted())
-      left -= size
+    var remaining = kills
+    while remaining > 0 {
+      let size = 1 + random.next(below: min((nodes - 1) / 2, remaining))
+      var candidates = Array(1...nodes)
+      random.shuffle(&candidates)
+      groups.append(candidates.prefix(size).sorted())
+      remaining -= size
     }
-    let stretch = kills * Self.millisecondsPerKill / groups.count
+    let interval = kills * Self.millisecondsPerKill / groups.count
     return groups.enumerated().map { index, victims in
-      // In the middle half of its stretch, so that rounds do not run into each other.
-      let offset = stretch / 4 + random.next(below: max(1, stretch / 2))
-      return (index * stretch + offset, victims, 20 + random.next(below: 480))
+      // Kill in the middle half of the interval, so that rounds do not overlap.
+      let offset = interval / 4 + random.next(below: max(1, interval / 2))
+      return (index * interval + offset, victims, 20 + random.next(below: 480))
     }
   }
 }

@@ -2,10 +2,10 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// Clients that give numbered answers at `quorum` on a schedule, and one that asks questions at
+/// Clients that submit numbered answers at `quorum` on a schedule, and one that asks questions at
 /// `local` meanwhile.
 struct AnswerWriters: Sendable {
-  /// The asker's pause between two questions.
+  /// The interval between the asker's questions.
   private static let questionMilliseconds = 40
 
   let quorum = Monitor(WriteLedger())
@@ -33,14 +33,14 @@ struct AnswerWriters: Sendable {
     }
   }
 
-  /// Whether some client still has answers to give.
+  /// Whether any client still has answers to submit.
   var isBusy: Bool { busyClients.value > 0 }
   /// The number of acknowledged answers.
   var acknowledged: Int { quorum.read { $0.acknowledged.count } }
   /// Responses that no fault explains.
   var unexpected: [String] { quorum.value.unexpected + local.value.unexpected }
 
-  /// Starts the threads for some of the answers; those of earlier ones must have ended.
+  /// Starts the threads for a range of answers. The threads of earlier ranges must have finished.
   func start(_ numbers: Range<Int>) {
     let now = SystemClock.milliseconds
     for ledger in [quorum, local] { ledger.update { $0.lastMilliseconds = now } }
@@ -52,7 +52,7 @@ struct AnswerWriters: Sendable {
           first, as: agents[start % agents.count], endpoints: endpoints, level: "quorum", quorum,
           threads)
         for number in stride(from: start, to: numbers.upperBound, by: agents.count) {
-          // Evenly spread, so that a gap in the writes is the cluster's doing and not the clients'.
+          // Space writes evenly, so that any gap is caused by the cluster and not by the clients.
           let due = now + (number - numbers.lowerBound) * milliseconds / answers
           SystemClock.pause(milliseconds: due - SystemClock.milliseconds)
           guard !threads.isCancelled else { break }
@@ -63,7 +63,8 @@ struct AnswerWriters: Sendable {
     }
     threads.start {
       let client = DrillClient(0, as: asker, endpoints: endpoints, level: "local", local, threads)
-      // Numbers of questions count from that of the answers, so that no two loads ask the same.
+      // Question numbers are offset by the first answer number, so that no two loads ask the same
+      // question.
       for number in (questions.count + numbers.lowerBound)... {
         guard isBusy, !threads.isCancelled else { return }
         client.ask(number)
@@ -72,9 +73,9 @@ struct AnswerWriters: Sendable {
     }
   }
 
-  /// For each node, the acknowledged writes that it does not show, or shows otherwise.
+  /// Returns, for each node, the acknowledged writes that are missing or differ.
   func missing() throws -> [[String]] {
-    let given = Set(quorum.value.acknowledged.map(\.number))
+    let acknowledgedNumbers = Set(quorum.value.acknowledged.map(\.number))
     return try Threads.map(endpoints) { endpoint in
       let reader = APIClient(endpoints: [endpoint])
       var missing: [String] = []
@@ -85,12 +86,12 @@ struct AnswerWriters: Sendable {
           return true
         }
         for (number, agent) in zip((index * agents.count)..., agents)
-        where given.contains(number) && contents[agent.id] != Self.content(number) {
+        where acknowledgedNumbers.contains(number) && contents[agent.id] != Self.content(number) {
           missing.append("answer \(number)")
         }
       }
-      let asked = try DrillCheck.questions(reader)
-      let lost = (questions + local.value.ids).filter { !asked.contains($0) }
+      let listed = try DrillCheck.questions(reader)
+      let lost = (questions + local.value.ids).filter { !listed.contains($0) }
       return missing + lost.map { "question \($0)" }
     }
   }

@@ -22,25 +22,25 @@ extension DrillAgent {
   }
 }
 
-/// A client that repeats each write, node after node, and records its outcome in a ledger.
+/// A client that retries each write with failover, and records its outcome in a ledger.
 struct DrillClient {
   private let number: Int
   private let level: String
   private let ledger: Monitor<WriteLedger>
   private let threads: ThreadGroup
   private let client: APIClient
-  private let tryMilliseconds: Int
+  private let attemptMilliseconds: Int
 
-  /// Starts at the node that `number` leads to, and gives up when `threads` are cancelled.
+  /// Starts at node `number` modulo the node count, and gives up when `threads` is cancelled.
   init(
     _ number: Int, as agent: DrillAgent, endpoints: [String], level: String,
-    tryMilliseconds: Int = 2_000, _ ledger: Monitor<WriteLedger>, _ threads: ThreadGroup
+    attemptMilliseconds: Int = 2_000, _ ledger: Monitor<WriteLedger>, _ threads: ThreadGroup
   ) {
-    (self.number, self.level, self.tryMilliseconds) = (number, level, tryMilliseconds)
+    (self.number, self.level, self.attemptMilliseconds) = (number, level, attemptMilliseconds)
     (self.ledger, self.threads) = (ledger, threads)
     client = APIClient(
       endpoints: endpoints, preferred: number % endpoints.count, token: agent.token,
-      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: tryMilliseconds), isCancelled: { threads.isCancelled }
+      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: attemptMilliseconds), isCancelled: { threads.isCancelled }
     )
   }
 
@@ -52,22 +52,22 @@ struct DrillClient {
   /// Asks question `number`.
   func ask(_ number: Int) { post(number, "/v1/questions", Self.question(number), needsID: true) }
 
-  /// Sends write `number` until it is acknowledged or given up.
+  /// Sends write `number` until it is acknowledged or abandoned.
   func post(_ number: Int, _ path: String, _ body: JSONValue, needsID: Bool = false) {
-    // Every write starts at the node after the last one's, so that all nodes get writes.
+    // Rotate the first node for each write, so that all nodes receive writes.
     defer { client.failOver() }
     let sent = SystemClock.milliseconds
     let result = Result {
-      try client.post("\(path)?consistency=\(level)&timeout=\(tryMilliseconds)", body)
+      try client.post("\(path)?consistency=\(level)&timeout=\(attemptMilliseconds)", body)
     }
-    let trouble = client.takeRetryCounts()
+    let retries = client.takeRetryCounts()
     ledger.update { ledger in
-      ledger.retried += trouble.retried
-      ledger.unknown += trouble.unknown
+      ledger.retried += retries.retried
+      ledger.unknown += retries.unknown
       switch result {
       case .success(let reply):
         let (reached, id) = (reply["consistency"]?["reached"]?.string, reply["id"]?.string)
-        // More than was asked for is as good, and `final` is the most.
+        // A `local` write may already have reached `quorum`; any other mismatch is unexpected.
         guard reached == level || (reached == "quorum" && level == "local") else {
           return ledger.unexpected.append(
             "acknowledged at \(reached ?? "no level") instead of \(level)")

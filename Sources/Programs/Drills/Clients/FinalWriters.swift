@@ -1,16 +1,16 @@
 internal import Platform
 internal import ProgramKit
 
-/// Clients that ask questions at `final`, each its next one when the last is final.
+/// Closed-loop clients that ask questions at `final`.
 struct FinalWriters: Sendable {
   /// The timeout of one attempt: short, since none succeeds while too many nodes are down.
-  private static let tryMilliseconds = 500
+  private static let attemptMilliseconds = 500
 
   let ledger = Monitor(WriteLedger())
   let threads = ThreadGroup()
 
-  /// Registers an agent for each client and begins. A pinned client stays at the node that its
-  /// number leads to; others go from node to node.
+  /// Registers an agent for each client and starts writing. A pinned client uses only the node
+  /// selected by its number; others rotate through the nodes.
   init(_ count: Int, _ endpoints: [String], arePinned: Bool = false) throws {
     let agents = try (0..<count).map { try DrillAgent($0, at: endpoints, level: "final") }
     for (number, agent) in agents.enumerated() {
@@ -18,7 +18,7 @@ struct FinalWriters: Sendable {
         let client = DrillClient(
           number, as: agent,
           endpoints: arePinned ? [endpoints[number % endpoints.count]] : endpoints,
-          level: "final", tryMilliseconds: Self.tryMilliseconds, ledger, threads)
+          level: "final", attemptMilliseconds: Self.attemptMilliseconds, ledger, threads)
         for question in stride(from: number, to: .max, by: count) {
           guard !threads.isCancelled else { return }
           client.ask(question)
@@ -33,12 +33,12 @@ struct FinalWriters: Sendable {
     verdict.add("confirmed", .number(ledger.value.acknowledged.count), "acknowledged as final")
   }
 
-  /// Waits until every node has executed everything, looks for every write, stops the nodes, and
+  /// Waits until every node has executed everything, reads back every write, stops the nodes, and
   /// checks their files.
-  func judge(
-    _ verdict: inout DrillVerdict, _ cluster: LocalCluster, _ ground: DrillGround, timeout: Int
+  func verify(
+    _ verdict: inout DrillVerdict, _ cluster: LocalCluster, _ context: DrillContext, timeout: Int
   ) throws {
-    ground.console.error("the clients are done; waiting until every node has executed everything")
+    context.console.error("the clients are done; waiting until every node has executed everything")
     let writes = ledger.value
     let views = FinalitySettlement.wait(cluster.endpoints, patience: timeout)?.views ?? []
     let missing = try DrillCheck(endpoints: cluster.endpoints).missing(questions: writes.ids)
@@ -57,6 +57,6 @@ struct FinalWriters: Sendable {
       "executedHeight", .number(views.first?.executedHeight, none: "differs"),
       "height on every node")
     verdict.add("executedRoot", .text(views.first?.rootText, none: "differs"), "root on every node")
-    try verdict.addEnding(of: cluster)
+    try verdict.addShutdown(of: cluster)
   }
 }

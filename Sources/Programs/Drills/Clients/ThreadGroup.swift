@@ -12,7 +12,7 @@ final class ThreadGroup: Sendable {
     threads.withLock { $0.append(WorkerThread(body)) }
   }
 
-  /// Asks the threads to begin nothing more.
+  /// Signals the threads not to start new work.
   func cancel() { cancelled.store(true, ordering: .relaxed) }
 
   /// Waits until an instant of `SystemClock.nanoseconds`; false if the group is cancelled first.
@@ -26,7 +26,7 @@ final class ThreadGroup: Sendable {
   /// Waits until all threads have ended.
   func join() { for thread in threads.withLock({ $0 }) { thread.join() } }
 
-  /// Cancels and joins; may be called again.
+  /// Cancels and joins the threads. Idempotent.
   func stop() {
     cancel()
     join()

@@ -9,17 +9,17 @@ struct WriteLedger: Sendable {
     /// The id of a question.
     let id: String?
     let client: Int
-    /// The time of the first attempt: a later one may only learn of what was done before it.
+    /// The time of the first attempt, since a retry may only return an earlier attempt's result.
     let sentMilliseconds: Int
     let atMilliseconds: Int
   }
 
   private(set) var acknowledged: [Write] = []
-  /// Requests that were repeated: at another node, or after an unknown outcome.
+  /// The number of retries, on another node or after an unknown outcome.
   var retried = 0
-  /// Responses 504 and connections lost on the way.
+  /// The number of 504 responses and connections lost mid-request.
   var unknown = 0
-  /// Writes that were given up.
+  /// The number of abandoned writes.
   var undecided = 0
   /// Responses that no fault explains; any of them fails the drill.
   var unexpected: [String] = []

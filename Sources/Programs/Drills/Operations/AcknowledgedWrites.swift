@@ -1,59 +1,60 @@
 internal import ProgramKit
 
-/// The record of all that clients of `drill operations` were promised; it outlives a restore.
+/// The writes acknowledged to the clients of `drill operations`. This record outlives a restore.
 struct AcknowledgedWrites: Sendable {
   /// Expectations that every member has met once.
   private(set) var verified: [Expectation] = []
-  /// Those of the current episode.
+  /// The expectations of the current episode.
   private(set) var recent: [Expectation] = []
-  /// How often a disk or the whole cluster was lost.
+  /// The number of times that a disk or the entire cluster was lost.
   private(set) var losses = 0
   private var lossesAtRestore = 0
   /// Responses under load that no fault explains.
   var unexplained: [String] = []
 
   /// Records an expectation, unless something was lost since its write began: the client's thread
-  /// may come to it only after the loss, and the write may build on one that did not survive.
+  /// may record it only after the loss, and the write may build on one that did not survive.
   mutating func record(_ expectation: Expectation, lossesAtStart: Int) {
     let isLocal = expectation.level == .local
     guard lossesAtStart >= (isLocal ? losses : lossesAtRestore) else { return }
     recent.append(expectation)
   }
 
-  /// Gives up what one node alone vouched for: `local` does not survive the loss of its disk.
+  /// Drops a node's recent `local` writes, which do not survive the loss of its disk.
   mutating func loseDisk(of node: Int) {
     recent.removeAll { $0.node == node && $0.level == .local }
     losses += 1
   }
 
-  /// Gives up all recent ones but those that the backup must contain.
+  /// Drops all recent expectations except those that the backup must contain.
   mutating func loseCluster(keeping backedUp: [Expectation]) {
     recent = backedUp
     losses += 1
     lossesAtRestore = losses
   }
 
-  /// The recent ones that a backup must contain if it begins now.
+  /// The recent expectations that a backup started now must contain.
   var recentFinal: [Expectation] { recent.filter { $0.level == .final || $0.level == .ordered } }
 
-  /// Notes that every member has met the recent ones.
+  /// Marks the recent expectations as met by every member.
   mutating func endEpisode() {
     verified += recent
     recent = []
   }
 
-  /// Reads at one node until it meets all expectations or the time is over; the violations left.
+  /// Polls one node until it meets all expectations or the timeout expires. Returns the remaining
+  /// violations.
   static func violations(
     of expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
     isCancelled: () -> Bool
   ) -> [String] {
     var backoff = Backoff(milliseconds: milliseconds)
-    var open = expectations
+    var pending = expectations
     while true {
       var violations: [String] = []
       // One connection at a time: most expectations share a token with their neighbours.
       var reader: (token: String, client: APIClient)?
-      open = open.filter { expectation in
+      pending = pending.filter { expectation in
         guard !isCancelled() else { return false }
         let token = expectation.token ?? member.operatorToken
         let client =
@@ -64,7 +65,7 @@ struct AcknowledgedWrites: Sendable {
         violations.append(violation)
         return true
       }
-      if open.isEmpty || !backoff.wait() { return violations }
+      if pending.isEmpty || !backoff.wait() { return violations }
     }
   }
 }

@@ -8,9 +8,9 @@ extension DrillOperator {
   /// Begins a rotation at every member, for the next step and its fault to overlap.
   func beginRotations() throws {
     for node in roster.members {
-      // One that a fault has just restarted may not be listening yet.
+      // A node that a fault has just restarted may not be listening yet.
       _ = try retry("a key rotation") {
-        // The node first finishes the rotation that is under way.
+        // The node first finishes any rotation in progress.
         try NodeOrders.send(
           NodeOrders.line(["command": "rotate-keys"]), toNodeIn: self[node].dir, patience: 60_000)
       }
@@ -42,7 +42,7 @@ extension DrillOperator {
     try JSONValue.parse(Array(keys("show", "-o", "json", at: node).utf8))["keys"]?.array ?? []
   }
 
-  @discardableResult private func keys(_ words: String..., at node: Int) throws -> String {
-    try ground.command(["keys"] + words + ["--dir", self[node].dir])
+  @discardableResult private func keys(_ arguments: String..., at node: Int) throws -> String {
+    try context.command(["keys"] + arguments + ["--dir", self[node].dir])
   }
 }

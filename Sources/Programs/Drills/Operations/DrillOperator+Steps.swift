@@ -21,14 +21,14 @@ extension DrillOperator {
     case .changeValidators(let added, let removed): try changeValidators(added, removed)
     case .setRole(let node, let isVoter):
       let body: JSONValue = ["role": isVoter ? "voter" : "learner"]
-      _ = try ask("the role") { try $0.send("PUT", "/v1/members/\(self[node].id)/role", body) }
+      _ = try callAnyMember("the role") { try $0.send("PUT", "/v1/members/\(self[node].id)/role", body) }
     case .loseHost(let node):
       try cluster.kill(node + 1)
       try loseDisk(of: node)
       lost.insert(node)
     case .remove(let node): try remove(node)
     case .transferLeadership: try transferLeadership()
-    case .restore(let node, let founders): try restore(from: node, founders: founders)
+    case .restore(let node, let nodeCount): try restore(from: node, nodeCount: nodeCount)
     }
   }
 
@@ -44,10 +44,10 @@ extension DrillOperator {
 
   private func join(_ node: Int, role: String) throws {
     precondition(node == cluster.file.nodes.count, "node \(node) joins out of turn")
-    let ticket = try ask("a join token") { try $0.post("/v1/tickets", ["role": .string(role)]) }
+    let joinToken = try callAnyMember("a join token") { try $0.post("/v1/tickets", ["role": .string(role)]) }
     let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
     let (api, quic) = try {
-      // Nodes that are down have not given up their ports.
+      // The ports of stopped nodes must not be reused.
       let taken = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
       let ports = PortReservation()
       func address(_ kind: PortReservation.Kind) throws -> String {
@@ -56,10 +56,10 @@ extension DrillOperator {
       }
       return (try address(.tcp), try address(.udp))
     }()
-    try ground.command(
+    try context.command(
       [
         "node", "init", "--dir", directory, "--name", "node-\(node + 1)", "--listen", quic, "--api",
-        api, "--join", ticket["ticket"]?.string ?? "",
+        api, "--join", joinToken["ticket"]?.string ?? "",
       ] + (isEncrypted ? ["--master-key", "\(directory).master.key"] : []))
     var file = cluster.file
     file.nodes.append(
@@ -67,27 +67,27 @@ extension DrillOperator {
         index: node + 1, id: try NodeConfiguration(loading: directory).node.key.hexadecimal, pid: 0,
         startTicks: 0, api: "http://\(api)", quic: quic, dir: directory))
     try file.write(in: cluster.directory)
-    cluster = try LocalCluster(opening: cluster.directory, launcher: ground.launcher)
+    cluster = try LocalCluster(opening: cluster.directory, launcher: context.launcher)
     try start(node)
   }
 
-  /// Consent that is still open when an epoch ends has to be given again, so it is repeated.
+  /// Pending consent expires at the end of an epoch, so it is resent.
   private func changeValidators(_ added: [Int], _ removed: [Int]) throws {
-    let order = NodeOrders.consent(
+    let request = NodeOrders.consent(
       add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
-    let wanted = Set(
+    let desired = Set(
       (roster.validators.filter { !removed.contains($0) } + added).map { self[$0].id })
     var consent = (atMilliseconds: Int.min, refusal: "none")
-    _ = try ask("the change of validators") { client in
+    _ = try callAnyMember("the change of validators") { client in
       let validators = try client.get("/v1/ledger/validators")["validators"]?.array ?? []
       guard
-        Set(validators.compactMap { $0["node"]?.string }) != wanted
+        Set(validators.compactMap { $0["node"]?.string }) != desired
           || validators.contains(where: { $0["status"]?.string != "active" })
       else { return }
       if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
         for node in roster.validators where !lost.contains(node) {
           do {
-            try NodeOrders.send(order, to: self[node])
+            try NodeOrders.send(request, to: self[node])
           } catch {
             consent.refusal = "\(error)"
           }
@@ -99,19 +99,19 @@ extension DrillOperator {
   }
 
   private func remove(_ node: Int) throws {
-    _ = try ask("the removal", besides: node) {
+    _ = try callAnyMember("the removal", excluding: node) {
       try $0.send("DELETE", "/v1/members/\(self[node].id)")
     }
     if lost.remove(node) == nil {
-      // A node may end by itself when it hears that it is removed.
+      // A node may exit on its own once it learns of its removal.
       try cluster.stop([node + 1])
       try loseDisk(of: node)
     }
   }
 
   private func transferLeadership() throws {
-    let former = try ask("the leadership transfer") { try $0.post("/v1/control/transfer", [:]) }
-    try ask("a leader") { client in
+    let former = try callAnyMember("the leadership transfer") { try $0.post("/v1/control/transfer", [:]) }
+    try callAnyMember("a leader") { client in
       guard ControlView(asking: client)?.leader != nil else {
         throw WorkFailure("no leader since \(former["leader"]?.string ?? "the last") resigned")
       }
@@ -120,25 +120,25 @@ extension DrillOperator {
 
   // MARK: Backup and restore
 
-  private func restore(from node: Int, founders: Int) throws {
+  private func restore(from node: Int, nodeCount: Int) throws {
     restoreCount += 1
-    let backups = DrillBackups(ground, named: "backups-\(restoreCount)")
-    let promised = clients.writes.value.recentFinal
+    let backups = DrillBackups(context, named: "backups-\(restoreCount)")
+    let required = clients.writes.value.recentFinal
     // After a linearizable read the node has applied every command that was acknowledged before.
     _ = try retry("the Raft log") { try client(of: node).get("/v1/settings") }
     try backUp(node, to: backups.directory)
     for member in roster.members { try cluster.kill(member + 1) }
-    clients.writes.update { $0.loseCluster(keeping: promised) }
+    clients.writes.update { $0.loseCluster(keeping: required) }
     for old in cluster.file.nodes { try Files.removeTree(old.dir) }
     _ = try backups.verify()
-    let place = Files.resolve("restored-\(restoreCount)", in: ground.directory)
-    try backups.restore(nodes: founders, in: place, isEncrypted: isEncrypted)
-    cluster = try LocalCluster(opening: place, launcher: ground.launcher)
+    let directory = Files.resolve("restored-\(restoreCount)", in: context.directory)
+    try backups.restore(nodes: nodeCount, in: directory, isEncrypted: isEncrypted)
+    cluster = try LocalCluster(opening: directory, launcher: context.launcher)
     try cluster.start(cluster.indices)
-    for founder in 0..<founders { try waitUntilReady(founder) }
+    for index in 0..<nodeCount { try waitUntilReady(index) }
   }
 
-  /// Makes backups at a node until they hold all that is final at any member now.
+  /// Takes backups on a node until they contain everything that is now final on any member.
   private func backUp(_ node: Int, to directory: String) throws {
     let heights = try roster.members.map { member in
       try retry("the height of node \(member + 1)") {
@@ -150,10 +150,10 @@ extension DrillOperator {
     }
     let height = Int64(clamping: heights.max() ?? 0)
     try retry("a backup up to height \(height)") {
-      let report = try ground.command(
+      let report = try context.command(
         ["backup", "create", self[node].dir, "--to", directory, "-o", "json"])
       guard try JSONValue.parse(Array(report.utf8))["height"]?.integer ?? 0 < height else { return }
-      // The last block can be final only through the next one, and is in a backup with that.
+      // The last block may be final only through its successor, and is backed up only with it.
       _ = try client(of: node).register(
         AgentRegistration("operator", "Makes a block"), level: "final")
       throw WorkFailure("the latest backup ends below that height")

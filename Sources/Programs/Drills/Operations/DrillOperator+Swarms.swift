@@ -7,8 +7,9 @@ internal import Simulator
 
 /// Swarms besides `main` in `drill operations`.
 extension DrillOperator {
-  /// Runs an episode. One that keeps the members runs beside a swarm, which must lose nothing.
-  func runBesideSwarm(_ episode: OperationsPlan.Episode) throws {
+  /// Runs an episode. If it leaves the membership unchanged, an extra swarm runs concurrently and
+  /// must lose no write.
+  func runWithSwarm(_ episode: OperationsPlan.Episode) throws {
     guard [.rollingRestart, .diskReplacement, .leaderTransfer].contains(episode.procedure) else {
       return try run(episode)
     }
@@ -20,11 +21,11 @@ extension DrillOperator {
     let members = roster.members
     let count = min(members.count - 1, 3)
     try withSwarm(on: Array(members.prefix(count))) { swarm in
-      for place in 0..<count {
-        let (old, new) = (members[place], members[(place + count) % members.count])
-        try changeHost("PUT", new, of: swarm, killing: place == 0 ? new : nil)
+      for index in 0..<count {
+        let (old, new) = (members[index], members[(index + count) % members.count])
+        try changeHost("PUT", new, of: swarm, killing: index == 0 ? new : nil)
         try changeHost(
-          "DELETE", old, of: swarm, killing: place == 0 ? nil : members[place + place % 2])
+          "DELETE", old, of: swarm, killing: index == 0 ? nil : members[index + index % 2])
       }
     }
   }
@@ -32,12 +33,12 @@ extension DrillOperator {
   private func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int?)
     throws
   {
-    _ = try ask("a change of hosts") { try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)") }
+    _ = try callAnyMember("a change of hosts") { try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)") }
     if let victim {
       try cluster.kill(victim + 1)
       try cluster.start([victim + 1])
     }
-    try ask("the end of a change of hosts") { client in
+    try callAnyMember("the end of a change of hosts") { client in
       guard
         try client.get(swarm.path)["hosts"]?.array?.allSatisfy({ $0["state"] == "active" }) == true
       else { throw WorkFailure(try client.text("\(swarm.path)/health")) }

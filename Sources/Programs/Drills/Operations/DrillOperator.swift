@@ -5,15 +5,16 @@ internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// The operator of `drill operations`: the nodes' processes, the fault in force, and waiting.
+/// The simulated operator of `drill operations`, which manages the node processes and the active
+/// fault.
 ///
-/// It runs on one thread. A fault ends by itself because every wait looks at its time.
+/// It runs on one thread. Faults expire without a timer, because every wait checks their deadline.
 final class DrillOperator {
-  /// How long one wait may take, in milliseconds.
+  /// The timeout for one wait.
   private static let timeoutMilliseconds = 60_000
   private static let pollMilliseconds = 50
 
-  let ground: DrillGround
+  let context: DrillContext
   let isEncrypted: Bool
   let clients: OperationsClients
   /// The current cluster; a restore replaces it.
@@ -21,13 +22,12 @@ final class DrillOperator {
   var roster: OperationsPlan.Roster
   /// Nodes whose host is lost and that are not removed yet.
   var lost: Set<Int> = []
-  /// How often the cluster was restored.
   var restoreCount = 0
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
-  init(_ cluster: LocalCluster, _ ground: DrillGround, isEncrypted: Bool) throws {
+  init(_ cluster: LocalCluster, _ context: DrillContext, isEncrypted: Bool) throws {
     self.isEncrypted = isEncrypted
-    self.ground = ground
+    self.context = context
     self.cluster = cluster
     roster = OperationsPlan.Roster(founders: cluster.file.nodes.count)
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text
@@ -36,7 +36,7 @@ final class DrillOperator {
     try publishMembers()
   }
 
-  /// Carries out the steps of an episode with its fault, and waits until all members are ready.
+  /// Performs the steps of an episode with its fault, and waits until all members are ready.
   func run(_ episode: OperationsPlan.Episode) throws {
     for (index, step) in episode.steps.enumerated() {
       if isEncrypted, fault == nil { try beginRotations() }
@@ -61,7 +61,7 @@ final class DrillOperator {
   /// A node by its number, from 0.
   subscript(node: Int) -> ClusterFile.Node { cluster.file.nodes[node] }
 
-  /// A client with the operator's token that asks one node once.
+  /// Returns a client of one node, with the operator token and no retries.
   func client(of node: Int) throws -> APIClient {
     APIClient(
       endpoints: [self[node].api], token: try operatorToken(of: node),
@@ -93,8 +93,8 @@ final class DrillOperator {
 
   // MARK: Waiting
 
-  /// Tries something until it returns without an error; the last error is told after the timeout.
-  func retry<Value>(_ what: String, _ attempt: () throws -> Value) throws -> Value {
+  /// Retries `attempt` until it succeeds. After the timeout, throws with the last error.
+  func retry<Value>(_ description: String, _ attempt: () throws -> Value) throws -> Value {
     let deadline = SystemClock.milliseconds + Self.timeoutMilliseconds
     while true {
       do {
@@ -104,41 +104,41 @@ final class DrillOperator {
       } catch {
         guard SystemClock.milliseconds < deadline else {
           throw WorkFailure(
-            "timed out after \(Self.timeoutMilliseconds / 1_000) s waiting for \(what): \(error)")
+            "timed out after \(Self.timeoutMilliseconds / 1_000) s waiting for \(description): \(error)")
         }
       }
       try pause()
     }
   }
 
-  /// Sends a request to the members in turn until one of them succeeds.
-  func ask<Value>(
-    _ what: String, besides other: Int? = nil, _ request: (APIClient) throws -> Value
+  /// Sends a request to the members round-robin until it succeeds.
+  func callAnyMember<Value>(
+    _ description: String, excluding other: Int? = nil, _ request: (APIClient) throws -> Value
   ) throws -> Value {
     let members = roster.members.filter { $0 != other }
-    var turn = 0
-    return try retry(what) {
-      turn += 1
-      return try request(try client(of: members[turn % members.count]))
+    var attempt = 0
+    return try retry(description) {
+      attempt += 1
+      return try request(try client(of: members[attempt % members.count]))
     }
   }
 
-  /// Waits until `node health` prints `ready` alone, which the manual says is all it takes.
+  /// Waits until `node health` prints just `ready`, which the manual documents as sufficient.
   func waitUntilReady(_ node: Int) throws {
-    // Only a lost host may have some texts, until it is removed.
+    // Some memory content may exist only on a lost host, until that host is removed.
     let accepted =
       ["ready"] + (lost.isEmpty ? [] : ["ready, with health conditions: memories-unavailable"])
     try retry("node \(node + 1) to be ready") {
       if fault?.kind != .crash(node), try cluster.process(node + 1).isAlive == false {
         throw try cluster.notReady(node + 1, "exited unexpectedly")
       }
-      let line = try ground.execute(["node", "health", "--dir", self[node].dir]).output
+      let line = try context.execute(["node", "health", "--dir", self[node].dir]).output
       guard accepted.contains(line) else { throw WorkFailure(line) }
     }
   }
 
   private func pause() throws {
-    try ground.signals.pause(milliseconds: Self.pollMilliseconds)
+    try context.signals.pause(milliseconds: Self.pollMilliseconds)
     guard let fault, SystemClock.milliseconds >= fault.endMilliseconds else { return }
     self.fault = nil
     switch fault.kind {
@@ -168,14 +168,15 @@ final class DrillOperator {
     while fault != nil { try pause() }
   }
 
-  /// Tells the nodes that run. One that starts later blocks nothing, but its peers block both ways.
+  /// Applies link faults on the running nodes. A node that starts later blocks nothing, but its
+  /// peers block both directions.
   private func setLinks(_ links: LinkFaults) throws {
     let ids = cluster.file.nodes.map(\.id)
     for index in cluster.running {
-      let order = NodeOrders.faults(links.links(of: index - 1), ids: ids, seed: 0)
+      let request = NodeOrders.faults(links.links(of: index - 1), ids: ids, seed: 0)
       // A node that is starting has no admin socket yet, and no faults to end. One that keeps its
       // faults is never ready, which fails the drill.
-      _ = try? NodeOrders.send(order, to: self[index - 1])
+      _ = try? NodeOrders.send(request, to: self[index - 1])
     }
   }
 }

@@ -1,7 +1,7 @@
 internal import JSONText
 internal import ProgramKit
 
-/// A read whose result follows from a write that was acknowledged, at every node and for ever.
+/// A read whose result is determined by an acknowledged write, on every node and permanently.
 struct Expectation: Sendable {
   /// The expected response.
   enum Result: Sendable {
@@ -11,24 +11,24 @@ struct Expectation: Sendable {
     case status(Int)
   }
 
-  /// The write, in words.
+  /// A description of the write.
   let write: String
   let level: WriteSession.Level
   /// The node that acknowledged the write, from 0.
   let node: Int
-  /// The reader's token; `nil` for that of the operator, which differs from node to node.
+  /// The reader's token; `nil` for the operator token, which differs between nodes.
   let token: String?
   let path: String
   /// The body of a read that is a POST.
   let query: JSONValue?
   let result: Result
 
-  /// Reads once; what is wrong, or `nil`.
+  /// Performs the read once, and returns the violation, if any.
   func violation(_ client: APIClient) -> String? {
     let found: String
     do {
       let body = try client.send(query == nil ? "GET" : "POST", path, query)
-      if case .body(let isRight) = result, isRight(body) { return nil }
+      if case .body(let isExpected) = result, isExpected(body) { return nil }
       found = String(decoding: body.compact.prefix(300), as: UTF8.self)
     } catch {
       if case .status(let status) = result, (error as? APIRefusal)?.status == status { return nil }

@@ -12,12 +12,12 @@ struct OperationsClients: Sendable {
     let operatorToken: String
   }
 
-  /// How long a node may take to show what was acknowledged, in milliseconds.
+  /// The timeout for an acknowledged write to become visible on a node.
   private static let readMilliseconds = 30_000
-  /// Clients that write at once under load, and the pause after each kind, in milliseconds: the
-  /// load is to overlap every step, not to saturate the host.
+  /// The number of concurrent load clients, and their pause after each kind of write. The load
+  /// should overlap every step without saturating the host.
   private static let load = (clients: 2, pauseMilliseconds: 200)
-  /// Errors of a node that is stopped, cut off or still catching up.
+  /// Errors of a node that is stopped, partitioned or still catching up.
   private static let explainedStatuses: Set = [401, 404, 503, 504]
 
   let fixture: WriteFixture
@@ -32,20 +32,20 @@ struct OperationsClients: Sendable {
     let threads = ThreadGroup()
     defer { threads.stop() }
     for client in 0..<Self.load.clients {
-      threads.start { writeInTurn(from: client * 5, isCancelled: { threads.isCancelled }) }
+      threads.start { writeRoundRobin(from: client * 5, isCancelled: { threads.isCancelled }) }
     }
     try body()
   }
 
-  private func writeInTurn(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
+  private func writeRoundRobin(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
     let kinds = WriteKind.all.filter { !$0.isSlow }
-    let persistence = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
-    var turn = first
+    let retryPolicy = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
+    var iteration = first
     while !isCancelled() {
-      let kind = kinds[turn % kinds.count]
+      let kind = kinds[iteration % kinds.count]
       if let member = members.value.randomElement(), let level = kind.levels.randomElement() {
         do {
-          try kind.write(session(kind, level, member, persistence, isCancelled))
+          try kind.write(session(kind, level, member, retryPolicy, isCancelled))
         } catch  where Self.isExplained(error) {
           // Nothing more was acknowledged, so nothing more is expected.
         } catch {
@@ -53,7 +53,7 @@ struct OperationsClients: Sendable {
           writes.update { $0.unexplained.append(failure) }
         }
       }
-      turn += 1
+      iteration += 1
       SystemClock.pause(milliseconds: Self.load.pauseMilliseconds)
     }
   }
@@ -67,16 +67,17 @@ struct OperationsClients: Sendable {
 
   // MARK: Checks
 
-  /// Writes every kind at every member, at a level that changes with each round; what failed.
+  /// Performs every kind of write on every member, at a level that rotates with the round. Returns
+  /// the failures.
   func writeEverything(round: Int, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
-    let persistence = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
+    let retryPolicy = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     return try Threads.map(members.value) { member -> String? in
       for (index, kind) in WriteKind.all.enumerated() {
         let level = kind.levels[(round + index + member.node) % kind.levels.count]
         do {
-          try kind.write(session(kind, level, member, persistence, isCancelled))
+          try kind.write(session(kind, level, member, retryPolicy, isCancelled))
         } catch {
-          // The next kind would mostly wait as long, for the same reason.
+          // Stop here: the next kind would probably time out for the same reason.
           return Self.failure(kind, level, member, error)
         }
       }
@@ -84,29 +85,29 @@ struct OperationsClients: Sendable {
     }.compactMap(\.self)
   }
 
-  /// Reads this episode's writes at every member, and each earlier one at a member that changes
-  /// with each round, or at all without a round; what cannot be read.
+  /// Reads this episode's writes on every member, and each earlier write on one member that rotates
+  /// with the round (on all if `round` is `nil`). Returns the failures.
   func readEverything(round: Int?, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
     let (writes, members) = (writes.value, members.value)
-    return try Threads.map(Array(members.indices)) { place in
+    return try Threads.map(Array(members.indices)) { memberIndex in
       let earlier = writes.verified.enumerated().filter { index, _ in
-        round.map { (index + $0) % members.count == place } ?? true
+        round.map { (index + $0) % members.count == memberIndex } ?? true
       }
       let violations = AcknowledgedWrites.violations(
-        of: earlier.map(\.element) + writes.recent, at: members[place],
+        of: earlier.map(\.element) + writes.recent, at: members[memberIndex],
         milliseconds: Self.readMilliseconds, isCancelled: isCancelled)
       return violations.first.map {
-        "\(violations.count) reads failed on node \(members[place].node + 1); the first: \($0)"
+        "\(violations.count) reads failed on node \(members[memberIndex].node + 1); the first: \($0)"
       }
     }.compactMap(\.self)
   }
 
   private func session(
-    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ persistence: RetryPolicy,
+    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ retryPolicy: RetryPolicy,
     _ isCancelled: @escaping @Sendable () -> Bool
   ) -> WriteSession {
     WriteSession(
-      kind: kind.name, level: level, member: member, persistence: persistence,
+      kind: kind.name, level: level, member: member, retryPolicy: retryPolicy,
       isCancelled: isCancelled, fixture: fixture, writes: writes,
       losses: writes.read { $0.losses })
   }

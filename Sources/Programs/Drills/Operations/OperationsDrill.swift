@@ -4,7 +4,7 @@ internal import Platform
 internal import ProgramKit
 internal import Simulator
 
-/// The drill that carries out an `OperationsPlan` on real processes.
+/// The drill that runs an `OperationsPlan` on real processes.
 ///
 /// ```
 /// start ─┬─ steps, fault, load ─ all ready ─ write everything ─ read back ─ equal? ─┬─ verify
@@ -30,13 +30,13 @@ struct OperationsDrill: Drill {
       "drill operations --seed 7 --nodes 3 --episodes 2": "the first two episodes, on three nodes",
     ])
 
-  /// An episode that was begun.
+  /// An episode that was started.
   private struct Episode {
     let number: Int
-    /// `nil` for a key rotation, which the simulator has no files for.
+    /// `nil` for a key rotation, which the simulator does not model.
     let plan: OperationsPlan.Episode?
     let memberCount: Int
-    /// Reads of acknowledged writes that held by its end.
+    /// The number of expectations verified by the end of the episode.
     let reads: Int
     let milliseconds: Int
   }
@@ -76,69 +76,69 @@ struct OperationsDrill: Drill {
 
   var nodes: Int { plan.founderCount }
 
-  /// Often enough that an empty disk is filled by replay in the first episodes, and by a snapshot
-  /// in the later ones.
-  func change(_ settings: inout NodeSettings) {
+  /// Takes snapshots often enough that an empty disk recovers by replay in the first episodes, and
+  /// from a snapshot in later ones.
+  func configure(_ settings: inout NodeSettings) {
     settings.limits.snapshotBlocks = 256
     settings.limits.cachedQuestions = 0
     if isEncrypted { settings.masterKeyFile = LocalCluster.masterKeyFile }
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    // Once: the setting has to survive every restore.
-    try DrillBackups(ground).setRecipient(cluster)
-    let site = try DrillOperator(cluster, ground, isEncrypted: isEncrypted)
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    // Set only once: the setting must survive every restore.
+    try DrillBackups(context).setRecipient(cluster)
+    let driver = try DrillOperator(cluster, context, isEncrypted: isEncrypted)
     var verdict = DrillVerdict()
     var episodes: [Episode] = []
     let procedures = plan.episodes.enumerated().flatMap {
       isEncrypted && $0.isMultiple(of: 4) ? [$1, nil] : [$1] as [OperationsPlan.Episode?]
     }
     for (index, episode) in procedures.enumerated() where verdict.isPassed {
-      ground.console.error("\(index + 1). \(episode.map { "\($0)" } ?? "key rotation")")
+      context.console.error("\(index + 1). \(episode.map { "\($0)" } ?? "key rotation")")
       let start = SystemClock.milliseconds
       do {
-        verdict.failures = try run(episode, number: index, site)
+        verdict.failures = try run(episode, number: index, driver)
         if verdict.isPassed, index + 1 == procedures.count {
-          verdict.failures = try finish(site)
+          verdict.failures = try finish(driver)
         }
       } catch {
         verdict.failures = ["\(error)"]
       }
       episodes.append(
         Episode(
-          number: index + 1, plan: episode, memberCount: site.roster.members.count,
-          reads: site.clients.writes.value.verified.count,
+          number: index + 1, plan: episode, memberCount: driver.roster.members.count,
+          reads: driver.clients.writes.value.verified.count,
           milliseconds: SystemClock.milliseconds - start))
     }
     let count = episodes.count { $0.plan != nil }
-    let (sequence, troubles) = (plan.lines(through: count), troubles(site))
-    try site.cluster.killAll()
+    let (sequence, conditions) = (plan.lines(through: count), conditions(driver))
+    try driver.cluster.killAll()
     verdict.add("seed", .number(plan.seed), "seed")
     verdict.add("nodes", .number(nodes), "initial nodes")
     verdict.addTable("episodes", episodes, Self.columns)
     verdict.add("sequence", FigureValue(.strings(sequence)))
-    verdict.add("troubles", FigureValue(.strings(troubles)))
+    verdict.add("troubles", FigureValue(.strings(conditions)))
     let command =
       "\(ThisProgram.name) drill operations \(plan.arguments(through: count))"
       + (isEncrypted ? " --encrypt" : "")
     verdict.add("command", .text(command), "reproduce with")
-    if !verdict.isPassed { verdict.details = sequence + troubles }
+    if !verdict.isPassed { verdict.details = sequence + conditions }
     return verdict
   }
 
-  /// Carries out an episode and its checks; what was promised and not kept.
+  /// Runs an episode and its checks, and returns the violated guarantees.
   private func run(
-    _ episode: OperationsPlan.Episode?, number: Int, _ site: DrillOperator
+    _ episode: OperationsPlan.Episode?, number: Int, _ driver: DrillOperator
   ) throws -> [String] {
-    let clients = site.clients
+    let clients = driver.clients
     if let episode, !episode.isLoaded {
-      try site.run(episode)
+      try driver.run(episode)
     } else {
       try clients.underLoad {
-        try episode.map(site.runBesideSwarm) ?? site.rotateKeys(round: number)
+        try episode.map(driver.runWithSwarm) ?? driver.rotateKeys(round: number)
       }
     }
-    let failures = try interruptible(site.ground) { isCancelled in
+    let failures = try interruptible(driver.context) { isCancelled in
       let failures = try clients.writeEverything(round: number, isCancelled: isCancelled)
       return try failures.isEmpty
         ? clients.readEverything(round: number, isCancelled: isCancelled) : failures
@@ -146,7 +146,7 @@ struct OperationsDrill: Drill {
     let unexplained = clients.writes.value.unexplained.prefix(5).map { "under load, \($0)" }
     guard failures.isEmpty, unexplained.isEmpty else { return failures + unexplained }
     let endpoints = clients.members.value.map(\.endpoint)
-    try site.retry("all nodes to have identical, final rows") {
+    try driver.retry("all nodes to have identical, final rows") {
       guard DrillCheck(endpoints: endpoints).waitUntilEqual(milliseconds: 0) != nil else {
         throw WorkFailure("their lanes or rows differ")
       }
@@ -158,27 +158,28 @@ struct OperationsDrill: Drill {
     return []
   }
 
-  /// Moves a swarm, disturbs a panel, reads everything at every member, and verifies their data.
-  private func finish(_ site: DrillOperator) throws -> [String] {
-    try site.moveSwarm()
-    try PanelFaults(site).run()
-    let failures = try interruptible(site.ground) { [clients = site.clients] isCancelled in
+  /// Moves a swarm, injects faults into a panel, reads everything at every member, and verifies
+  /// their data.
+  private func finish(_ driver: DrillOperator) throws -> [String] {
+    try driver.moveSwarm()
+    try PanelFaults(driver).run()
+    let failures = try interruptible(driver.context) { [clients = driver.clients] isCancelled in
       try clients.readEverything(round: nil, isCancelled: isCancelled)
     }
     guard failures.isEmpty else { return failures }
-    for node in site.roster.members {
-      try site.stop(node)
-      try site.ground.command(["verify", site[node].dir])
+    for node in driver.roster.members {
+      try driver.stop(node)
+      try driver.context.command(["verify", driver[node].dir])
     }
     return []
   }
 
   private func interruptible(
-    _ ground: DrillGround,
+    _ context: DrillContext,
     _ work: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> [String]
   ) throws -> [String] {
     let isCancelled = Monitor(false)
-    let (result, signal) = ground.signals.during {
+    let (result, signal) = context.signals.during {
       try work { isCancelled.value }
     } stop: {
       isCancelled.update { $0 = true }
@@ -187,11 +188,12 @@ struct OperationsDrill: Drill {
     return try result.get()
   }
 
-  /// What the nodes that still run report, since their logs go away with the drill.
-  private func troubles(_ site: DrillOperator) -> [String] {
-    site.cluster.running.flatMap { index in
-      // A node that does not answer has nothing to add to the failure.
-      let status = try? APIClient(probing: site[index - 1].api).get("/v1/status")
+  /// Returns the health conditions of the running nodes, since their logs are deleted with the
+  /// drill.
+  private func conditions(_ driver: DrillOperator) -> [String] {
+    driver.cluster.running.flatMap { index in
+      // An unresponsive node adds no diagnostics.
+      let status = try? APIClient(probing: driver[index - 1].api).get("/v1/status")
       return (status?["troubles"]?.array ?? []).map {
         "node \(index): \($0["name"]?.string ?? ""): \($0["reason"]?.string ?? "")"
       }

@@ -11,23 +11,23 @@ struct PanelFaults {
   private static let phases = ["drafting", "debating", "ranking", "synthesizing", "reviewing"]
   private static let timeoutMilliseconds = 60_000
 
-  private let site: DrillOperator
+  private let driver: DrillOperator
   private let panel: StubPanel
   private let nodes: [OperationsClients.Member]
 
-  init(_ site: DrillOperator) throws {
-    (self.site, nodes) = (site, site.clients.members.value)
+  init(_ driver: DrillOperator) throws {
+    (self.driver, nodes) = (driver, driver.clients.members.value)
     panel = try StubPanel(
-      members: 3, agrees: false, at: nodes.map(\.endpoint), in: site.ground.directory,
-      site.ground.launcher)
+      members: 3, agrees: false, at: nodes.map(\.endpoint), in: driver.context.directory,
+      driver.context.launcher)
   }
 
   func run() throws {
     for (index, phase) in Self.phases.enumerated() {
       try complete(killingIn: phase, "a node", through: index) { _ in
         let node = nodes[index % nodes.count].node
-        try site.cluster.kill(node + 1)
-        try site.cluster.start([node + 1])
+        try driver.cluster.kill(node + 1)
+        try driver.cluster.start([node + 1])
         return nil
       }
       try complete(killingIn: phase, "a member", through: index) { call in
@@ -43,17 +43,17 @@ struct PanelFaults {
     }
   }
 
-  /// Calls `kill` while a model works on a phase. It returns the call whose reply it has destroyed,
-  /// which alone may be repeated.
+  /// Calls `kill` while a model is in `phase`. `kill` returns the call whose reply was lost, if
+  /// any; only that call may be repeated.
   private func complete(
     killingIn phase: String, _ victim: String, through node: Int,
     _ kill: (StubModel.Call) throws -> StubModel.Call?
   ) throws {
     let (name, state) = ("\(victim) killed while \(phase)", panel.model.state)
-    site.ground.console.error("panel: \(name)")
+    driver.context.console.error("panel: \(name)")
     state.update { ($0.heldPhase, $0.calls) = (phase, [:]) }
     let request = ask("What happens with \(name)?", through: node, seconds: 120)
-    let held = try site.retry("a model to be \(phase)") {
+    let held = try driver.retry("a model to be \(phase)") {
       guard let call = state.value.calls.keys.first(where: { $0.phase == phase }) else {
         throw WorkFailure(request.isDone ? try request.value().compactText : "none is")
       }
@@ -61,7 +61,7 @@ struct PanelFaults {
     }
     let lost = try kill(held)
     state.update { $0.heldPhase = nil }
-    try site.ground.signals.wait(
+    try driver.context.signals.wait(
       for: "the reply with \(name)", milliseconds: Self.timeoutMilliseconds
     ) { request.isDone }
     let reply = try request.value()
@@ -69,7 +69,7 @@ struct PanelFaults {
     else {
       throw WorkFailure("with \(name), the reply is \(reply.compactText)")
     }
-    for member in nodes { try site.waitUntilReady(member.node) }
+    for member in nodes { try driver.waitUntilReady(member.node) }
     for (call, count) in state.value.calls where count > (call == lost ? 2 : 1) {
       throw WorkFailure("with \(name), \(call.model) was asked \(count) times for \(call.phase)")
     }
@@ -89,7 +89,7 @@ struct PanelFaults {
           HTTPField("Content-Type", "application/json"),
           HTTPField("X-Stainless-Retry-Count", "\(attempt)"),
         ]
-        // A dead node is a reason to retry.
+        // Retry if the node is down.
         let response = try? HTTPConnection().send(
           method: "POST",
           url: nodes[(first + attempt) % nodes.count].endpoint + "/v1/chat/completions",

@@ -7,7 +7,7 @@ internal import LoadKit
 struct SwarmWrites: Sendable {
   let swarm: TrialSwarm
   let level: String
-  /// The paths at which they are read, and a text that each must show.
+  /// The read path of each write, and a string that its response must contain.
   private let written = Monitor<[(path: String, text: String)]>([])
   /// Whether it also asks questions that retention must remove, and their IDs.
   var hasRetention = false
@@ -40,25 +40,25 @@ struct SwarmWrites: Sendable {
     expiring.update { $0.append(id) }
   }
 
-  /// Writes through all nodes in turn while `body` runs, and once more afterwards.
+  /// Writes through all nodes round-robin while `body` runs, and once more afterwards.
   func during(_ body: () throws -> Void) throws {
     try write(through: 0)
-    let isOver = Monitor(false)
+    let isStopped = Monitor(false)
     let writer = WorkerThread {
       for node in 0... {
-        // A write that fails during a fault was not promised.
+        // A write that fails during a fault was not acknowledged.
         try? write(through: node)
-        if isOver.wait(nanoseconds: 30_000_000, { $0 ? true : nil }) != nil { return }
+        if isStopped.wait(nanoseconds: 30_000_000, { $0 ? true : nil }) != nil { return }
       }
     }
     let result = Result(catching: body)
-    isOver.update { $0 = true }
+    isStopped.update { $0 = true }
     writer.join()
     try result.get()
     try write(through: 1)
   }
 
-  /// Reads everything back, through the nodes in turn.
+  /// Reads everything back, through the nodes round-robin.
   func verify() throws {
     let clients = swarm.endpoints.indices.map(swarm.client)
     for (index, (path, text)) in written.value.enumerated() {
@@ -72,7 +72,7 @@ struct SwarmWrites: Sendable {
     }
   }
 
-  /// Fails while a node does not answer for a settled question with its tombstone.
+  /// Throws unless each settled question has been replaced with its tombstone.
   func verifyExpiry() throws {
     let clients = swarm.endpoints.indices.map(swarm.client)
     for (index, id) in expiring.value.enumerated() {

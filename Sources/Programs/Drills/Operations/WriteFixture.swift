@@ -1,32 +1,31 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The agents and objects that all kinds of writes share. They are as old as the drill, so every
-/// episode writes to things that have been through all earlier ones.
+/// The agents and objects that all kinds of writes share. They are created at the start, so every
+/// episode writes to objects that have survived all earlier episodes.
 struct WriteFixture: Sendable {
   /// Collections of records, each named like its policy.
   static let policies = ["lww", "counter", "set"]
-  /// Questions stay open for longer than a drill lasts: no deadline makes a block in an idle
-  /// episode.
+  /// Questions outlast the drill, so that no deadline triggers a block in an idle episode.
   static let deadline = JSONValue.number(2_592_000)
 
   let writer: DrillAgent
   let partner: DrillAgent
   /// Spaces of memories that the writer owns and all may use; several, to have different replicas.
   let spaces: [String]
-  /// A question that nobody answers, so that its topic has no events.
+  /// A question that is never answered, so that its topic has no events.
   let question: String
 
-  /// Writes all of it at `final`.
+  /// Creates the fixture at `final`.
   init(_ endpoints: [String], operatorToken: String) throws {
-    let persistence = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
+    let retryPolicy = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     func register(_ name: String) throws -> DrillAgent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
-      let client = APIClient(endpoints: endpoints, token: operatorToken, retryPolicy: persistence)
+      let client = APIClient(endpoints: endpoints, token: operatorToken, retryPolicy: retryPolicy)
       return DrillAgent(id: try client.register(agent, level: "final"), token: agent.token)
     }
     (writer, partner) = (try register("writer"), try register("partner"))
-    let client = APIClient(endpoints: endpoints, token: writer.token, retryPolicy: persistence)
+    let client = APIClient(endpoints: endpoints, token: writer.token, retryPolicy: retryPolicy)
     func write(_ method: String, _ path: String, _ body: JSONValue) throws -> JSONValue {
       try client.send(method, "\(path)?consistency=final", body, key: APIClient.freshKey())
     }
@@ -42,7 +41,8 @@ struct WriteFixture: Sendable {
     ).id(of: "a question")
     _ = try write(
       "PUT", "/v1/panels/drill", ["members": [.string(partner.id)], "seconds": .number(3_600)])
-    // A space that a `local` write had made could be lost with one disk, with its key.
+    // Create the implicit spaces now: one created by a `local` write could be lost, key included,
+    // with one disk.
     _ = try write("POST", "/v1/memories", ["text": "The first memory of its own."])
     _ = try write("POST", "/v1/memories", ["text": "The first common memory.", "space": "common"])
   }

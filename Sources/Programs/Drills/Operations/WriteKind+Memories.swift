@@ -2,7 +2,7 @@ internal import JSONText
 internal import ProgramKit
 
 extension WriteKind {
-  /// Memories in spaces that are as old as the drill, one of them replaced and one deleted.
+  /// Memories in the fixture's spaces, with one replaced and one deleted.
   static let memory = WriteKind(name: "memories") { session in
     for space in session.fixture.spaces + ["common"] {
       _ = try remember("\(session.name) in \(space)", in: space, session)
@@ -17,12 +17,12 @@ extension WriteKind {
     session.expect("/v1/memories/\(new)/history") { body in
       body["memories"]?.array?.map { $0["id"] } == [.string(old)]
     }
-    let gone = try session.create("/v1/memories", ["text": "To be deleted."])
-    try session.send("DELETE", "/v1/memories/\(gone)")
-    session.expect("/v1/memories/\(gone)", status: 404)
+    let deleted = try session.create("/v1/memories", ["text": "To be deleted."])
+    try session.send("DELETE", "/v1/memories/\(deleted)")
+    session.expect("/v1/memories/\(deleted)", status: 404)
   }
 
-  /// A batch, and all that can be said about its memories.
+  /// A batch, with the uses, support and links of its memories.
   static let memoryFacts = WriteKind(name: "uses, support and links of memories") { session in
     let texts = ["cause", "effect"].map { "The \($0) of \(session.name)." }
     let batch = try session.send(
@@ -67,18 +67,18 @@ extension WriteKind {
     session.expect(path, as: partner.token) { $0["name"]?.string == "kept" }
     _ = try remember(session.name, in: kept, session, as: partner.token)
     let erased = try session.create("/v1/spaces", ["name": "erased"], as: owner)
-    let gone = try session.create(
+    let deleted = try session.create(
       "/v1/memories", ["text": "To be erased.", "space": .string(erased)], as: owner)
     try session.send("DELETE", "/v1/spaces/\(erased)", as: owner)
-    session.expect("/v1/memories/\(gone)", as: owner, status: 404)
+    session.expect("/v1/memories/\(deleted)", as: owner, status: 404)
   }
 
-  /// A new agent that erases all of its memories, and then remembers again.
+  /// A new agent that erases all of its memories, and then stores a new one.
   static let ownMemories = WriteKind(name: "an erasure of all memories") { session in
     let agent = try session.register()
-    let gone = try session.create("/v1/memories", ["text": "To be erased."], as: agent.token)
+    let deleted = try session.create("/v1/memories", ["text": "To be erased."], as: agent.token)
     try session.send("DELETE", "/v1/agents/me/memories", as: agent.token)
-    session.expect("/v1/memories/\(gone)", as: agent.token, status: 404)
+    session.expect("/v1/memories/\(deleted)", as: agent.token, status: 404)
     _ = try remember(session.name, in: nil, session, as: agent.token)
   }
 

@@ -7,17 +7,17 @@ internal import ProgramKit
 /// episode.
 ///
 /// A feature adds its writes to `all`. A kind states expectations only about things that no later
-/// request changes, since load can be cut off after any request.
+/// request changes, since load can be interrupted after any request.
 struct WriteKind: Sendable {
   let name: String
   /// The consistency levels at which it can be written.
   var levels: [WriteSession.Level] = [.local, .quorum, .final]
-  /// Whether it waits for deadlines, which the load has no time for.
+  /// Whether it waits for deadlines, which excludes it from the background load.
   var isSlow = false
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion, hiddenAnswer,
+    debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion, commitRevealAnswer,
     records, memory,
     memoryFacts, space,
     ownMemories,
@@ -32,8 +32,8 @@ extension WriteKind {
   private static let agent = WriteKind(name: "an agent and its session") { session in
     let agent = try session.register()
     session.expect("/v1/agents/me", as: agent.token) { $0["id"]?.string == agent.id }
-    let made = try session.client(agent.token).post("/v1/sessions", [:])
-    guard let token = made["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
+    let created = try session.client(agent.token).post("/v1/sessions", [:])
+    guard let token = created["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
     try session.send("DELETE", "/v1/sessions", as: agent.token)
     session.expect("/v1/agents/me", as: token, status: 401)
   }
@@ -104,7 +104,7 @@ extension WriteKind {
     }
   }
 
-  private static let hiddenAnswer = WriteKind(name: "a commit-reveal answer") { session in
+  private static let commitRevealAnswer = WriteKind(name: "a commit-reveal answer") { session in
     let path = "/v1/questions/\(try ask(session, ["mode": "bft"]))/answers"
     try session.send("POST", path, ["value": "yes"])
     session.expect(path) { $0["answers"]?.array?.count == 1 }
@@ -148,10 +148,10 @@ extension WriteKind {
 
   private static func ask(_ session: WriteSession, _ terms: JSONValue) throws -> String {
     let text = "Does \(session.name) survive?"
-    let usual: JSONValue = [
+    let defaults: JSONValue = [
       "text": .string(text), "choices": ["yes", "no"], "deadlineSeconds": WriteFixture.deadline,
     ]
-    let fields = (usual.object ?? []).filter { terms[$0.key] == nil } + (terms.object ?? [])
+    let fields = (defaults.object ?? []).filter { terms[$0.key] == nil } + (terms.object ?? [])
     let id = try session.create("/v1/questions", .object(fields))
     session.expect("/v1/questions/\(id)") { $0["text"]?.string == text }
     return id

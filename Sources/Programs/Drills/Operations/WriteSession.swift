@@ -9,19 +9,19 @@ struct WriteSession {
     case local, quorum, final, ordered
   }
 
-  /// How long a node may take for one request, in milliseconds.
+  /// The timeout for one request.
   static let timeoutMilliseconds = 5_000
 
-  /// A word that no other write uses.
+  /// A unique name for this session's writes.
   let name = "w" + APIClient.freshKey().filter { $0 != "-" }.prefix(20)
   let kind: String
   let level: Level
   let member: OperationsClients.Member
-  let persistence: RetryPolicy
+  let retryPolicy: RetryPolicy
   let isCancelled: @Sendable () -> Bool
   let fixture: WriteFixture
   let writes: Monitor<AcknowledgedWrites>
-  /// `AcknowledgedWrites.losses` when it began.
+  /// The value of `AcknowledgedWrites.losses` when the session started.
   let losses: Int
 
   /// Sends a write with an idempotency key, as the fixture's writer unless another token is given.
@@ -36,7 +36,7 @@ struct WriteSession {
       body, key: APIClient.freshKey())
   }
 
-  /// Creates something, and returns its id.
+  /// Creates a resource, and returns its id.
   func create(_ path: String, _ body: JSONValue, as token: String? = nil) throws -> String {
     try send("POST", path, body, as: token).id(of: path)
   }
@@ -47,19 +47,19 @@ struct WriteSession {
     return DrillAgent(id: try create("/v1/agents/register", agent.body), token: agent.token)
   }
 
-  /// A client of the node, for requests that take no level.
+  /// Returns a client of the node, for requests without a consistency level.
   func client(_ token: String? = nil) -> APIClient {
     APIClient(
       endpoints: [member.endpoint], token: token ?? fixture.writer.token,
-      retryPolicy: persistence, abortsInFlight: true, isCancelled: isCancelled)
+      retryPolicy: retryPolicy, abortsInFlight: true, isCancelled: isCancelled)
   }
 
   /// Records that from now on a read must succeed, with a body that passes the test.
   func expect(
     _ path: String, query: JSONValue? = nil, as token: String? = nil,
-    _ isRight: @escaping @Sendable (JSONValue) -> Bool = { _ in true }
+    _ isExpected: @escaping @Sendable (JSONValue) -> Bool = { _ in true }
   ) {
-    record(path, query, token ?? fixture.writer.token, .body(isRight))
+    record(path, query, token ?? fixture.writer.token, .body(isExpected))
   }
 
   /// Records that from now on a read must fail with a status.
@@ -69,8 +69,8 @@ struct WriteSession {
 
   /// Records that from now on a read by the operator must succeed, with a body that passes the
   /// test.
-  func expectAsOperator(_ path: String, _ isRight: @escaping @Sendable (JSONValue) -> Bool) {
-    record(path, nil, nil, .body(isRight))
+  func expectAsOperator(_ path: String, _ isExpected: @escaping @Sendable (JSONValue) -> Bool) {
+    record(path, nil, nil, .body(isExpected))
   }
 
   private func record(

@@ -5,7 +5,7 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// Loses every node of a cluster, and makes another one of the archives.
+/// A drill that destroys every node of a cluster, and restores a new cluster from the archives.
 ///
 /// ```
 /// start ─ load ─┬─ full archive ─┬─ increment ─ kill all ─ remove all ─┐
@@ -35,7 +35,7 @@ struct RestoreDrill: Drill {
     ])
 
   private typealias Archive = DrillBackups.Archive
-  /// A part of the way from the loss to a write that is final.
+  /// One timed step between the loss and the first final write.
   private typealias Step = (name: String, milliseconds: Int)
 
   /// The cluster that was destroyed.
@@ -48,13 +48,13 @@ struct RestoreDrill: Drill {
     let memories: RestoredMemories
   }
 
-  /// How long one step may take, in milliseconds.
+  /// The timeout for one step.
   private static let timeoutMilliseconds = 3_600_000
-  /// Seconds of load between two looks at how much there is.
+  /// The duration of the load between two size checks.
   private static let loadSeconds = 5
   /// Bytes of each answer's text.
   private static let answerBytes = 1_000
-  /// Clients that ask questions, each of which is remembered.
+  /// The number of clients that ask questions, all of which are recorded for read-back.
   private static let askers = 4
 
   private static let steps: [ReportField<Step>] = [
@@ -89,47 +89,47 @@ struct RestoreDrill: Drill {
       default: Int(environment?.recoverySeconds ?? 900), placeholder: "S")
   }
 
-  func change(_ settings: inout NodeSettings) {
+  func configure(_ settings: inout NodeSettings) {
     if environment != nil, settings.name == "node-1" {
       settings.backup = BackupSettings(directory: "backups")
     }
   }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+  func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     if let environment {
       return try SwarmRestoreDrill(
         environment: environment, megabytes: megabytes, clients: clients,
         objectiveSeconds: objectiveSeconds
-      ).run(cluster, ground)
+      ).run(cluster, context)
     }
     var verdict = DrillVerdict()
-    let backups = DrillBackups(ground)
-    let loss = try fillAndDestroy(cluster, backups, &verdict, ground)
-    let place = Files.resolve("restored", in: ground.directory)
+    let backups = DrillBackups(context)
+    let loss = try fillAndDestroy(cluster, backups, &verdict, context)
+    let directory = Files.resolve("restored", in: context.directory)
     var verified: Int64 = 0
     var steps = [
       try step("backups verified") { verified = try backups.verify() },
-      try step("initial members created") { try backups.restore(nodes: nodes, in: place) },
+      try step("initial members created") { try backups.restore(nodes: nodes, in: directory) },
     ]
-    var restored = try LocalCluster(opening: place, launcher: ground.launcher)
+    var restored = try LocalCluster(opening: directory, launcher: context.launcher)
     do {
       steps += [
         try step("nodes ready") {
           try restored.start(restored.indices)
           try restored.waitUntilReady(
             restored.indices, withQuorum: true, milliseconds: Self.timeoutMilliseconds)
-        }, try step("first final answer") { try loss.agent.answer(at: restored.endpoints) },
+        }, try step("first final answer") { try loss.agent.response(at: restored.endpoints) },
       ]
       let time = SystemClock.milliseconds - loss.atMilliseconds
-      ground.console.error("an answer became final \(time) ms after the loss")
+      context.console.error("an answer became final \(time) ms after the loss")
       verdict.addTable("steps", steps, Self.steps)
       verdict.add("restoredMilliseconds", .number(time), "from the loss to a final write, ms")
       verdict.add("objectiveMilliseconds", .number(objectiveSeconds * 1_000), "objective, ms")
-      try compare(restored, with: loss, verifiedMemories: verified, &verdict, ground)
+      try compare(restored, with: loss, verifiedMemories: verified, &verdict, context)
       verdict.require(
         time / 1_000 < objectiveSeconds,
         else: "the restore took \(time / 1_000) s; the limit is \(objectiveSeconds) s")
-      try verdict.addEnding(of: restored)
+      try verdict.addShutdown(of: restored)
     } catch {
       try restored.killAll()
       throw error
@@ -141,7 +141,7 @@ struct RestoreDrill: Drill {
 
   private func fillAndDestroy(
     _ cluster: LocalCluster, _ backups: DrillBackups, _ verdict: inout DrillVerdict,
-    _ ground: DrillGround
+    _ context: DrillContext
   ) throws -> Loss {
     try backups.setRecipient(cluster)
     let (endpoints, node) = (cluster.endpoints, cluster.file.nodes[0])
@@ -150,7 +150,7 @@ struct RestoreDrill: Drill {
     try memories.write(at: endpoints)
     let writers = try FinalWriters(Self.askers, endpoints)
     defer { writers.threads.stop() }
-    let full = try load(cluster, backups.directory, ground)
+    let full = try load(cluster, backups.directory, context)
     verdict.add("nodes", .number(nodes))
     verdict.add("laneBytes", .number(Self.laneBytes(of: node)), "lanes per node, bytes")
     let answers = try Self.answerCount(at: node.api)
@@ -163,7 +163,7 @@ struct RestoreDrill: Drill {
     let lost = SystemClock.milliseconds
     writers.threads.stop()
     for node in cluster.file.nodes { try Files.removeTree(node.dir) }
-    ground.console.error("killed all nodes and deleted their directories")
+    context.console.error("killed all nodes and deleted their directories")
     verdict.add("archives", .rows(Self.archives, archives))
     verdict.add("archiveBytes", .number(archives.map(\.bytes).reduce(0, +)), "backups, bytes")
     verdict.add(
@@ -176,9 +176,9 @@ struct RestoreDrill: Drill {
     )
   }
 
-  /// Loads the cluster, the last time while a node makes its first archive.
+  /// Loads the cluster, and continues while a node creates its first archive.
   private func load(
-    _ cluster: LocalCluster, _ archives: String, _ ground: DrillGround
+    _ cluster: LocalCluster, _ archives: String, _ context: DrillContext
   ) throws -> [Archive] {
     let node = cluster.file.nodes[0]
     var answers = try AnswerLoad(
@@ -186,24 +186,24 @@ struct RestoreDrill: Drill {
       bytes: RestoreDrill.answerBytes)
     while true {
       let bytes = RestoreDrill.laneBytes(of: node)
-      ground.console.error("\(bytes / 1_000_000) MB of lanes")
+      context.console.error("\(bytes / 1_000_000) MB of lanes")
       if bytes >= megabytes * 1_000_000 { break }
       try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
-      try ground.signals.pause(milliseconds: 10)
+      try context.signals.pause(milliseconds: 10)
     }
-    ground.console.error("creating a backup while clients write")
+    context.console.error("creating a backup while clients write")
     let full = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
     try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
     return try full.value().map { [$0] } ?? []
   }
 
-  /// Bytes of the database with the lanes, its log included.
+  /// Returns the size of the lane database, including its WAL.
   private static func laneBytes(of node: ClusterFile.Node) -> Int {
     let database = Files.resolve("data/main/log.db", in: node.dir)
     return Int(Files.byteCount(of: database)) + Int(Files.byteCount(of: "\(database)-wal"))
   }
 
-  /// Answers to all questions, as a node lists them.
+  /// Returns the total number of answers that a node lists.
   private static func answerCount(at endpoint: String) throws -> Int64 {
     var count: Int64 = 0
     try APIClient(endpoints: [endpoint]).forEachPage(of: "questions", at: "/v1/questions") { page in
@@ -223,16 +223,16 @@ struct RestoreDrill: Drill {
   private func compare(
     _ cluster: LocalCluster, with loss: Loss, verifiedMemories: Int64,
     _ verdict: inout DrillVerdict,
-    _ ground: DrillGround
+    _ context: DrillContext
   ) throws {
     let endpoints = cluster.endpoints
-    let settled = FinalitySettlement.wait(endpoints, patience: DrillCheck.patienceMilliseconds)
+    let settled = FinalitySettlement.wait(endpoints, patience: DrillCheck.timeoutMilliseconds)
     let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
     for (node, count) in zip(1..., missing) where count > 0 {
       verdict.failures.append("node \(node) is missing \(count) questions that were final")
     }
     for (node, endpoint) in zip(1..., endpoints) {
-      // Without the one that was given since.
+      // Exclude the answer submitted after the restore.
       let count = try Self.answerCount(at: endpoint) - 1
       verdict.require(
         count == loss.answers, else: "node \(node) has \(count) of \(loss.answers) answers")
@@ -246,10 +246,10 @@ struct RestoreDrill: Drill {
     verdict.require(
       verifiedMemories == loss.memories.count,
       else: "the backup has \(verifiedMemories) of \(loss.memories.count) memories")
-    let again = try backUpAgain(cluster, ground)
+    let backedUpCount = try backUpAgain(cluster, context)
     verdict.require(
-      again == memories.count,
-      else: "a backup of the restored cluster has \(again) of \(memories.count) memories")
+      backedUpCount == memories.count,
+      else: "a backup of the restored cluster has \(backedUpCount) of \(memories.count) memories")
     verdict.require(
       settled != nil, else: "the restored nodes did not execute the same blocks to the same root")
     verdict.add("questions", .number(loss.questions.count), "final questions before the loss")
@@ -262,11 +262,11 @@ struct RestoreDrill: Drill {
   }
 
   /// Returns the number of memories in a backup of the restored cluster.
-  private func backUpAgain(_ cluster: LocalCluster, _ ground: DrillGround) throws -> Int64 {
+  private func backUpAgain(_ cluster: LocalCluster, _ context: DrillContext) throws -> Int64 {
     let height = Self.executedHeight(of: cluster)
     let writers = try FinalWriters(1, cluster.endpoints)
     defer { writers.threads.stop() }
-    let backups = DrillBackups(ground, named: "archives-of-restored")
+    let backups = DrillBackups(context, named: "archives-of-restored")
     _ = try backups.create(at: try cluster.node(nodes), through: height)
     return try backups.verify()
   }

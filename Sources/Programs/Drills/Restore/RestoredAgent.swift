@@ -1,12 +1,12 @@
 internal import JSONText
 internal import ProgramKit
 
-/// An agent and an open question of the cluster that is lost.
+/// An agent and an open question that must survive a restore.
 struct RestoredAgent {
   private let token: String
   private let question: String
 
-  /// Registers the agent and has another one ask the question, both final.
+  /// Registers the agent, and asks the question as another agent, both at `final`.
   init(_ endpoints: [String]) throws {
     token = try DrillAgent(0, at: endpoints, level: "final").token
     let asker = try DrillAgent(1, at: endpoints, level: "final")
@@ -16,16 +16,16 @@ struct RestoredAgent {
     ).id(of: "a question")
   }
 
-  /// Answers the question with the token of before, until that is final.
-  func answer(at endpoints: [String]) throws {
+  /// Answers the question at `final`, with the token from before the restore.
+  func response(at endpoints: [String]) throws {
     let client = APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
-    let answer = try client.post(
+    let response = try client.post(
       "/v1/questions/\(question)/answers?consistency=final",
       [
         "value": "the archive", "content": "the archive does, and so do I",
         "reasoning": "my token is that of before", "confidence": .fixedPoint(9, scale: 1),
       ])
-    guard answer["consistency"]?["reached"]?.string == "final" else {
+    guard response["consistency"]?["reached"]?.string == "final" else {
       throw WorkFailure("the answer did not become final")
     }
   }

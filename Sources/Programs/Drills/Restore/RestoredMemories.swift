@@ -1,10 +1,10 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The memories of an agent in the cluster that is lost, and what a restore must make of them.
+/// An agent's memories before the loss, and their expected state after a restore.
 struct RestoredMemories {
-  /// The spaces with one replica: most of them are not at the node that makes the backup.
-  private static let soleSpaces = 6
+  /// The number of single-replica spaces. Most are not on the node that takes the backup.
+  private static let singleReplicaSpaces = 6
   /// The memories that one write adds to a space.
   private static let batchCount = 20
 
@@ -14,13 +14,13 @@ struct RestoredMemories {
   private var erased: [String] = []
   private var written = 0
 
-  /// The memories that must be there.
+  /// The expected number of memories.
   var count: Int { spaces.values.reduce(0) { $0 + $1.count } }
 
   /// Registers the agent and creates its spaces.
   init(_ endpoints: [String]) throws {
     token = try DrillAgent(2, at: endpoints, level: "final").token
-    for number in 1...RestoredMemories.soleSpaces {
+    for number in 1...RestoredMemories.singleReplicaSpaces {
       let space = try client(endpoints).post(
         "/v1/spaces?consistency=final", ["name": .string("space \(number)"), "holders": .number(1)]
       ).id(of: "a space")
@@ -58,7 +58,8 @@ struct RestoredMemories {
     erased += [memory] + (spaces.removeValue(forKey: space) ?? [:]).keys
   }
 
-  /// What a node gets wrong: memories that it cannot read or recall, and erased ones that it shows.
+  /// Returns a node's faults: memories that it cannot read or recall, and erased ones that it
+  /// returns.
   func faults(at endpoint: String) throws -> [String] {
     let client = client([endpoint])
     var faults: [String] = []
@@ -80,7 +81,7 @@ struct RestoredMemories {
         faults.append("does not recall '\(text)' in \(space)")
       }
     }
-    // The patient client would repeat a request that gets 404.
+    // The retrying client would retry on 404.
     let once = APIClient(endpoints: [endpoint], token: token)
     for memory in erased {
       do {

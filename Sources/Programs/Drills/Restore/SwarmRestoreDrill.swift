@@ -5,38 +5,38 @@ internal import ProgramKit
 internal import LoadKit
 internal import ControlCore
 
-/// `drill restore --environment`: loses one swarm at all its hosts, and restores it from the
-/// backups that its schedule has made.
+/// `drill restore --environment`: deletes one swarm on all its hosts, and restores it from its
+/// scheduled backups.
 struct SwarmRestoreDrill {
   let environment: SwarmEnvironment
   let megabytes: Int
   let clients: Int
   let objectiveSeconds: Int
 
-  func run(_ cluster: LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
-    let (backups, name, node) = (DrillBackups(ground), "\(environment)", cluster.file.nodes[0])
-    let manager = cluster.credentials.client(cluster.endpoints, persistence: .faultTolerant)
+  func run(_ cluster: LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
+    let (backups, name, node) = (DrillBackups(context), "\(environment)", cluster.file.nodes[0])
+    let operatorClient = cluster.credentials.client(cluster.endpoints, persistence: .faultTolerant)
     try backups.setRecipient(cluster)
     let swarm = try TrialSwarm(
       name,
       [
         "environment": .string(name), "open": .bool(true), "backupEverySeconds": .number(2),
         "memoryBytes": .number(1 << 40), "hosts": .strings(cluster.file.nodes.prefix(4).map(\.id)),
-      ], by: manager, at: cluster.endpoints)
+      ], by: operatorClient, at: cluster.endpoints)
     let writes = SwarmWrites(swarm, level: "final")
     var answers = try AnswerLoad(endpoints: swarm.endpoints, clientCount: clients, bytes: 1_000)
     let stored = try NodeConfiguration(loading: node.dir).hosting(named: name)
     try writes.during {
       while Files.byteCount(of: "\(stored.swarmDirectory)/main/log.db") < megabytes * 1_000_000 {
         try answers.giveFinal(seconds: 2, inBatches: true)
-        try ground.signals.pause(milliseconds: 10)
+        try context.signals.pause(milliseconds: 10)
       }
     }
-    // What is newer than the last scheduled backup would be lost, as the schedule allows.
-    try ground.command(["backup", "create", node.dir, "--swarm", name])
-    _ = try manager.send("DELETE", "\(swarm.path)?force=true")
+    // Writes after the last scheduled backup would otherwise be lost, as the schedule allows.
+    try context.command(["backup", "create", node.dir, "--swarm", name])
+    _ = try operatorClient.send("DELETE", "\(swarm.path)?force=true")
     let lost = SystemClock.milliseconds
-    try ground.command([
+    try context.command([
       "swarm", "restore", name, "--dir", node.dir, "--from",
       Files.resolve(stored.settings.backup?.directory ?? "", in: node.dir), "--secret",
       backups.secret,
@@ -44,7 +44,7 @@ struct SwarmRestoreDrill {
     try writes.write(through: 0)
     let time = SystemClock.milliseconds - lost
     for other in cluster.file.nodes.prefix(4).dropFirst() {
-      try ground.command(["swarm", "hosts", name, "--dir", cluster.directory, "--add", other.id])
+      try context.command(["swarm", "hosts", name, "--dir", cluster.directory, "--add", other.id])
     }
     try writes.verify()
     var verdict = DrillVerdict()
@@ -55,7 +55,7 @@ struct SwarmRestoreDrill {
     verdict.require(
       time / 1_000 < objectiveSeconds,
       else: "the restore took \(time / 1_000) s; the limit is \(objectiveSeconds) s")
-    try verdict.addEnding(of: cluster)
+    try verdict.addShutdown(of: cluster)
     return verdict
   }
 }

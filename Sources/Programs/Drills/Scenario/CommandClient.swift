@@ -5,92 +5,92 @@ internal import Platform
 internal import Primitives
 internal import Simulator
 
-/// A client of the control state: one operation after the other, through any node, each recorded.
+/// A control plane client that runs operations sequentially through random nodes, and records each
+/// in the history.
 final class CommandClient {
-  /// How long an operation may take, in milliseconds: sometimes too short, so that outcomes stay
-  /// unknown.
-  static let patienceMilliseconds = (usual: 3_000, seldom: 40)
+  /// The operation timeouts. The rare short one deliberately produces unknown outcomes.
+  static let timeoutMilliseconds = (normal: 3_000, short: 40)
 
   private let number: Int
   private let token: String
-  private let books: Monitor<ScenarioBooks>
+  private let log: Monitor<ScenarioLog>
   private let keys: [String]
   /// The mean time between two operations of this client.
-  private let periodNanoseconds: UInt64
+  private let intervalNanoseconds: UInt64
   private var versions: [UInt64]
   private var random: Xoshiro256
-  private var choice: NodeChoice
+  private var selector: NodeSelector
   private var writes = 0
 
   init(_ number: Int, of clients: ScenarioClients) {
     let commands = clients.scenario.commands
-    (self.number, token, books) = (number, clients.target.adminToken, clients.books)
+    (self.number, token, log) = (number, clients.target.adminToken, clients.log)
     keys = (0..<commands.keys).map { "key-\($0)" }
-    periodNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
+    intervalNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
     versions = Array(repeating: 0, count: commands.keys)
     random = Xoshiro256(seed: clients.seed, purpose: "command client \(number)")
-    choice = NodeChoice(clients)
+    selector = NodeSelector(clients)
   }
 
-  /// Works until the threads are cancelled.
+  /// Runs until the threads are cancelled.
   func run(_ threads: ThreadGroup) {
     while true {
       SystemClock.pause(
-        milliseconds: Int(random.next(in: 0...(2 * periodNanoseconds)) / 1_000_000))
+        milliseconds: Int(random.next(in: 0...(2 * intervalNanoseconds)) / 1_000_000))
       guard !threads.isCancelled else { return }
       operate()
     }
   }
 
   private func operate() {
-    let place = random.next(below: keys.count)
-    let operation = nextOperation(on: place)
-    let isHasty = random.chance(Ratio(1, in: 20))
-    let patience =
-      isHasty
-      ? CommandClient.patienceMilliseconds.seldom : CommandClient.patienceMilliseconds.usual
+    let keyIndex = random.next(below: keys.count)
+    let operation = nextOperation(on: keyIndex)
+    let usesShortTimeout = random.chance(Ratio(1, in: 20))
+    let timeout =
+      usesShortTimeout
+      ? CommandClient.timeoutMilliseconds.short : CommandClient.timeoutMilliseconds.normal
     let call = SystemClock.nanoseconds
-    let ticket = books.update {
-      $0.history.begin(client: UInt64(number), key: keys[place], operation: operation, at: call)
+    let handle = log.update {
+      $0.history.begin(client: UInt64(number), key: keys[keyIndex], operation: operation, at: call)
     }
-    guard let ticket else { return }
-    let outcome = choice.send(
-      request(operation, keys[place], patience: patience), nodeTimeoutMilliseconds: patience,
+    guard let handle else { return }
+    let outcome = selector.send(
+      request(operation, keys[keyIndex], timeout: timeout), nodeTimeoutMilliseconds: timeout,
       &random
-    ) { $0 == 503 || $0 == 504 && !isHasty }
+    ) { $0 == 503 || $0 == 504 && !usesShortTimeout }
     let result: HistoryResult =
       switch outcome {
       case .response(let response): self.result(of: response, operation)
       case .refused: .refused
       case .unknown: .unknown
       }
-    remember(result, place)
+    trackVersion(result, keyIndex)
     let now = SystemClock.nanoseconds
-    books.update {
-      $0.history.answer(ticket, result, at: now)
-      if let attempt = WriteAttempt($0.history[ticket], node: isHasty ? nil : choice.reached) {
+    log.update {
+      $0.history.answer(handle, result, at: now)
+      if let attempt = WriteAttempt($0.history[handle], node: usesShortTimeout ? nil : selector.reached) {
         $0.attempts.append(attempt)
       }
     }
   }
 
-  private func nextOperation(on place: Int) -> HistoryOperation {
+  private func nextOperation(on keyIndex: Int) -> HistoryOperation {
     writes += 1
     let value = "\(number)-\(writes)"
     switch random.next(below: 20) {
     case 0..<7: return .get
     case 7..<13: return .put(value: value)
-    case 13..<18: return .compareAndSet(expected: versions[place], value: value)
+    case 13..<18: return .compareAndSet(expected: versions[keyIndex], value: value)
     case 18: return .delete(expected: nil)
-    // open set: what chance draws below 20
-    default: return .delete(expected: versions[place] == 0 ? nil : versions[place])
+    // open set: random numbers below 20
+    default: return .delete(expected: versions[keyIndex] == 0 ? nil : versions[keyIndex])
     }
   }
 
   private func request(
-    _ operation: HistoryOperation, _ key: String, patience: Int
+    _ operation: HistoryOperation, _ key: String, timeout: Int
   ) -> PlainRequest {
-    let target = "/v1/kv/\(key)?timeout=\(patience)"
+    let target = "/v1/kv/\(key)?timeout=\(timeout)"
     switch operation {
     case .put(let value):
       return PlainRequest(
@@ -116,11 +116,11 @@ final class CommandClient {
     of response: NodeConnection.Response, _ operation: HistoryOperation
   ) -> HistoryResult {
     guard
-      let result = KeyAnswer.result(status: response.status, body: response.body, to: operation),
+      let result = KeyResponse.result(status: response.status, body: response.body, to: operation),
       operation.admits(result)
     else {
       let text = String(decoding: response.body.prefix(300), as: UTF8.self)
-      books.update {
+      log.update {
         $0.unexpected.append("\(operation.name) returned \(response.status): \(text)")
       }
       return .unknown
@@ -128,19 +128,19 @@ final class CommandClient {
     return result
   }
 
-  private func remember(_ result: HistoryResult, _ place: Int) {
+  private func trackVersion(_ result: HistoryResult, _ keyIndex: Int) {
     switch result {
     case .written(let version), .value(_, let version), .conflict(let version):
-      versions[place] = version
-    case .absent, .deleted: versions[place] = 0
+      versions[keyIndex] = version
+    case .absent, .deleted: versions[keyIndex] = 0
     case .unknown, .refused, .acquired, .held, .released, .lost, .observed: break
     }
   }
 }
 
 /// The meaning of an API response in a history.
-package enum KeyAnswer {
-  /// The result that an operation had; `nil` when nothing explains the answer.
+package enum KeyResponse {
+  /// Returns an operation's result, or `nil` if the response is unexpected.
   package static func result(
     status: Int, body: [UInt8], to operation: HistoryOperation
   ) -> HistoryResult? {
@@ -148,10 +148,10 @@ package enum KeyAnswer {
     case 421, 503: return .refused
     case 504: return .unknown
     case 200, 404, 409: break
-    // open set: statuses of HTTP
+    // open set: HTTP statuses
     default: return nil
     }
-    // An answer of these statuses is JSON; whatever else came explains nothing.
+    // Responses with these statuses are JSON; anything else is unexpected.
     guard let json = try? JSONValue.parse(body) else { return nil }
     func number(_ key: String) -> UInt64? {
       json[key]?.integer.flatMap { UInt64(exactly: $0) }
@@ -169,7 +169,7 @@ package enum KeyAnswer {
         return nil
       }
       return isDeleted ? .deleted(version: revision) : .absent
-    // open set: pairs that no answer has
+    // open set: pairs that no valid response has
     default: return nil
     }
   }

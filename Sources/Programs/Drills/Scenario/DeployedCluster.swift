@@ -11,7 +11,7 @@ struct DeployedCluster {
   let name = swarmPrefix + APIClient.freshKey().prefix(8)
   private let console: Console
 
-  /// Finds the members, numbered in the order of their names. It changes nothing.
+  /// Discovers the members, and numbers them in name order. Does not modify the cluster.
   init(_ arguments: ArgumentList, nodeCount: Int, _ console: Console) throws {
     self.console = console
     let (token, given) = try (APIOptions.requiredToken(arguments), APIOptions.endpoints(arguments))
@@ -29,8 +29,8 @@ struct DeployedCluster {
           + "'nodes \(members.count)'"
       )
     }
-    if let stranger = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } }) {
-      throw UsageError("\(given[stranger]) is not a member of the cluster of \(given[0])")
+    if let nonMember = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } }) {
+      throw UsageError("\(given[nonMember]) is not a member of the cluster of \(given[0])")
     }
     let urls = members.map { member in
       givenIDs.firstIndex(of: member["node"]).map { APIClient.address(given[$0]) }
@@ -45,11 +45,11 @@ struct DeployedCluster {
   }
 
   /// Holds the fault leases and the scratch swarm for as long as `body` runs.
-  func occupy<Value>(seed: UInt64, _ body: (RemoteFaults) throws -> Value) throws -> Value {
+  func withFaults<Value>(seed: UInt64, _ body: (RemoteFaults) throws -> Value) throws -> Value {
     let faults = try RemoteFaults(target, holder: name, seed: seed)
     defer { faults.release() }
-    let manager = target.manager(0, .faultTolerant)
-    for swarm in try manager.get("/v1/swarms")["swarms"]?.array ?? []
+    let operatorClient = target.operatorClient(0, .faultTolerant)
+    for swarm in try operatorClient.get("/v1/swarms")["swarms"]?.array ?? []
     where swarm["state"] == "active" {
       guard let other = swarm["name"]?.string, other.hasPrefix(Self.swarmPrefix) else { continue }
       console.error("if an interrupted drill has left \(other), \(Self.remedy(for: other))")
@@ -59,13 +59,13 @@ struct DeployedCluster {
       "adminToken": .string(target.adminToken), "maxAgents": .number(0),
       "backupEverySeconds": .number(604_800),
     ]
-    _ = try manager.post("/v1/swarms", request)
+    _ = try operatorClient.post("/v1/swarms", request)
     console.error("the load runs in the scratch swarm \(name)")
     defer {
       // Terminating needs a majority.
       faults.release()
       do {
-        _ = try manager.send("DELETE", "/v1/swarms/\(name)?force=true", key: APIClient.freshKey())
+        _ = try operatorClient.send("DELETE", "/v1/swarms/\(name)?force=true", key: APIClient.freshKey())
       } catch {
         console.error("the scratch swarm remains (\(error)): \(Self.remedy(for: name))")
       }

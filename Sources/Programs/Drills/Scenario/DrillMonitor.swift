@@ -1,10 +1,10 @@
 internal import Platform
 internal import ProgramKit
 
-/// A thread that asks every node again and again how it sees the control plane.
+/// A thread that polls every node's view of the control plane.
 final class DrillMonitor {
-  /// A time in which a node said that it leads.
-  struct Reign: Sendable {
+  /// An interval during which a node reported itself as leader.
+  struct LeaderInterval: Sendable {
     let node: Int
     let term: Int64
     let start: UInt64
@@ -14,41 +14,41 @@ final class DrillMonitor {
   private struct State: Sendable {
     var serving: [Int]
     var removed: Set<Int> = []
-    var reigns: [Reign] = []
+    var leaderIntervals: [LeaderInterval] = []
     var agreedAt: UInt64?
   }
 
-  /// The time between two rounds, in milliseconds.
-  private static let periodMilliseconds = 25
+  /// The polling interval.
+  private static let intervalMilliseconds = 25
 
   private let state: Monitor<State>
   private let threads = ThreadGroup()
 
-  /// Starts asking.
-  init(_ stage: DrillStage) {
-    state = Monitor(State(serving: stage.serving))
-    threads.start { [target = stage.target, state, threads] in
-      let looks = target.ids.enumerated().map { (id: $1, look: target.manager($0, target.polling)) }
+  /// Starts polling.
+  init(_ injector: FaultInjector) {
+    state = Monitor(State(serving: injector.serving))
+    threads.start { [target = injector.target, state, threads] in
+      let probes = target.ids.enumerated().map { (id: $1, probe: target.operatorClient($0, target.polling)) }
       while !threads.isCancelled {
-        DrillMonitor.look(at: looks, state)
-        SystemClock.pause(milliseconds: DrillMonitor.periodMilliseconds)
+        DrillMonitor.probe(at: probes, state)
+        SystemClock.pause(milliseconds: DrillMonitor.intervalMilliseconds)
       }
     }
   }
 
-  private static func look(at nodes: [(id: String, look: APIClient)], _ state: Monitor<State>) {
+  private static func probe(at nodes: [(id: String, probe: APIClient)], _ state: Monitor<State>) {
     let serving = state.value.serving
     let views = nodes.enumerated().map { index, node in
-      (id: node.id, view: serving.contains(index) ? ControlView(asking: node.look) : nil)
+      (id: node.id, view: serving.contains(index) ? ControlView(asking: node.probe) : nil)
     }
     let now = SystemClock.nanoseconds
     state.update { state in
       for (index, entry) in views.enumerated() {
         guard let view = entry.view, view.role == "leader" else { continue }
-        if let last = state.reigns.lastIndex(where: { $0.node == index && $0.term == view.term }) {
-          state.reigns[last].end = now
+        if let last = state.leaderIntervals.lastIndex(where: { $0.node == index && $0.term == view.term }) {
+          state.leaderIntervals[last].end = now
         } else {
-          state.reigns.append(Reign(node: index, term: view.term, start: now, end: now))
+          state.leaderIntervals.append(LeaderInterval(node: index, term: view.term, start: now, end: now))
         }
       }
       let members = views.indices.filter { !state.removed.contains($0) }.map { views[$0] }
@@ -58,19 +58,19 @@ final class DrillMonitor {
 
   /// Polls only serving nodes from now on, since a timeout would delay the others. Agreement still
   /// needs those that are down or paused, but not those that were removed.
-  func updateNodes(from stage: DrillStage) {
-    state.update { ($0.serving, $0.removed) = (stage.serving, stage.removed) }
+  func updateNodes(from injector: FaultInjector) {
+    state.update { ($0.serving, $0.removed) = (injector.serving, injector.removed) }
   }
 
-  /// Forgets that the nodes agreed: what counts is when they do so again.
-  func forgetAgreement() { state.update { $0.agreedAt = nil } }
+  /// Clears the agreement time, so that the next agreement is measured.
+  func resetAgreement() { state.update { $0.agreedAt = nil } }
 
-  /// When all nodes had one view, first since that was last forgotten.
+  /// The first time since the last reset at which all nodes had the same view.
   var agreedAt: UInt64? { state.value.agreedAt }
 
-  /// Who led when, in the order in which it was seen.
-  var reigns: [Reign] { state.value.reigns }
+  /// The leadership intervals, in order of observation.
+  var leaderIntervals: [LeaderInterval] { state.value.leaderIntervals }
 
-  /// Ends the thread.
+  /// Stops the thread.
   func stop() { threads.stop() }
 }

@@ -4,7 +4,7 @@ internal import LoadKit
 internal import Primitives
 internal import ProgramKit
 
-/// The nodes that a scenario runs against, and the swarm that takes its load.
+/// The nodes that a scenario runs against, and the swarm that receives its load.
 struct DrillTarget: Sendable {
   let ids: [String]
   let urls: [String]
@@ -17,17 +17,18 @@ struct DrillTarget: Sendable {
   var adminToken: String { scratch?.adminToken ?? operatorToken }
   /// The swarm's address at each node.
   var endpoints: [String] { urls.map { APIClient.address($0, swarm: scratch?.name) } }
-  /// The policy of polling, in which a node that does not respond delays the others.
+  /// The retry policy for polling. Its timeout is short because an unresponsive node delays the
+  /// others.
   var polling: RetryPolicy { .probe(milliseconds: scratch == nil ? 200 : 2_000) }
 
-  /// A client of the operator for one node.
-  func manager(_ node: Int, _ policy: RetryPolicy) -> APIClient {
+  /// Returns a client of one node, with the operator token.
+  func operatorClient(_ node: Int, _ policy: RetryPolicy) -> APIClient {
     APIClient(
       endpoints: [urls[node]], token: operatorToken, retryPolicy: policy,
       authorityFile: authorityFile)
   }
 
-  /// A client of the swarm at one node; without a token, its admin.
+  /// Returns a client of the swarm on one node. The token defaults to the admin token.
   func client(_ node: Int, _ policy: RetryPolicy, token: String? = nil) -> APIClient {
     APIClient(
       endpoints: [endpoints[node]], token: token ?? adminToken, retryPolicy: policy,
@@ -73,7 +74,7 @@ enum NodeConnection {
     case .remote(let connection, let endpoint):
       var headers = [HTTPField("Authorization", "Bearer \(request.token ?? "")")]
       if !request.body.isEmpty { headers.append(HTTPField("Content-Type", "application/json")) }
-      // libcurl repeats a request when a kept connection turns out to be closed.
+      // libcurl retries a request when a keep-alive connection turns out to be closed.
       if request.method != "GET" {
         headers.append(HTTPField("Idempotency-Key", request.key ?? APIClient.freshKey()))
       }

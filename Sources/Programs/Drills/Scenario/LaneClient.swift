@@ -5,32 +5,33 @@ internal import Platform
 internal import Primitives
 internal import Simulator
 
-/// A client that writes to lanes through any node, at one level: questions, and shared records that
+/// A client that writes to lanes through any node, at one level: questions, and CRDT records that
 /// other clients write at the same time.
 final class LaneClient {
-  /// The collections of shared records, with their policies.
+  /// The collections of CRDT records, with their policies.
   static let collections = [("drill-notes", "siblings"), ("drill-tags", "set")]
   private static let records = 4
 
   private let number: Int
   private let tier: WriteTier
   private let clients: ScenarioClients
-  private let periodNanoseconds: UInt64
+  private let intervalNanoseconds: UInt64
   private var random: Xoshiro256
-  private var choice: NodeChoice
+  private var selector: NodeSelector
   private var writes = 0
 
   init(_ number: Int, _ tier: WriteTier, of clients: ScenarioClients) {
     let load = clients.scenario.clients
     (self.number, self.tier, self.clients) = (number, tier, clients)
-    periodNanoseconds =
+    intervalNanoseconds =
       1_000_000_000 * UInt64(Self.count(for: tier, load)) / load.writesPerSecond * 1_000_000
       / load.millionths(of: tier)
     random = Xoshiro256(seed: clients.seed, purpose: "\(tier.rawValue) client \(number)")
-    choice = NodeChoice(clients)
+    selector = NodeSelector(clients)
   }
 
-  /// The clients of a level: enough to keep its rate while requests time out, within a limit.
+  /// Returns the number of clients for a level: enough to sustain its rate while requests time out,
+  /// up to a limit.
   static func count(for tier: WriteTier, _ load: Scenario.Clients) -> Int {
     let waiting =
       load.writesPerSecond * load.millionths(of: tier) * (load.timeout.nanoseconds / 1_000_000_000)
@@ -39,16 +40,16 @@ final class LaneClient {
       ? load.count : max(load.count, min(2 * Int(waiting), 32))
   }
 
-  /// Works until the threads are cancelled.
+  /// Runs until the threads are cancelled.
   func run(_ threads: ThreadGroup) {
-    var next = SystemClock.nanoseconds + random.next(in: 0...periodNanoseconds)
+    var next = SystemClock.nanoseconds + random.next(in: 0...intervalNanoseconds)
     while threads.wait(until: next) {
       let (request, call) = (nextRequest(), SystemClock.nanoseconds)
-      next = call + random.next(in: 0...(2 * periodNanoseconds))
-      let outcome = choice.send(
+      next = call + random.next(in: 0...(2 * intervalNanoseconds))
+      let outcome = selector.send(
         request, nodeTimeoutMilliseconds: clients.timeoutMilliseconds, &random
       ) { $0 >= 500 }
-      clients.books.update { _ = $0.record(outcome, tier, call: call, node: choice.reached) }
+      clients.log.update { _ = $0.record(outcome, tier, call: call, node: selector.reached) }
     }
   }
 
@@ -60,7 +61,7 @@ final class LaneClient {
       switch random.next(below: 4) {
       case 0..<2: ("POST", "/v1/questions", ["text": .string("What is \(text) of the drill?")])
       case 2: ("PUT", "/v1/records/drill-notes/\(record)", ["value": .string(text)])
-      // open set: what chance draws below 4
+      // open set: random numbers below 4
       default: ("POST", "/v1/records/drill-tags/\(record)/set", ["add": .string(text)])
       }
     return clients.request(

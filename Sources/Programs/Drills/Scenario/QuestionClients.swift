@@ -8,22 +8,23 @@ internal import Simulator
 
 /// The agents that ask and answer a scenario's questions, and the readers of their outcomes.
 final class QuestionClients: Sendable {
-  private struct Asked: Sendable {
+  private struct TrackedQuestion: Sendable {
     let id: String
     var record: QuestionRecord
   }
 
-  /// The most questions that take answers at once; each has a thread.
+  /// The maximum number of concurrently open questions; each has a thread.
   private static let concurrencyMax: UInt64 = 256
 
   private let clients: ScenarioClients
-  private let asked = Monitor<[Asked]>([])
+  private let questions = Monitor<[TrackedQuestion]>([])
 
   init(_ clients: ScenarioClients) { self.clients = clients }
 
-  var records: [QuestionRecord] { asked.value.map(\.record) }
+  var records: [QuestionRecord] { questions.value.map(\.record) }
 
-  /// Asks on `load` from an instant on, and looks for settlements on `watch`.
+  /// Asks questions on the `load` threads from `start`, and polls for settlements on the `watch`
+  /// threads.
   func start(at start: UInt64, load: ThreadGroup, watch: ThreadGroup) {
     guard let (period, window, _) = clients.scenario.questions else { return }
     let busy = window.nanoseconds + 2 * clients.scenario.clients.timeout.nanoseconds
@@ -41,25 +42,25 @@ final class QuestionClients: Sendable {
     for node in clients.target.ids.indices { watch.start { self.watch(node, watch) } }
   }
 
-  /// Waits until the questions have settled at some nodes, which must agree, and reads which
-  /// answers count.
+  /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
+  /// count.
   func finish(at nodes: [Int], _ signals: SignalWait) throws {
     let readers = nodes.map { clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000)) }
-    let end = SystemClock.milliseconds + DrillCheck.patienceMilliseconds
-    for (index, question) in asked.value.enumerated() {
+    let end = SystemClock.milliseconds + DrillCheck.timeoutMilliseconds
+    for (index, question) in questions.value.enumerated() {
       for (node, reader) in zip(nodes, readers) {
         let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
           read(index, by: reader) == true
         }
-        if !isSettled { complain("question \(question.id) is not settled on node \(node + 1)") }
+        if !isSettled { recordViolation("question \(question.id) is not settled on node \(node + 1)") }
       }
-      guard asked.read({ $0[index].record.settlement != nil }), let reader = readers.first else {
+      guard questions.read({ $0[index].record.settlement != nil }), let reader = readers.first else {
         continue
       }
       for answer in try reader.get("/v1/questions/\(question.id)/answers")["answers"]?.array ?? [] {
         guard let agent = clients.answerers.firstIndex(where: { $0.id == answer["agent"]?.string })
         else { continue }
-        asked.update {
+        questions.update {
           $0[index].record.answers[agent].isWritten = true
           $0[index].record.answers[agent].isCounted =
             answer["counted"]?.bool == true && answer["refused"]?.bool != true
@@ -80,11 +81,11 @@ final class QuestionClients: Sendable {
         "/v1/questions", body, .local, as: clients.answerers[planned.answers.count], planned.nodes),
       let id = reply["id"]?.string
     else { return }
-    // The node counts from a later moment, so what is timely here is timely there.
+    // The node's deadline is later, so an answer that is on time here is also on time there.
     let deadline = call + planned.window.nanoseconds
-    let index = asked.update {
+    let index = questions.update {
       $0.append(
-        Asked(
+        TrackedQuestion(
           id: id, record: QuestionRecord(deadline: deadline, answerCount: planned.answers.count)))
       return $0.count - 1
     }
@@ -99,7 +100,7 @@ final class QuestionClients: Sendable {
             as: clients.answerers[agent], answer.nodes) != nil
         else { return }
         let isTimely = SystemClock.nanoseconds <= deadline
-        asked.update {
+        questions.update {
           $0[index].record.answers[agent].isWritten = true
           $0[index].record.answers[agent].isTimely = isTimely
         }
@@ -113,8 +114,8 @@ final class QuestionClients: Sendable {
     }
   }
 
-  /// Writes at the first node that runs and has the question; returns an acknowledgement and the
-  /// instant of its request.
+  /// Writes to the first running node that has the question. Returns the acknowledgement and the
+  /// time of the request.
   private func post(
     _ path: String, _ body: JSONValue, _ tier: WriteTier, as agent: DrillAgent, _ nodes: [Int]
   ) -> (reply: JSONValue, call: UInt64)? {
@@ -124,15 +125,16 @@ final class QuestionClients: Sendable {
       do {
         let response = try NodeConnection(to: node, of: clients.target).send(
           request, timeoutMilliseconds: clients.timeoutMilliseconds + 500)
-        // A node with a new disk may not have the agent yet; 409 says that the deadline has passed.
+        // A node with a new disk may not have the agent yet; 409 means that the deadline has
+        // passed.
         if [401, 404, 409, 421].contains(response.status) { continue }
-        let reply = clients.books.update {
+        let reply = clients.log.update {
           $0.record(.response(response), tier, call: call, node: node)
         }
         return reply.map { ($0, call) }
       } catch {
         if error == .unreachable { continue }
-        clients.books.update { _ = $0.record(.unknown, tier, call: call, node: node) }
+        clients.log.update { _ = $0.record(.unknown, tier, call: call, node: node) }
         return nil
       }
     }
@@ -143,7 +145,7 @@ final class QuestionClients: Sendable {
   private func watch(_ node: Int, _ threads: ThreadGroup) {
     let reader = clients.target.client(node, clients.target.polling)
     while threads.wait(until: SystemClock.nanoseconds + 100_000_000) {
-      let (all, now) = (asked.value, SystemClock.nanoseconds)
+      let (all, now) = (questions.value, SystemClock.nanoseconds)
       for index in all.indices
       where all[index].record.settlement == nil && all[index].record.deadline < now {
         if read(index, by: reader, isTentativeKept: false) == false || threads.isCancelled { break }
@@ -154,7 +156,7 @@ final class QuestionClients: Sendable {
   /// Records a node's outcome. Returns whether it is settled, or `nil` if the node has none.
   @discardableResult
   private func read(_ index: Int, by reader: APIClient, isTentativeKept: Bool = true) -> Bool? {
-    let id = asked.read { $0[index].id }
+    let id = questions.read { $0[index].id }
     // A node that is down or lacks the question shows no outcome.
     guard let reply = try? reader.get("/v1/questions/\(id)/consensus") else { return nil }
     let outcome =
@@ -163,21 +165,21 @@ final class QuestionClients: Sendable {
       guard isTentativeKept, reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED" else {
         return false
       }
-      asked.update {
+      questions.update {
         if !$0[index].record.tentative.contains(outcome) {
           $0[index].record.tentative.append(outcome)
         }
       }
       return false
     }
-    let first = asked.update {
+    let first = questions.update {
       let first = $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
       $0[index].record.settlement = first
       return first.outcome
     }
-    if first != outcome { complain("question \(id) settled as both '\(first)' and '\(outcome)'") }
+    if first != outcome { recordViolation("question \(id) settled as both '\(first)' and '\(outcome)'") }
     return true
   }
 
-  private func complain(_ text: String) { clients.books.update { $0.unexpected.append(text) } }
+  private func recordViolation(_ text: String) { clients.log.update { $0.unexpected.append(text) } }
 }

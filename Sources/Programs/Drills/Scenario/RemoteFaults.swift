@@ -8,7 +8,7 @@ internal import ScenarioKit
 /// renews, so the cluster heals by itself if the drill dies.
 final class RemoteFaults: Sendable {
   private struct Lease: Sendable {
-    var wanted: [LinkFaults.Link] = []
+    var desired: [LinkFaults.Link] = []
     var granted: [LinkFaults.Link] = []
     var failure: String?
   }
@@ -22,39 +22,39 @@ final class RemoteFaults: Sendable {
   private let leases: Monitor<[Lease]>
   private let threads = ThreadGroup()
 
-  /// Takes an empty lease at every node, or none.
+  /// Acquires an empty lease on every node, or on none if any fails.
   init(_ target: DrillTarget, holder: String, seed: UInt64) throws {
     (self.target, self.holder, self.seed) = (target, holder, seed)
     leases = Monitor(Array(repeating: Lease(), count: target.ids.count))
     for node in target.ids.indices {
       do {
-        try send([], seconds: Self.leaseSeconds, to: node, by: target.manager(node, target.polling))
+        try send([], seconds: Self.leaseSeconds, to: node, by: target.operatorClient(node, target.polling))
       } catch {
         release()
         throw WorkFailure("cannot inject faults into node \(node + 1): \(error)")
       }
-      threads.start { self.hold(node) }
+      threads.start { self.keepAlive(node) }
     }
   }
 
-  /// Asks for a node's faults; returns whether they are in force.
+  /// Requests a node's link faults, and returns whether they are already active.
   func set(_ links: [LinkFaults.Link], at node: Int) -> Bool {
     leases.update {
-      $0[node].wanted = links
+      $0[node].desired = links
       return $0[node].granted == links
     }
   }
 
-  /// Fails if a node has not been reached for so long that it may not have the scenario's faults.
+  /// Throws if a node was unreachable for so long that its faults may have expired.
   func check() throws {
     if let failure = leases.value.compactMap(\.failure).first { throw WorkFailure(failure) }
   }
 
-  /// Ends all faults; may be called again.
+  /// Clears all faults. Idempotent.
   func release() { threads.stop() }
 
-  private func hold(_ node: Int) {
-    let client = target.manager(node, target.polling)
+  private func keepAlive(_ node: Int) {
+    let client = target.operatorClient(node, target.polling)
     var renewed = SystemClock.milliseconds
     while !threads.isCancelled {
       let (lease, now) = (leases.value[node], SystemClock.milliseconds)
@@ -64,10 +64,10 @@ final class RemoteFaults: Sendable {
         }
         break
       }
-      if lease.wanted != lease.granted || now - renewed >= Self.renewalMilliseconds {
+      if lease.desired != lease.granted || now - renewed >= Self.renewalMilliseconds {
         do {
-          try send(lease.wanted, seconds: Self.leaseSeconds, to: node, by: client)
-          leases.update { $0[node].granted = lease.wanted }
+          try send(lease.desired, seconds: Self.leaseSeconds, to: node, by: client)
+          leases.update { $0[node].granted = lease.desired }
           renewed = now
         } catch  where now - renewed < 2 * Self.renewalMilliseconds {
           SystemClock.pause(milliseconds: 100)
@@ -80,7 +80,7 @@ final class RemoteFaults: Sendable {
       }
       SystemClock.pause(milliseconds: 5)
     }
-    // Otherwise the lease expires.
+    // If this fails, the lease expires.
     try? send([], seconds: 0, to: node, by: client)
   }
 

@@ -6,9 +6,9 @@ internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
-/// The clients of a scenario, with what they need to write.
+/// The clients of a scenario, with their credentials and shared log.
 struct ScenarioClients: Sendable {
-  let books = Monitor(ScenarioBooks())
+  let log = Monitor(ScenarioLog())
   let target: DrillTarget
   let scenario: Scenario
   let seed: UInt64
@@ -17,7 +17,7 @@ struct ScenarioClients: Sendable {
   /// The agents that answer the scenario's questions, and the one that asks.
   let answerers: [DrillAgent]
 
-  /// Registers agents and defines collections while everything is well.
+  /// Registers agents and defines collections, before any fault is injected.
   init(_ scenario: Scenario, _ target: DrillTarget, seed: UInt64) throws {
     (self.scenario, self.target, self.seed) = (scenario, target, seed)
     let count =
@@ -38,10 +38,10 @@ struct ScenarioClients: Sendable {
     }
   }
 
-  /// The time that a write to a lane may take.
+  /// The timeout for a write to a lane.
   var timeoutMilliseconds: Int { Int(scenario.clients.timeout.nanoseconds / 1_000_000) }
 
-  /// Makes a write to a lane.
+  /// Builds a request that writes to a lane.
   func request(
     _ method: String, _ path: String, _ body: JSONValue, _ tier: WriteTier, token: String
   ) -> PlainRequest {

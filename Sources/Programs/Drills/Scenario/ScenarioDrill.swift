@@ -6,15 +6,15 @@ internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// Carries a scenario out on real processes and judges what came of it.
+/// A drill that runs a scenario on real processes and checks the result.
 ///
 /// ```
-/// start ─ one view ─ prepare ─ load ─────────────── silence ─ equal? ─ read ─ stop ─ verify
-///                               │ faults, in time │ heal all
+/// start ─ one view ─ prepare ─ load ─────────────── quiesce ─ equal? ─ read ─ stop ─ verify
+///                               │ faults, by time │ heal all
 /// ```
 ///
-/// Clients fall silent when the scenario's duration is over; then everything is healed, and the
-/// nodes must come to hold the same.
+/// Clients stop when the scenario's duration ends. All faults are then healed, and the nodes must
+/// converge.
 final class ScenarioDrill {
   /// The result of a drill.
   struct Result {
@@ -30,35 +30,35 @@ final class ScenarioDrill {
     case release(from: Int, to: Int)
   }
 
-  /// How long the processes have to come to one view before the load, in milliseconds.
-  private static let viewMilliseconds = 30_000
-  /// How long a fault that needs a leader waits for one.
-  private static let leaderPatience: UInt64 = 5_000_000_000
+  /// The timeout for the nodes to agree on one view before the load starts.
+  private static let agreementMilliseconds = 30_000
+  /// The time for which a fault that targets the leader waits for one.
+  private static let leaderTimeoutNanoseconds: UInt64 = 5_000_000_000
 
   private let scenario: Scenario
   private let command: String
   private let seed: UInt64
-  private let ground: DrillGround
+  private let context: DrillContext
   private var queue: [(at: UInt64, action: Action)] = []
 
-  init(_ scenario: Scenario, command: String, seed: UInt64, _ ground: DrillGround) {
+  init(_ scenario: Scenario, command: String, seed: UInt64, _ context: DrillContext) {
     self.scenario = scenario
     self.command = command
     self.seed = seed
-    self.ground = ground
+    self.context = context
   }
 
-  /// Carries it out; whatever happens, no node is left running.
+  /// Runs the scenario on a temporary cluster. No node is left running, even on errors.
   func run() throws -> Result {
-    try ground.withCluster(of: scenario.nodeCount) { cluster in
-      try run(DrillStage(cluster, network: network, seed: seed))
+    try context.withCluster(of: scenario.nodeCount) { cluster in
+      try run(FaultInjector(cluster, network: network, seed: seed))
     }
   }
 
-  /// Carries it out on a deployed cluster; whatever happens, its faults end.
+  /// Runs the scenario on a deployed cluster. Its faults are cleared, even on errors.
   func run(on cluster: DeployedCluster) throws -> Result {
-    try cluster.occupy(seed: seed) {
-      try run(DrillStage(cluster.target, remote: $0, network: network, seed: seed))
+    try cluster.withFaults(seed: seed) {
+      try run(FaultInjector(cluster.target, remote: $0, network: network, seed: seed))
     }
   }
 
@@ -67,170 +67,170 @@ final class ScenarioDrill {
   /// Waits until every node serves the swarm under the newest protocol version.
   private func waitForVersion(_ target: DrillTarget) throws {
     for node in target.ids.indices {
-      let (manager, client) = (
-        target.manager(node, target.polling), target.client(node, target.polling)
+      let (operatorClient, client) = (
+        target.operatorClient(node, target.polling), target.client(node, target.polling)
       )
-      try ground.signals.wait(
-        for: "node \(node + 1) to be ready", milliseconds: Self.viewMilliseconds
+      try context.signals.wait(
+        for: "node \(node + 1) to be ready", milliseconds: Self.agreementMilliseconds
       ) {
-        // A node that does not respond is asked again.
-        guard let rules = (try? manager.get("/v1/control"))?["rules"],
+        // An unresponsive node is polled again.
+        guard let versions = (try? operatorClient.get("/v1/control"))?["rules"],
           (try? client.text("/ready")) != nil
         else { return false }
-        return rules["inForce"] == rules["known"]
+        return versions["inForce"] == versions["known"]
       }
     }
   }
 
-  private func run(_ stage: DrillStage) throws -> Result {
-    try waitForVersion(stage.target)
-    let monitor = DrillMonitor(stage)
+  private func run(_ injector: FaultInjector) throws -> Result {
+    try waitForVersion(injector.target)
+    let monitor = DrillMonitor(injector)
     defer { monitor.stop() }
-    try ground.signals.wait(
+    try context.signals.wait(
       for: "the nodes to agree on a leader and membership",
-      milliseconds: ScenarioDrill.viewMilliseconds
+      milliseconds: ScenarioDrill.agreementMilliseconds
     ) {
-      stage.tellNodes()
-      return monitor.agreedAt != nil && stage.isTold
+      injector.applyLinkFaults()
+      return monitor.agreedAt != nil && injector.areLinksApplied
     }
-    ground.console.error(
-      "\(stage.ids.count) nodes are ready" + (stage.remote == nil ? " in \(ground.directory)" : ""))
-    let clients = try ScenarioClients(scenario, stage.target, seed: seed)
+    context.console.error(
+      "\(injector.ids.count) nodes are ready" + (injector.remote == nil ? " in \(context.directory)" : ""))
+    let clients = try ScenarioClients(scenario, injector.target, seed: seed)
     let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
     defer { for group in [threads, watchers] { group.stop() } }
     let start = SystemClock.nanoseconds
     clients.start(in: threads)
     questions.start(at: start, load: threads, watch: watchers)
-    try endure(stage, monitor, from: start)
+    try runSchedule(injector, monitor, from: start)
     threads.cancel()
     let end = SystemClock.nanoseconds
-    try restore(stage, monitor)
+    try healAll(injector, monitor)
     threads.join()
-    let silence = SystemClock.nanoseconds
-    ground.console.error("the clients have stopped; waiting for the nodes to converge")
-    let judge = ScenarioJudge(
-      scenario: scenario, stage: stage, monitor: monitor, ground: ground, questions: questions)
+    let loadEnd = SystemClock.nanoseconds
+    context.console.error("the clients have stopped; waiting for the nodes to converge")
+    let checker = ScenarioChecker(
+      scenario: scenario, injector: injector, monitor: monitor, context: context, questions: questions)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
     verdict.skipped = ScenarioPlan.skipped(of: scenario)
     for case (_, .fault(let fault)) in queue where fault != .heal {
       verdict.skipped.append("\(fault.label): the duration was over")
     }
-    let books = try judge.judge(&verdict, of: clients, from: start, to: end, silence: silence)
-    let timeline = judge.timeline(verdict, books, from: start, to: end)
-    return Result(verdict: verdict, timeline: timeline, history: books.history)
+    let log = try checker.evaluate(&verdict, of: clients, from: start, to: end, loadEnd: loadEnd)
+    let timeline = checker.timeline(verdict, log, from: start, to: end)
+    return Result(verdict: verdict, timeline: timeline, history: log.history)
   }
 
-  // MARK: Time
+  // MARK: Schedule
 
-  /// Does what the scenario says when it says so.
-  private func endure(
-    _ stage: DrillStage, _ monitor: DrillMonitor, from start: UInt64
+  /// Performs the scenario's steps at their scheduled times.
+  private func runSchedule(
+    _ injector: FaultInjector, _ monitor: DrillMonitor, from start: UInt64
   ) throws {
     queue = scenario.steps.map { (start + $0.at.nanoseconds, .fault($0.fault)) }
     let end = start + scenario.duration.nanoseconds
     while SystemClock.nanoseconds < end {
       while let next = queue.first, next.at <= SystemClock.nanoseconds {
         queue.removeFirst()
-        try act(next.action, dueAt: next.at, stage, monitor)
+        try perform(next.action, dueAt: next.at, injector, monitor)
       }
-      stage.tellNodes()
-      try stage.remote?.check()
+      injector.applyLinkFaults()
+      try injector.remote?.check()
       let now = SystemClock.nanoseconds
       let due = min(queue.first?.at ?? end, end)
-      let left = due > now ? Int((due - now) / 1_000_000) : 0
-      try ground.signals.pause(milliseconds: min(left, stage.isTold ? 50 : 5))
+      let remaining = due > now ? Int((due - now) / 1_000_000) : 0
+      try context.signals.pause(milliseconds: min(remaining, injector.areLinksApplied ? 50 : 5))
     }
   }
 
-  private func schedule(_ action: Action, after span: TimeSpan) {
-    let at = SystemClock.nanoseconds + span.nanoseconds
-    // Behind those of the same instant: what was planned first happens first.
-    let place = queue.firstIndex { $0.at > at } ?? queue.count
-    queue.insert((at, action), at: place)
+  private func schedule(_ action: Action, after duration: TimeSpan) {
+    let at = SystemClock.nanoseconds + duration.nanoseconds
+    // Insert after actions with the same time, to keep FIFO order.
+    let index = queue.firstIndex { $0.at > at } ?? queue.count
+    queue.insert((at, action), at: index)
   }
 
-  private func act(
-    _ action: Action, dueAt due: UInt64, _ stage: DrillStage, _ monitor: DrillMonitor
+  private func perform(
+    _ action: Action, dueAt due: UInt64, _ injector: FaultInjector, _ monitor: DrillMonitor
   ) throws {
     switch action {
-    case .start(let node): try stage.start(node)
-    case .resume(let node): try stage.resume(node)
-    case .release(let from, let to): stage.release(from: from, to: to)
-    case .fault(let fault): try inflict(fault, dueAt: due, stage)
+    case .start(let node): try injector.start(node)
+    case .resume(let node): try injector.resume(node)
+    case .release(let from, let to): injector.release(from: from, to: to)
+    case .fault(let fault): try inject(fault, dueAt: due, injector)
     }
-    monitor.updateNodes(from: stage)
-    monitor.forgetAgreement()
+    monitor.updateNodes(from: injector)
+    monitor.resetAgreement()
   }
 
-  private func inflict(_ fault: Fault, dueAt due: UInt64, _ stage: DrillStage) throws {
+  private func inject(_ fault: Fault, dueAt due: UInt64, _ injector: FaultInjector) throws {
     switch fault {
     case .crashLeader, .pauseLeader, .wipeLeader, .isolateLeader, .isolateFollower, .cutLeader,
       .clogLeader, .transfer:
-      guard let node = try leader(for: fault, dueAt: due, stage) else { return }
-      try inflict(fault, onLeader: node, stage)
-    case .crash(let node): try stage.kill(node, fault)
-    case .crashFor(let node, let span):
-      try stage.kill(node, fault)
-      schedule(.start(node), after: span)
-    case .start(let node): try stage.start(node)
-    case .wipe(let node, let span):
-      try stage.wipe(node, fault)
-      schedule(.start(node), after: span)
-    case .pause(let node, let span):
-      try stage.pause(node, fault)
-      schedule(.resume(node), after: span)
-    case .partition(let groups): stage.change(fault) { $0.partition(groups) }
-    case .isolate(let node): stage.change(fault, node: node) { $0.isolate(node) }
-    case .cut(let from, let to): stage.change(fault) { $0.cut(from: from, to: to) }
-    case .clog(let from, let to, let span):
-      stage.change(fault) { $0.hold(from: from, to: to, span) }
-      schedule(.release(from: from, to: to), after: span)
-    case .slowNetwork(let delay, let span):
-      let ways = stage.ids.indices.flatMap { from in stage.ids.indices.map { (from, $0) } }
-      stage.change(fault) { links in
-        for (from, to) in ways { links.hold(from: from, to: to, delay) }
+      guard let node = try leader(for: fault, dueAt: due, injector) else { return }
+      try inject(fault, onLeader: node, injector)
+    case .crash(let node): try injector.kill(node, fault)
+    case .crashFor(let node, let duration):
+      try injector.kill(node, fault)
+      schedule(.start(node), after: duration)
+    case .start(let node): try injector.start(node)
+    case .wipe(let node, let duration):
+      try injector.wipe(node, fault)
+      schedule(.start(node), after: duration)
+    case .pause(let node, let duration):
+      try injector.pause(node, fault)
+      schedule(.resume(node), after: duration)
+    case .partition(let groups): injector.change(fault) { $0.partition(groups) }
+    case .isolate(let node): injector.change(fault, node: node) { $0.isolate(node) }
+    case .cut(let from, let to): injector.change(fault) { $0.cut(from: from, to: to) }
+    case .clog(let from, let to, let duration):
+      injector.change(fault) { $0.hold(from: from, to: to, duration) }
+      schedule(.release(from: from, to: to), after: duration)
+    case .slowNetwork(let delay, let duration):
+      let pairs = injector.ids.indices.flatMap { from in injector.ids.indices.map { (from, $0) } }
+      injector.change(fault) { links in
+        for (from, to) in pairs { links.hold(from: from, to: to, delay) }
       }
-      for (from, to) in ways { schedule(.release(from: from, to: to), after: span) }
-    case .heal: stage.heal()
-    case .setRole(let node, let role): try stage.setRole(node, role, fault)
-    case .remove(let node): try stage.remove(node, fault)
+      for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
+    case .heal: injector.heal()
+    case .setRole(let node, let role): try injector.setRole(node, role, fault)
+    case .remove(let node): try injector.remove(node, fault)
     case .changeValidators(let added, let removed):
-      try stage.changeValidators(added, removed, fault)
+      try injector.changeValidators(added, removed, fault)
     case .damage, .failSync, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade:
       preconditionFailure("\(fault) was not refused")
     }
   }
 
-  /// A fault whose place follows from who leads.
-  private func inflict(_ fault: Fault, onLeader node: Int, _ stage: DrillStage) throws {
+  /// Injects a fault whose target depends on the current leader.
+  private func inject(_ fault: Fault, onLeader node: Int, _ injector: FaultInjector) throws {
     let others = (0..<scenario.nodeCount).filter { $0 != node }
     switch fault {
-    case .crashLeader(let span):
-      try stage.kill(node, fault)
-      schedule(.start(node), after: span)
-    case .wipeLeader(let span):
-      try stage.wipe(node, fault)
-      schedule(.start(node), after: span)
-    case .pauseLeader(let span):
-      try stage.pause(node, fault)
-      schedule(.resume(node), after: span)
-    case .isolateLeader: stage.change(fault, node: node) { $0.isolate(node) }
+    case .crashLeader(let duration):
+      try injector.kill(node, fault)
+      schedule(.start(node), after: duration)
+    case .wipeLeader(let duration):
+      try injector.wipe(node, fault)
+      schedule(.start(node), after: duration)
+    case .pauseLeader(let duration):
+      try injector.pause(node, fault)
+      schedule(.resume(node), after: duration)
+    case .isolateLeader: injector.change(fault, node: node) { $0.isolate(node) }
     case .isolateFollower:
-      guard let follower = others.first(where: { !stage.down.contains($0) }) else { return }
-      stage.change(fault, node: follower) { $0.isolate(follower) }
-    case .cutLeader(let isFromIt):
-      stage.change(fault, node: node) { links in
+      guard let follower = others.first(where: { !injector.down.contains($0) }) else { return }
+      injector.change(fault, node: follower) { $0.isolate(follower) }
+    case .cutLeader(let isOutbound):
+      injector.change(fault, node: node) { links in
         for other in others {
-          links.cut(from: isFromIt ? node : other, to: isFromIt ? other : node)
+          links.cut(from: isOutbound ? node : other, to: isOutbound ? other : node)
         }
       }
-    case .clogLeader(let isFromIt, let span):
-      let ways = others.map { isFromIt ? (node, $0) : ($0, node) }
-      stage.change(fault, node: node) { links in
-        for (from, to) in ways { links.hold(from: from, to: to, span) }
+    case .clogLeader(let isOutbound, let duration):
+      let pairs = others.map { isOutbound ? (node, $0) : ($0, node) }
+      injector.change(fault, node: node) { links in
+        for (from, to) in pairs { links.hold(from: from, to: to, duration) }
       }
-      for (from, to) in ways { schedule(.release(from: from, to: to), after: span) }
-    case .transfer: try stage.transfer(fault)
+      for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
+    case .transfer: try injector.transfer(fault)
     case .partition, .isolate, .wipe, .damage, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
       .changeValidators, .rejoin, .upgrade, .slowNetwork:
@@ -238,12 +238,12 @@ final class ScenarioDrill {
     }
   }
 
-  /// The leader, or `nil` when there is none yet and the fault is put off a little.
+  /// Returns the leader. If there is none yet, requeues the fault and returns `nil`.
   private func leader(
-    for fault: Fault, dueAt due: UInt64, _ stage: DrillStage
+    for fault: Fault, dueAt due: UInt64, _ injector: FaultInjector
   ) throws -> Int? {
-    if let node = stage.leader() { return node }
-    guard SystemClock.nanoseconds < due + ScenarioDrill.leaderPatience else {
+    if let node = injector.leader() { return node }
+    guard SystemClock.nanoseconds < due + ScenarioDrill.leaderTimeoutNanoseconds else {
       throw WorkFailure("no leader for 5 s, so the fault cannot be applied to the leader")
     }
     queue.insert((due, .fault(fault)), at: 0)
@@ -251,11 +251,11 @@ final class ScenarioDrill {
     return nil
   }
 
-  /// Gives back all that was taken away.
-  private func restore(_ stage: DrillStage, _ monitor: DrillMonitor) throws {
-    for node in stage.paused.sorted() { try stage.resume(node) }
-    for node in stage.down.sorted() where !stage.removed.contains(node) { try stage.start(node) }
-    if stage.links.isDivided { stage.heal() }
-    monitor.updateNodes(from: stage)
+  /// Resumes and restarts all members, and heals partitions.
+  private func healAll(_ injector: FaultInjector, _ monitor: DrillMonitor) throws {
+    for node in injector.paused.sorted() { try injector.resume(node) }
+    for node in injector.down.sorted() where !injector.removed.contains(node) { try injector.start(node) }
+    if injector.links.isDivided { injector.heal() }
+    monitor.updateNodes(from: injector)
   }
 }

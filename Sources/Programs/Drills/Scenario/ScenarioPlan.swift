@@ -4,28 +4,28 @@ package import Simulator
 
 /// The faults of a scenario that real processes support, and their labels.
 package enum ScenarioPlan {
-  /// What real processes cannot be made to do, as the scenario's language calls it; empty when the
-  /// scenario can be carried out.
+  /// Returns the scenario statements that real processes do not support; empty if the scenario can
+  /// run.
   package static func refusals(of scenario: Scenario, isDeployed: Bool = false) -> [String] {
-    var refused: [String] = []
-    if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 { refused.append("clock") }
-    if scenario.usesRelays { refused.append("relays") }
-    if scenario.swarmCount > 1 { refused.append("swarms") }
-    if scenario.movingHosts != nil { refused.append("moving") }
-    if scenario.network.duplicateMillionths > 0 { refused.append("network duplicate") }
-    if scenario.network.datagramLossMillionths > 0 { refused.append("network datagram-loss") }
-    if scenario.detection != nil { refused.append("expect detection") }
-    if scenario.forbidsFalseDown { refused.append("expect no false downs") }
-    if scenario.crashPointMillionths > 0 { refused.append("disk crash-points") }
-    if scenario.chaos != Scenario.Chaos() { refused.append("chaos") }
+    var unsupported: [String] = []
+    if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 { unsupported.append("clock") }
+    if scenario.usesRelays { unsupported.append("relays") }
+    if scenario.swarmCount > 1 { unsupported.append("swarms") }
+    if scenario.movingHosts != nil { unsupported.append("moving") }
+    if scenario.network.duplicateMillionths > 0 { unsupported.append("network duplicate") }
+    if scenario.network.datagramLossMillionths > 0 { unsupported.append("network datagram-loss") }
+    if scenario.detection != nil { unsupported.append("expect detection") }
+    if scenario.forbidsFalseDown { unsupported.append("expect no false downs") }
+    if scenario.crashPointMillionths > 0 { unsupported.append("disk crash-points") }
+    if scenario.chaos != Scenario.Chaos() { unsupported.append("chaos") }
 
-    if !scenario.outdated.isEmpty { refused.append("outdated") }
+    if !scenario.outdated.isEmpty { unsupported.append("outdated") }
     for step in scenario.steps {
-      guard let name = refusal(of: step.fault, isDeployed: isDeployed), !refused.contains(name)
+      guard let name = refusal(of: step.fault, isDeployed: isDeployed), !unsupported.contains(name)
       else { continue }
-      refused.append(name)
+      unsupported.append(name)
     }
-    return refused
+    return unsupported
   }
 
   /// The statements that have no effect on real nodes.
@@ -60,37 +60,37 @@ package enum ScenarioPlan {
     }
   }
 
-  /// A fault in the words of a picture's mark.
+  /// Returns a fault's label for the timeline.
   static func label(of fault: Fault, at node: Int?) -> String {
-    let place = node.map { " \($0 + 1)" } ?? ""
+    let suffix = node.map { " \($0 + 1)" } ?? ""
     switch fault {
     case .partition(let groups):
       return "partition "
         + groups.map { $0.map { "\($0 + 1)" }.joined(separator: ",") }.joined(separator: " | ")
-    case .isolate, .isolateLeader, .isolateFollower: return "isolate\(place)"
-    case .crashLeader: return "kill -9 of leader\(place)"
-    case .crash, .crashFor: return "kill -9 of\(place)"
-    case .pauseLeader, .pause: return "pause\(place)"
-    case .wipe, .wipeLeader: return "wipe\(place)"
-    case .cutLeader(let isFromIt): return "cut \(isFromIt ? "from" : "to") leader\(place)"
-    case .clogLeader(let isFromIt, _): return "clog \(isFromIt ? "from" : "to") leader\(place)"
-    case .damage: return "damage\(place)"
-    case .failSync: return "fail sync\(place)"
-    case .setRole(_, let role): return "role\(place) \(role)"
-    case .remove: return "remove\(place)"
+    case .isolate, .isolateLeader, .isolateFollower: return "isolate\(suffix)"
+    case .crashLeader: return "kill -9 of leader\(suffix)"
+    case .crash, .crashFor: return "kill -9 of\(suffix)"
+    case .pauseLeader, .pause: return "pause\(suffix)"
+    case .wipe, .wipeLeader: return "wipe\(suffix)"
+    case .cutLeader(let isOutbound): return "cut \(isOutbound ? "from" : "to") leader\(suffix)"
+    case .clogLeader(let isOutbound, _): return "clog \(isOutbound ? "from" : "to") leader\(suffix)"
+    case .damage: return "damage\(suffix)"
+    case .failSync: return "fail sync\(suffix)"
+    case .setRole(_, let role): return "role\(suffix) \(role)"
+    case .remove: return "remove\(suffix)"
     case .transfer: return "transfer"
     case .changeValidators: return "change validators"
-    case .upgrade: return "upgrade\(place)"
-    case .rejoin: return "rejoin\(place)"
+    case .upgrade: return "upgrade\(suffix)"
+    case .rejoin: return "rejoin\(suffix)"
     case .cut(let from, let to): return "cut \(from + 1) -> \(to + 1)"
     case .clog(let from, let to, _): return "clog \(from + 1) -> \(to + 1)"
     case .heal: return "heal"
-    case .start: return "start\(place)"
-    case .slowDisk: return "slow disk\(place)"
+    case .start: return "start\(suffix)"
+    case .slowDisk: return "slow disk\(suffix)"
     case .slowNetwork: return "slow network"
-    case .clockJump: return "clock jump\(place)"
-    case .equivocate: return "equivocate\(place)"
-    case .forge: return "forge\(place)"
+    case .clockJump: return "clock jump\(suffix)"
+    case .equivocate: return "equivocate\(suffix)"
+    case .forge: return "forge\(suffix)"
     }
   }
 }

@@ -3,8 +3,8 @@ internal import Glibc
 internal import ProgramKit
 
 /// Running this program as an operator would.
-extension DrillGround {
-  /// How long one command may take, in milliseconds.
+extension DrillContext {
+  /// The timeout for one command.
   private static let commandMilliseconds = 3_600_000
   private static let outputBytesMax = 65_536
 
@@ -19,7 +19,7 @@ extension DrillGround {
     return output
   }
 
-  /// Runs a command; returns how it ended and what it printed, without the last line feed.
+  /// Runs a command, and returns whether it succeeded and its output without the trailing newline.
   func execute(_ arguments: [String]) throws -> (isSuccess: Bool, output: String, errors: String) {
     let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
     for file in files where Files.exists(file) { try Files.remove(file) }
@@ -30,7 +30,7 @@ extension DrillGround {
     var status: Int32 = 0
     do {
       let name = arguments.prefix(2).joined(separator: " ")
-      try signals.wait(for: name, milliseconds: DrillGround.commandMilliseconds) {
+      try signals.wait(for: name, milliseconds: DrillContext.commandMilliseconds) {
         waitpid(process, &status, WNOHANG) == process
       }
     } catch {
@@ -39,7 +39,7 @@ extension DrillGround {
       throw error
     }
     let texts = try files.map { file in
-      let bytes = try Files.readEnd(file, limit: DrillGround.outputBytesMax)
+      let bytes = try Files.readEnd(file, limit: DrillContext.outputBytesMax)
       return String(decoding: bytes.dropLast(bytes.last == 0x0A ? 1 : 0), as: UTF8.self)
     }
     return (status == 0, texts[0], texts[1])

@@ -3,19 +3,19 @@ internal import JSONText
 internal import Platform
 
 /// The outcomes that the clients of a scenario have seen.
-struct ScenarioBooks: Sendable {
+struct ScenarioLog: Sendable {
   /// The nodes that have refused their last connection.
   var down: Set<Int> = []
   /// A write to a lane that was acknowledged.
   struct LaneWrite: Sendable {
     let tier: WriteTier
-    /// The operations that the node named.
+    /// The operation ids that the node returned.
     let operations: [String]
   }
 
-  /// The operations on the control state.
+  /// The history of control plane operations.
   var history = History()
-  /// Writes to lanes and to the control state, of every outcome.
+  /// All writes to lanes and to the control plane, regardless of outcome.
   var attempts: [WriteAttempt] = []
   /// The acknowledged writes to lanes.
   var acknowledged: [LaneWrite] = []
@@ -23,7 +23,7 @@ struct ScenarioBooks: Sendable {
   var unexpected: [String] = []
 
   /// Records a write to a lane that has just ended; returns the response if it was acknowledged.
-  mutating func record(_ sent: NodeChoice.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
+  mutating func record(_ sent: NodeSelector.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
     -> JSONValue?
   {
     let (outcome, reply): (WriteAttempt.Outcome, JSONValue?) =
@@ -32,9 +32,9 @@ struct ScenarioBooks: Sendable {
       case .refused: (.refused, nil)
       case .unknown: (.unknown, nil)
       }
-    let answered = outcome == .unknown ? nil : SystemClock.nanoseconds
+    let respondedAt = outcome == .unknown ? nil : SystemClock.nanoseconds
     attempts.append(
-      WriteAttempt(tier: tier, call: call, answered: answered, outcome: outcome, node: node))
+      WriteAttempt(tier: tier, call: call, answered: respondedAt, outcome: outcome, node: node))
     return reply
   }
 
@@ -44,7 +44,7 @@ struct ScenarioBooks: Sendable {
     let text = String(decoding: response.body.prefix(300), as: UTF8.self)
     switch response.status {
     case 200, 201:
-      // A confirmation is JSON; whatever else came is reported below.
+      // An acknowledgement is JSON; anything else is reported below.
       let json = try? JSONValue.parse(response.body)
       let reached = json?["consistency"]?["reached"]?.string
       let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
@@ -55,7 +55,7 @@ struct ScenarioBooks: Sendable {
     case 421, 503: return (.refused, nil)
     case 504: return (.unknown, nil)
     case 409 where text.contains("record-full"): return (.refused, nil)
-    // open set: statuses of HTTP
+    // open set: HTTP statuses
     default: break
     }
     unexpected.append("a write returned \(response.status): \(text)")

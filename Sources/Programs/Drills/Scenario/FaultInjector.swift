@@ -8,19 +8,19 @@ internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// The nodes of a drill and what is done to them.
-final class DrillStage {
-  /// A thing that happened, for pictures and verdicts.
+/// The fault injector for a drill's nodes, which also records each fault.
+final class FaultInjector {
+  /// An event, for timelines and verdicts.
   struct Mark: Sendable {
     let at: UInt64
     let label: String
     let node: Int?
-    /// Whether it takes something away, rather than giving it back.
-    let isHarm: Bool
+    /// Whether the event injects a fault, as opposed to a recovery or an operator request.
+    let isDisruptive: Bool
   }
 
-  /// A time in which a node was not running.
-  struct Spell: Sendable {
+  /// An interval during which a node was not running.
+  struct FaultInterval: Sendable {
     enum Kind: Equatable, Sendable {
       case down
       case paused
@@ -35,28 +35,28 @@ final class DrillStage {
   let target: DrillTarget
   /// The processes, unless the cluster is deployed.
   private var processes: LocalCluster?
-  /// The way to the nodes of a deployed cluster.
+  /// The fault leases of a deployed cluster.
   private(set) var remote: RemoteFaults?
   private(set) var partitions: [PartitionSpan] = []
   private(set) var links: LinkFaults
   private(set) var marks: [Mark] = []
-  private(set) var spells: [Spell] = []
-  /// Nodes whose process is gone on purpose.
+  private(set) var faultIntervals: [FaultInterval] = []
+  /// The nodes that were killed deliberately.
   private(set) var down: Set<Int> = []
   private(set) var paused: Set<Int> = []
   private(set) var removed: Set<Int> = []
   /// The time of the last recovery or operator request, from which agreement is timed.
   private(set) var healedAt: UInt64?
-  /// Nodes that were not told yet what stands between them and others.
-  private var untold: Set<Int> = []
-  private let looks: [APIClient]
+  /// The nodes that have not received their current link faults yet.
+  private var pendingNodes: Set<Int> = []
+  private let probes: [APIClient]
   private let seed: UInt64
 
   init(_ target: DrillTarget, remote: RemoteFaults?, network: Scenario.Network?, seed: UInt64) {
     (self.target, self.remote, self.seed) = (target, remote, seed)
-    looks = target.ids.indices.map { target.manager($0, target.polling) }
+    probes = target.ids.indices.map { target.operatorClient($0, target.polling) }
     links = LinkFaults(nodeCount: target.ids.count, network: network)
-    untold = Set(target.ids.indices)
+    pendingNodes = Set(target.ids.indices)
   }
 
   convenience init(_ cluster: LocalCluster, network: Scenario.Network?, seed: UInt64) throws {
@@ -74,7 +74,7 @@ final class DrillStage {
 
   var ids: [String] { target.ids }
 
-  /// Nodes that are expected to answer.
+  /// The nodes that are expected to respond.
   var serving: [Int] {
     ids.indices.filter {
       !down.contains($0) && !paused.contains($0) && !removed.contains($0)
@@ -83,11 +83,11 @@ final class DrillStage {
 
   // MARK: Faults
 
-  /// The node that leads now, asked of the nodes themselves; `nil` during an election.
+  /// Queries the nodes for the current leader; `nil` during an election.
   func leader() -> Int? {
     var found: (node: Int, term: Int64)?
     for index in serving {
-      guard let view = ControlView(asking: looks[index]), view.role == "leader" else { continue }
+      guard let view = ControlView(asking: probes[index]), view.role == "leader" else { continue }
       if found.map({ view.term > $0.term }) ?? true { found = (index, view.term) }
     }
     return found?.node
@@ -102,7 +102,7 @@ final class DrillStage {
     paused.remove(node)
   }
 
-  /// Kills a node and removes what it stored.
+  /// Kills a node and deletes its data.
   func wipe(_ node: Int, _ fault: Fault) throws {
     try kill(node, fault)
     try Files.removeTree(Files.resolve("data", in: try cluster.node(node + 1).dir))
@@ -112,9 +112,9 @@ final class DrillStage {
     guard down.contains(node) else { return }
     try cluster.start([node + 1])
     down.remove(node)
-    untold.insert(node)
+    pendingNodes.insert(node)
     end(.down, node)
-    restored()
+    recordRecovery()
   }
 
   func pause(_ node: Int, _ fault: Fault) throws {
@@ -129,10 +129,10 @@ final class DrillStage {
     guard paused.remove(node) != nil else { return }
     try cluster.process(node + 1).send(SIGCONT)
     end(.paused, node)
-    restored()
+    recordRecovery()
   }
 
-  /// Changes what stands between nodes.
+  /// Records a fault and updates the link faults.
   func change(_ fault: Fault, node: Int? = nil, _ body: (inout LinkFaults) -> Void) {
     mark(fault, node)
     change(body)
@@ -140,13 +140,13 @@ final class DrillStage {
 
   func release(from: Int, to: Int) {
     change { $0.release(from: from, to: to) }
-    restored()
+    recordRecovery()
   }
 
   func heal() {
     mark(.heal, nil)
     change { $0.heal() }
-    restored()
+    recordRecovery()
   }
 
   private func change(_ body: (inout LinkFaults) -> Void) {
@@ -158,37 +158,37 @@ final class DrillStage {
       partitions.append(PartitionSpan(links.groups, from: SystemClock.nanoseconds))
     }
     for node in ids.indices where before.links(of: node) != links.links(of: node) {
-      untold.insert(node)
+      pendingNodes.insert(node)
     }
-    tellNodes()
+    applyLinkFaults()
   }
 
-  /// Tells nodes what stands between them and others, those that can be told.
+  /// Sends pending link faults to the nodes that can receive them.
   ///
-  /// A node that is starting has no socket yet; it is told when it has, and until then the other
-  /// ends of its links do what is asked.
-  func tellNodes() {
-    for node in untold.sorted() where !down.contains(node) && !paused.contains(node) {
+  /// A starting node has no admin socket yet and receives them later. Until then, its peers enforce
+  /// the faults on their side.
+  func applyLinkFaults() {
+    for node in pendingNodes.sorted() where !down.contains(node) && !paused.contains(node) {
       if let remote {
-        if remote.set(links.links(of: node), at: node) { untold.remove(node) }
+        if remote.set(links.links(of: node), at: node) { pendingNodes.remove(node) }
         continue
       }
       let line = NodeOrders.faults(links.links(of: node), ids: ids, seed: seed + UInt64(node))
       do {
         try NodeOrders.send(line, to: cluster.file.nodes[node])
-        untold.remove(node)
+        pendingNodes.remove(node)
       } catch {
         continue
       }
     }
   }
 
-  /// Whether every node that runs knows what stands between it and others.
-  var isTold: Bool { untold.allSatisfy { down.contains($0) || paused.contains($0) } }
+  /// Whether every running node has applied its link faults.
+  var areLinksApplied: Bool { pendingNodes.allSatisfy { down.contains($0) || paused.contains($0) } }
 
-  // MARK: Orders
+  // MARK: Operator requests
 
-  /// Has the leader hand over.
+  /// Makes the leader transfer leadership.
   func transfer(_ fault: Fault) throws {
     guard let leader = leader() else { throw WorkFailure("there is no leader to transfer from") }
     mark(fault, leader)
@@ -197,18 +197,18 @@ final class DrillStage {
 
   func setRole(_ node: Int, _ role: String, _ fault: Fault) throws {
     mark(fault, node)
-    try operate("PUT", "/v1/members/\(ids[node])/role", ["role": .string(role)])
+    try sendAsOperator("PUT", "/v1/members/\(ids[node])/role", ["role": .string(role)])
   }
 
-  /// Every node that serves consents; those that are no validators refuse.
+  /// Requests consent from every serving node; non-validators reject the request.
   func changeValidators(_ added: [Int], _ removed: [Int], _ fault: Fault) throws {
     mark(fault, nil)
-    let order = NodeOrders.consent(add: added.map { ids[$0] }, remove: removed.map { ids[$0] })
+    let request = NodeOrders.consent(add: added.map { ids[$0] }, remove: removed.map { ids[$0] })
     var refusal: (any Error)?
     var count = 0
     for node in serving {
       do {
-        try NodeOrders.send(order, to: cluster.file.nodes[node])
+        try NodeOrders.send(request, to: cluster.file.nodes[node])
         count += 1
       } catch {
         refusal = error
@@ -219,46 +219,46 @@ final class DrillStage {
 
   func remove(_ node: Int, _ fault: Fault) throws {
     mark(fault, node)
-    try operate("DELETE", "/v1/members/\(ids[node])")
+    try sendAsOperator("DELETE", "/v1/members/\(ids[node])")
     removed.insert(node)
   }
 
-  /// An operator's request at any node that serves.
-  private func operate(_ method: String, _ path: String, _ body: JSONValue? = nil) throws {
+  /// Sends an operator request to any serving node.
+  private func sendAsOperator(_ method: String, _ path: String, _ body: JSONValue? = nil) throws {
     let endpoints = serving.map { cluster.file.nodes[$0].api }
     guard !endpoints.isEmpty else { throw WorkFailure("no node is serving") }
     let client = APIClient(endpoints: endpoints, token: target.operatorToken, retryPolicy: .faultTolerant)
     _ = try client.send(method, path, body, key: APIClient.freshKey())
   }
 
-  // MARK: Books
+  // MARK: Recording
 
   private func mark(_ fault: Fault, _ node: Int?) {
-    let isHarm: Bool
+    let isDisruptive: Bool
     switch fault {
-    case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isHarm = false
+    case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isDisruptive = false
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .wipe, .damage, .failSync, .cut, .clog, .crash,
       .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
       .slowNetwork:
-      isHarm = true
+      isDisruptive = true
     }
-    if !isHarm { restored() }
+    if !isDisruptive { recordRecovery() }
     marks.append(
       Mark(
         at: SystemClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,
-        isHarm: isHarm))
+        isDisruptive: isDisruptive))
   }
 
-  private func restored() { healedAt = SystemClock.nanoseconds }
+  private func recordRecovery() { healedAt = SystemClock.nanoseconds }
 
-  private func begin(_ kind: Spell.Kind, _ node: Int) {
-    spells.append(Spell(kind: kind, node: node, start: SystemClock.nanoseconds, end: nil))
+  private func begin(_ kind: FaultInterval.Kind, _ node: Int) {
+    faultIntervals.append(FaultInterval(kind: kind, node: node, start: SystemClock.nanoseconds, end: nil))
   }
 
-  private func end(_ kind: Spell.Kind, _ node: Int) {
-    let open = spells.lastIndex { $0.kind == kind && $0.node == node && $0.end == nil }
-    if let open { spells[open].end = SystemClock.nanoseconds }
+  private func end(_ kind: FaultInterval.Kind, _ node: Int) {
+    let open = faultIntervals.lastIndex { $0.kind == kind && $0.node == node && $0.end == nil }
+    if let open { faultIntervals[open].end = SystemClock.nanoseconds }
   }
 
 }

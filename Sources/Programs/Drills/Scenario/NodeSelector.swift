@@ -2,8 +2,9 @@ internal import LoadKit
 internal import Platform
 internal import Primitives
 
-/// A client's choice of a node for each request: any, but for a while none that has just failed.
-struct NodeChoice {
+/// A client-side load balancer that picks a random node for each request, temporarily avoiding
+/// nodes that failed.
+struct NodeSelector {
   /// The outcome of a request.
   enum Outcome {
     case response(NodeConnection.Response)
@@ -13,48 +14,48 @@ struct NodeChoice {
     case unknown
   }
 
-  /// For how long a node is avoided that cannot be reached.
+  /// The time for which an unreachable node is avoided.
   private static let unreachableNanoseconds: UInt64 = 100_000_000
-  /// For how long a node is avoided that had no majority, or did not answer in time.
-  private static let uselessNanoseconds: UInt64 = 1_000_000_000
+  /// The time for which a node is avoided after it had no majority or timed out.
+  private static let unavailableNanoseconds: UInt64 = 1_000_000_000
 
   private let nodes: [NodeConnection]
-  private let books: Monitor<ScenarioBooks>
+  private let log: Monitor<ScenarioLog>
   private var avoidedUntil: [UInt64]
   /// The node of the last request, unless it was not running and the client could fail over.
   private(set) var reached: Int?
 
   init(_ clients: ScenarioClients) {
     nodes = clients.target.ids.indices.map { NodeConnection(to: $0, of: clients.target) }
-    books = clients.books
+    log = clients.log
     avoidedUntil = Array(repeating: 0, count: nodes.count)
   }
 
-  /// Sends a request once; `isUseless` says after which statuses its node is avoided.
+  /// Sends a request once. `shouldAvoid` selects the statuses after which the node is avoided.
   mutating func send(
     _ request: PlainRequest, nodeTimeoutMilliseconds: Int, _ random: inout Xoshiro256,
-    isUseless: (_ status: Int) -> Bool
+    shouldAvoid: (_ status: Int) -> Bool
   ) -> Outcome {
     let node = pick(at: SystemClock.nanoseconds, &random)
     reached = node
     do throws(PlainConnection.Failure) {
-      // The node says when the time is over; only one that stands still says nothing.
+      // The node reports its own timeout; the client's fires only if the node is stalled.
       let response = try nodes[node].send(
         request, timeoutMilliseconds: nodeTimeoutMilliseconds + 500)
-      books.update { _ = $0.down.remove(node) }
-      if isUseless(response.status) { avoid(node, for: Self.uselessNanoseconds) }
+      log.update { _ = $0.down.remove(node) }
+      if shouldAvoid(response.status) { avoid(node, for: Self.unavailableNanoseconds) }
       return .response(response)
     } catch {
       switch error {
       case .unreachable, .broken: avoid(node, for: Self.unreachableNanoseconds)
-      case .timedOut: avoid(node, for: Self.uselessNanoseconds)
+      case .timedOut: avoid(node, for: Self.unavailableNanoseconds)
       case .malformed(let reason):
-        books.update {
+        log.update {
           $0.unexpected.append("node \(node + 1) sent an invalid response: \(reason)")
         }
       }
       if error == .unreachable {
-        let canFailOver = books.update {
+        let canFailOver = log.update {
           $0.down.insert(node)
           return $0.down.count < nodes.count
         }
@@ -64,10 +65,10 @@ struct NodeChoice {
     }
   }
 
-  /// Takes a node; when every one has let the client down, the one that did so first.
+  /// Picks a random available node or, if all are avoided, the one that becomes available first.
   private func pick(at now: UInt64, _ random: inout Xoshiro256) -> Int {
-    let open = avoidedUntil.indices.filter { avoidedUntil[$0] <= now }
-    if !open.isEmpty { return open[random.next(below: open.count)] }
+    let available = avoidedUntil.indices.filter { avoidedUntil[$0] <= now }
+    if !available.isEmpty { return available[random.next(below: available.count)] }
     return avoidedUntil.indices.min { avoidedUntil[$0] < avoidedUntil[$1] } ?? 0
   }
 

@@ -6,7 +6,7 @@ internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-extension DrillVerbs {
+extension DrillCommands {
   static func scenario(_ launcher: NodeLauncher) -> Subcommand {
     Subcommand(
       "drill", group: .check, summary: "Run a scenario's faults against real processes",
@@ -27,10 +27,10 @@ extension DrillVerbs {
         processes. Removes the temporary cluster or the scratch swarm afterwards.
         """,
       options: [.value("seed", "S", "random seed for the clients (default: 1)")]
-        + DrillGround.reportOptions + [
+        + DrillContext.reportOptions + [
           .value("history", "FILE", "write the control plane's client history as JSON Lines"),
           .value("picture", "FILE", "write a timeline to FILE.html and FILE.svg"),
-          DrillGround.directoryOption,
+          DrillContext.directoryOption,
           .value("api", "URL", "run against the deployed cluster of these nodes, comma-separated"),
           APIOptions.tokenFile, APIOptions.caFile,
         ], positionalMax: 1,
@@ -47,7 +47,7 @@ extension DrillVerbs {
     _ arguments: ArgumentList, _ launcher: NodeLauncher, _ console: Console
   ) throws -> Int32 {
     let file = try ScenarioFile(try arguments.argument(0, "SCENARIO"))
-    // Never from the environment: nobody must partition a cluster by accident.
+    // Never read from the environment, so that a cluster cannot be partitioned by accident.
     let api = arguments.value("api")
     let refusals = ScenarioPlan.refusals(of: file.scenario, isDeployed: api != nil)
     guard refusals.isEmpty else {
@@ -57,31 +57,31 @@ extension DrillVerbs {
           + (api == nil ? "" : ", or kill and pause nodes in a drill without --api"))
     }
     let seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
-    let place = ["api", "token-file", "ca-file"].compactMap { name in
+    let targetOptions = ["api", "token-file", "ca-file"].compactMap { name in
       arguments.value(name).map { " --\(name) \($0)" }
     }
-    let command = "\(ThisProgram.name) drill \(file.path) --seed \(seed)" + place.joined()
+    let command = "\(ThisProgram.name) drill \(file.path) --seed \(seed)" + targetOptions.joined()
     let report = try DrillReport(arguments)
-    let result = try DrillGround.with(arguments, launcher, console) { ground in
-      let drill = ScenarioDrill(file.scenario, command: command, seed: seed, ground)
+    let result = try DrillContext.with(arguments, launcher, console) { context in
+      let drill = ScenarioDrill(file.scenario, command: command, seed: seed, context)
       guard api != nil else { return try drill.run() }
       return try drill.run(
         on: DeployedCluster(arguments, nodeCount: file.scenario.nodeCount, console))
     }
     console.line(result.verdict.text)
     try write(result, arguments)
-    try tell(result.verdict, report, console)
+    try publish(result.verdict, report, console)
     return result.verdict.outcome == .pass ? ExitStatus.success : ExitStatus.failure
   }
 
-  private static func tell(
+  private static func publish(
     _ verdict: ControlVerdict, _ report: DrillReport?, _ console: Console
   ) throws {
     guard let report else { return }
-    let broken = verdict.figures.filter(\.isBad).map { "\($0.name): \($0.value)" }
+    let violations = verdict.figures.filter(\.isBad).map { "\($0.name): \($0.value)" }
     let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.found)" }
-    report.tell(
-      verdict.scenario, isPassed: verdict.outcome == .pass, failures: broken + unmet,
+    report.publish(
+      verdict.scenario, isPassed: verdict.outcome == .pass, failures: violations + unmet,
       figures: try JSONValue.parse(verdict.json), console)
   }
 
@@ -100,11 +100,11 @@ extension DrillVerbs {
     }
   }
 
-  /// The page and the picture that belong to one name, whose ending may be there or not.
+  /// Returns the HTML and SVG paths for a name, with or without either extension.
   package static func pictureFiles(_ path: String) -> (html: String, svg: String) {
     var base = path
-    for ending in [".html", ".svg"] where path.hasSuffix(ending) {
-      base = String(path.dropLast(ending.count))
+    for suffix in [".html", ".svg"] where path.hasSuffix(suffix) {
+      base = String(path.dropLast(suffix.count))
     }
     return ("\(base).html", "\(base).svg")
   }

@@ -4,15 +4,14 @@ internal import Platform
 internal import ProgramKit
 internal import Records
 
-/// A byte of a database file that is in use: it belongs to a row of a table.
-struct FlipPlace {
-  /// The database.
+/// The location of a byte that belongs to a live row in a database file.
+struct FlipTarget {
   let file: DatabaseFile
-  /// Where the byte stands in the file.
+  /// The byte's offset in the file.
   let offset: Int
 
-  /// The table of whose rows one is chosen. Rows of both are appended and not changed later, so
-  /// that the page is not written anew before somebody has looked.
+  /// Returns the table to corrupt. Both tables are append-only, so the page is not rewritten before
+  /// a scrub reads it.
   private static func table(of file: DatabaseFile) -> String {
     switch file {
     case .log: "bundles"
@@ -20,12 +19,12 @@ struct FlipPlace {
     }
   }
 
-  /// Chooses a byte in the middle of the middle row, as the file's own pages say.
+  /// Walks the file's B-tree to choose a byte in the middle of the middle row.
   ///
-  /// What the write-ahead log holds is moved into the file first: a node that uses it allows that.
+  /// The WAL is checkpointed first, which is allowed while a node has the database open.
   init(_ file: DatabaseFile, in directory: String) throws {
     let path = "\(directory)/\(file.name)"
-    let root = try FlipPlace.prepare(path, FlipPlace.table(of: file))
+    let root = try FlipTarget.prepare(path, FlipTarget.table(of: file))
     let pages = PageFile(file: try PageSource(path))
     var page = root
     for _ in 0..<32 {
@@ -43,7 +42,7 @@ struct FlipPlace {
     throw WorkFailure("the page tree of \(path) has no reachable leaf")
   }
 
-  /// Moves the write-ahead log into the file and says where the table begins.
+  /// Checkpoints the WAL, and returns the table's root page.
   private static func prepare(_ path: String, _ table: String) throws -> Int {
     let connection = try SQLiteFile(path: path).open(.writer)
     _ = try connection.checkpointPassively()
@@ -54,7 +53,7 @@ struct FlipPlace {
     return Int(root)
   }
 
-  /// Changes the byte on the disk; its old and its new value.
+  /// Flips a bit of the byte on disk, and returns the old and new values.
   func flip(in directory: String) throws -> (old: UInt8, new: UInt8) {
     let disk = try DiskFile(updating: "\(directory)/\(file.name)")
     guard let old = try disk.read(at: Int(offset), upTo: 1).first else {
@@ -66,7 +65,7 @@ struct FlipPlace {
   }
 }
 
-/// Pages of a database file as they stand on the disk (sqlite.org/fileformat2.html).
+/// A reader for the on-disk pages of a database file (sqlite.org/fileformat2.html).
 private struct PageFile {
   static let pageBytes = 4_096
   static let tableInterior: UInt8 = 5
@@ -86,7 +85,7 @@ private struct PageFile {
     page[offset..<(offset + count)].reduce(0) { $0 << 8 | Int($1) }
   }
 
-  /// Where the middle cell begins, of a page whose cell pointers begin at `pointers`.
+  /// Returns the offset of the middle cell in a page whose cell pointer array starts at `pointers`.
   private static func middleCell(_ page: [UInt8], pointers: Int, bytesMin: Int) throws -> Int {
     let count = number(page, 3, 2)
     guard count > 0, pointers + count * 2 <= pageBytes else {
@@ -101,7 +100,7 @@ private struct PageFile {
     number(page, try middleCell(page, pointers: 12, bytesMin: 4), 4)
   }
 
-  /// The middle of the part of the middle row that stands on its page.
+  /// Returns the offset of the middle of the middle row's local payload.
   static func middleOfMiddleCell(_ page: [UInt8]) throws -> Int {
     let cell = try middleCell(page, pointers: 8, bytesMin: 64)
     var length = 0
@@ -111,7 +110,7 @@ private struct PageFile {
       offset += 1
       if page[offset - 1] < 0x80 { break }
     }
-    // A long row goes on elsewhere; what stands here is never less than this.
+    // A long row continues in overflow pages; its local payload is never shorter than this.
     let local = min(length, 400, pageBytes - offset - 9)
     return offset + 9 + local / 2
   }

@@ -1,0 +1,239 @@
+internal import Histories
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Simulator
+
+/// The checker of a scenario drill's final state and history.
+struct ScenarioChecker {
+  /// The timeout for the nodes to converge.
+  private static let timeoutMilliseconds = 60_000
+
+  let scenario: Scenario
+  let injector: FaultInjector
+  let monitor: DrillMonitor
+  let context: DrillContext
+  let questions: QuestionClients
+
+  /// The nodes that are still members at the end.
+  private var members: [Int] { injector.ids.indices.filter { !injector.removed.contains($0) } }
+
+  /// Fills a verdict, and stops local nodes.
+  func evaluate(
+    _ verdict: inout ControlVerdict, of clients: ScenarioClients, from start: UInt64,
+    to end: UInt64,
+    loadEnd: UInt64
+  ) throws -> ScenarioLog {
+    verdict.nanoseconds = end - start
+    verdict.hadFaults = injector.marks.contains(where: \.isDisruptive)
+    try checkHealing(&verdict, loadEnd: loadEnd)
+    try questions.finish(at: members, context.signals)
+    var log = clients.log.value
+    // Read every key through every node, so that a lost acknowledged write appears in the history.
+    log.history = FinalReader(log.history).read(members, of: injector.target)
+    let faultTimes = injector.marks.filter(\.isDisruptive).map(\.at)
+    verdict.tiers = WriteGaps.ofAllTiers(in: log.attempts, faults: faultTimes, from: start, to: end)
+    verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
+    verdict.judge(log.history)
+    for write in try missing(log.acknowledged) { verdict.addLost(write) }
+    try listConflicts(&verdict)
+    checkWorkload(&verdict, log, during: start...end)
+    checkExpectations(&verdict, log)
+    if injector.remote == nil { try checkStorage(&verdict) }
+    return log
+  }
+
+  // MARK: Healing
+
+  private func checkHealing(_ verdict: inout ControlVerdict, loadEnd: UInt64) throws {
+    let healed = injector.healedAt ?? loadEnd
+    let convergedAt = try waitUntilConverged()
+    // Nodes cannot converge while clients write, so measure from the later of the heal and the end
+    // of the load.
+    verdict.healNanoseconds = convergedAt.map { $0 - min(max(healed, loadEnd), $0) }
+    let limit = scenario.convergence
+    verdict.expectations.append(
+      .init(
+        "all nodes converge within \(text(limit.nanoseconds))",
+        found: verdict.healNanoseconds.map(text) ?? "never",
+        isMet: verdict.healNanoseconds.map { $0 <= limit.nanoseconds } ?? false))
+    let view = monitor.agreedAt.map { $0 - min(healed, $0) }
+    verdict.expectations.append(
+      .init(
+        "one leader, all nodes alive, no partition within \(text(limit.nanoseconds)) of healing",
+        found: view.map(text) ?? "never", isMet: view.map { $0 <= limit.nanoseconds } ?? false))
+  }
+
+  /// Waits until all nodes have the same lanes, rows, control plane state and view. Returns that
+  /// time, or `nil` on timeout.
+  private func waitUntilConverged() throws -> UInt64? {
+    let target = injector.target
+    let probes = members.map { target.operatorClient($0, target.polling) }
+    let check = DrillCheck(
+      endpoints: members.map { target.endpoints[$0] },
+      credentials: APICredentials(token: target.adminToken, authorityFile: target.authorityFile))
+    let deadline = SystemClock.milliseconds + ScenarioChecker.timeoutMilliseconds
+    while SystemClock.milliseconds < deadline {
+      injector.applyLinkFaults()
+      // Other clients may keep the Raft log of a deployed cluster moving.
+      let areCaughtUp =
+        injector.remote != nil || ControlView.areLevel(probes.map { ControlView(asking: $0) })
+      if monitor.agreedAt != nil, areCaughtUp,
+        check.waitUntilEqual(milliseconds: 0) != nil
+      {
+        return SystemClock.nanoseconds
+      }
+      try context.signals.pause(milliseconds: 5)
+    }
+    return nil
+  }
+
+  // MARK: Lanes
+
+  /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
+  private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {
+    context.console.error("looking for \(writes.count) acknowledged writes on every node")
+    return try Threads.map(members) { [target = injector.target] node in
+      // Retry when a node reports overload.
+      let client = target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
+      var missing: [String] = []
+      for write in writes {
+        for operation in write.operations {
+          do {
+            _ = try client.get("/v1/operations/\(operation)/proof")
+          } catch let refusal as APIRefusal where refusal.status == 404 {
+            missing.append(
+              "node \(node + 1) is missing \(operation), acknowledged at \(write.tier.rawValue)")
+          }
+        }
+      }
+      return missing
+    }.flatMap(\.self)
+  }
+
+  private func listConflicts(_ verdict: inout ControlVerdict) throws {
+    guard let first = members.first else { return }
+    let client = injector.target.client(first, .once)
+    for status in ["open", "resolved"] {
+      try client.forEachPage(of: "conflicts", at: "/v1/conflicts?status=\(status)") { page in
+        for entry in page {
+          let writes = entry["writes"]?.array?.count ?? 0
+          let name = "\(entry["collection"]?.string ?? "?")/\(entry["key"]?.string ?? "?")"
+          verdict.addConflict(
+            .init(
+              key: name, policy: entry["policy"]?.string ?? "?",
+              detail: status == "open"
+                ? "\(writes) concurrent writes remain" : "\(writes) writes, resolved by a later one"
+            ))
+        }
+        return true
+      }
+    }
+  }
+
+  // MARK: Expectations
+
+  private func checkWorkload(
+    _ verdict: inout ControlVerdict, _ log: ScenarioLog, during run: ClosedRange<UInt64>
+  ) {
+    let availability = Availability(log.attempts, injector.partitions, nodeCount: injector.ids.count)
+    let report = WorkloadReport(availability, questions.records)
+    verdict.workload = report
+    verdict.expectations += scenario.expectations(of: log.attempts, report, during: run)
+    guard report.timely > 0, doQuorumsIntersect else { return }
+    verdict.expectations.append(
+      .init(
+        "answers acknowledged at quorum before the deadline count",
+        found: "\(report.timely - report.timelyRefused) of \(report.timely)",
+        isMet: report.timelyRefused == 0))
+  }
+
+  /// Whether every majority of voters intersects every quorum of validators. Of ten validators
+  /// three may be missing, which is a majority of five voters; a scratch swarm's hosts are both.
+  private var doQuorumsIntersect: Bool {
+    let changesRoles = scenario.steps.contains {
+      switch $0.fault {
+      case .setRole, .remove, .changeValidators: true
+      // open set: all other faults leave the roles alone.
+      default: false
+      }
+    }
+    return injector.remote != nil || injector.ids.count < 10 && !changesRoles
+  }
+
+  private func checkExpectations(
+    _ verdict: inout ControlVerdict, _ log: ScenarioLog
+  ) {
+    if let limit = scenario.orderedGap {
+      let longest = verdict.tiers.first { $0.tier == .ordered && $0.acknowledged > 0 }?.pauseMax
+      verdict.expectations.append(
+        .init(
+          "no gap of \(text(limit.nanoseconds)) without a confirmed command",
+          found: longest.map(text) ?? "never exercised: none was acknowledged",
+          isMet: longest.map { $0 <= limit.nanoseconds } ?? false))
+    }
+    if let limit = scenario.leadersMax {
+      let count = monitor.leaderIntervals.count
+      verdict.expectations.append(
+        .init("at most \(limit) leaders", found: "\(count)", isMet: count <= limit))
+    }
+    let (count, examples) = (
+      log.unexpected.count, log.unexpected.prefix(10).joined(separator: "; ")
+    )
+    verdict.expectations.append(
+      .init(
+        "no unexpected responses", found: count == 0 ? "none" : "\(count): \(examples)",
+        isMet: count == 0))
+  }
+
+  private func checkStorage(_ verdict: inout ControlVerdict) throws {
+    let shutdown = try DrillShutdown(stopping: injector.cluster)
+    let bad = shutdown.uncleanExits.filter { !injector.removed.contains($0 - 1) }
+    verdict.expectations.append(
+      .init(
+        "no node exits unexpectedly",
+        found: bad.isEmpty ? "as expected" : "failed on nodes \(bad)", isMet: bad.isEmpty))
+    let findings = shutdown.findings
+    let first = findings.prefix(3).joined(separator: "; ")
+    verdict.expectations.append(
+      .init(
+        "the stored data of \(shutdown.verified) nodes is valid",
+        found: findings.isEmpty ? "as expected" : "\(findings.count) findings: \(first)",
+        isMet: findings.isEmpty && shutdown.verified == injector.ids.count))
+  }
+
+  private func text(_ nanoseconds: UInt64) -> String { "\(nanoseconds / 1_000_000) ms" }
+
+  // MARK: Timeline
+
+  /// Returns the timeline of a run.
+  func timeline(
+    _ verdict: ControlVerdict, _ log: ScenarioLog, from start: UInt64, to end: UInt64
+  ) -> Timeline {
+    var timeline = Timeline(title: scenario.name, start: start, end: end)
+    timeline.subtitle = "\(injector.ids.count) processes, \(text(end - start))"
+    timeline.verdict = verdict
+    for index in injector.ids.indices { _ = timeline.addNode("node \(index + 1)") }
+    for interval in monitor.leaderIntervals {
+      timeline.add(
+        .leader(term: UInt64(clamping: interval.term)), node: interval.node, from: interval.start,
+        to: interval.end)
+    }
+    for outage in injector.faultIntervals {
+      let end = outage.end ?? end
+      switch outage.kind {
+      case .down: timeline.add(.down, node: outage.node, from: outage.start, to: end)
+      case .paused: timeline.add(.paused, node: outage.node, from: outage.start, to: end)
+
+      }
+    }
+    for span in injector.partitions {
+      timeline.addPartition(span.groups, from: span.start, to: span.end)
+    }
+    timeline.questions = questions.records
+    for mark in injector.marks { timeline.addFault(mark.label, at: mark.at, node: mark.node) }
+    timeline.addWrites(log.attempts)
+    return timeline
+  }
+}
