@@ -129,13 +129,13 @@ import Testing
     var ends: [Int32] = [-1, -1]
     try #require(pipe(&ends) == 0)
     defer { close(ends[1]) }
-    #expect(throws: Never.self) { try ResultStream.descriptor(ends[1]).expectRoom() }
+    #expect(throws: Never.self) { try ResultStream.descriptor(ends[1]).checkWritable() }
     close(ends[0])
     #expect(throws: OutputError(code: EPIPE)) {
-      try ResultStream.descriptor(ends[1]).expectRoom()
+      try ResultStream.descriptor(ends[1]).checkWritable()
     }
     let full = open("/dev/full", O_WRONLY | O_CLOEXEC)
     defer { close(full) }
-    #expect(throws: OutputError(code: ENOSPC)) { try ResultStream.descriptor(full).expectRoom() }
+    #expect(throws: OutputError(code: ENOSPC)) { try ResultStream.descriptor(full).checkWritable() }
   }
 }

@@ -29,7 +29,7 @@ import Testing
 
   private static func settings(_ server: FakeServer, _ script: String) -> ProgramAgent.Settings {
     var settings = ProgramAgent.Settings(
-      QuestionDesk.Settings(endpoints: [server.url], token: "secret"),
+      QuestionClient.Settings(endpoints: [server.url], token: "secret"),
       program: ["/bin/sh", "-c", script])
     settings.limits.showsErrors = false
     return settings

@@ -55,7 +55,7 @@ final class Telling: Sendable {
     let line =
       switch event {
       case .registered(let id): "registered \(id)"
-      case .answered(let question, let answer): "\(question)=\(answer.shown)"
+      case .answered(let question, let answer): "\(question)=\(answer.displayText)"
       case .refused(let question, let reason): "\(question) refused: \(reason)"
       case .failed(let question, let fault): "\(question) failed: \(fault)"
       case .contributed(let question, let phase): "\(question) \(phase)"

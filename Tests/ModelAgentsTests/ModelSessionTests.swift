@@ -21,7 +21,7 @@ struct ModelSessionTests {
       do throws(ModelFault) {
         return try model.ask(
           question, over: model.connection { false }, timeoutMilliseconds: 60_000
-        ).answer.shown
+        ).answer.displayText
       } catch {
         return "\(error.consequence)"
       }

@@ -11,7 +11,7 @@ private let product = AskedQuestion(id: "q", text: "How much is 6 times 7?")
 /// What a reply is read as: the answer's value or content, or why there is none.
 private func read(_ reply: String, _ question: AskedQuestion, isCutOff: Bool = false) -> String {
   do throws(ModelFault) {
-    return try ReplyReader(question).read(reply, isCutOff: isCutOff).shown
+    return try ReplyReader(question).read(reply, isCutOff: isCutOff).displayText
   } catch {
     return "\(error)"
   }

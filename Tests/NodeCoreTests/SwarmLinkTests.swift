@@ -24,7 +24,7 @@ struct SwarmLinkTests {
         continue
       }
       guard let result = links[side]?.receive(greeting) else { continue }
-      if result.hasEnded { hasHello[side] = false }
+      if result.hasExited { hasHello[side] = false }
       if result.mustReply { wires[1 - side].append(links[side]?.greeting) }
       if result.hasBegun { wires[1 - side].append(nil) }
     }

@@ -1,7 +1,7 @@
 import ProgramKit
 import Testing
 
-@Suite struct `Command lines` {
+@Suite struct ArgumentListTests {
   private static let options: [Option] = [
     .value("dir", letter: "d", "DIR", "where"), .flag("detach", "go away"),
     .value("exec", "PROGRAM", "the rest"), .output, .help,
@@ -15,7 +15,7 @@ import Testing
       arguments, options: Self.options, positionalMax: positionalMax, remainder: "exec")
   }
 
-  private func refusal(_ arguments: String...) -> String {
+  private func errorMessage(_ arguments: String...) -> String {
     do {
       _ = try ArgumentList(
         arguments, options: Self.options, positionalMax: 1, remainder: "exec")
@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `give options, flags and arguments in any order`() throws {
+  @Test func `accept options, flags and arguments in any order`() throws {
     for list in [
       try parse("4", "--dir", "x", "--detach"), try parse("--dir=x", "--detach", "4"),
       try parse("--detach", "-d", "x", "4"),
@@ -43,13 +43,13 @@ import Testing
     #expect(list.value("name")?.isEmpty == true)
   }
 
-  @Test func `end with an option that takes the rest`() throws {
+  @Test func `end at an option that consumes the remaining arguments`() throws {
     let list = try parse("--detach", "--exec", "sh", "-c", "echo", "--help", "--exec")
     #expect(list.rest == ["sh", "-c", "echo", "--help", "--exec"])
     #expect(try parse("--", "--dir").rest == ["--dir"])
   }
 
-  @Test func `take a value that looks like an option`() throws {
+  @Test func `accept a value that looks like an option`() throws {
     #expect(try parse("--name", "--dir").value("name") == "--dir")
     #expect(try parse("-").positional == ["-"])
     #expect(try parse("- buy milk").positional == ["- buy milk"])
@@ -57,28 +57,28 @@ import Testing
     #expect(list.positional == ["--dir"])
   }
 
-  @Test func `take a choice attached to its letter, and negative numbers`() throws {
+  @Test func `accept a choice attached to its short option, and negative numbers`() throws {
     #expect(try parse("-ojson").wantsJSON && parse("-o=json").wantsJSON)
     #expect(try parse("-5").positional == ["-5"])
-    #expect(refusal("-detach") == "unknown option -detach (did you mean --detach?)")
+    #expect(errorMessage("-detach") == "unknown option -detach (did you mean --detach?)")
   }
 
-  @Test func `are refused with a reason`() {
-    #expect(refusal("--dri", "x") == "unknown option --dri (did you mean --dir?)")
-    #expect(refusal("--zzzzzz") == "unknown option --zzzzzz")
-    #expect(refusal("-x") == "unknown option -x")
-    #expect(refusal("--detach=1") == "--detach does not accept a value")
-    #expect(refusal("--dir") == "--dir requires a value: -d, --dir DIR")
-    #expect(refusal("a", "b") == "unexpected argument 'b'")
-    #expect(refusal("-o", "yaml") == "--output is 'yaml': expected table or json")
+  @Test func `are rejected with a reason`() {
+    #expect(errorMessage("--dri", "x") == "unknown option --dri (did you mean --dir?)")
+    #expect(errorMessage("--zzzzzz") == "unknown option --zzzzzz")
+    #expect(errorMessage("-x") == "unknown option -x")
+    #expect(errorMessage("--detach=1") == "--detach does not accept a value")
+    #expect(errorMessage("--dir") == "--dir requires a value: -d, --dir DIR")
+    #expect(errorMessage("a", "b") == "unexpected argument 'b'")
+    #expect(errorMessage("-o", "yaml") == "--output is 'yaml': expected table or json")
   }
 
   @Test(arguments: ["", "x", "0", "65", "-1", "4.0", "99999999999999999999"])
-  func `refuse numbers out of range`(text: String) {
+  func `reject numbers out of range`(text: String) {
     #expect(throws: UsageError.self) { try ArgumentList.integer(text, "N", in: 1...64) }
   }
 
-  @Test func `name what is missing`() throws {
+  @Test func `name a missing option or argument`() throws {
     let list = try parse()
     #expect(throws: UsageError("--dir is missing")) { try list.required("dir") }
     #expect(throws: UsageError("I is missing")) { try list.argument(0, "I") }

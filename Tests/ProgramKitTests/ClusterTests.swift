@@ -10,26 +10,26 @@ import Records
 import Telemetry
 import Testing
 
-@Suite struct `A local cluster` {
+@Suite struct ClusterTests {
   private let directory: TestDirectory
 
   init() throws { directory = try TestDirectory() }
 
-  /// Nodes that are shells: they write a line, then wait for a signal.
+  /// Returns a launcher of stub nodes: shells that print a line, then wait for a signal.
   private static func launcher(_ script: String = "echo started; exec sleep 1000") -> NodeLauncher {
     NodeLauncher(program: "/bin/sh") { ["-c", script, $0] }
   }
 
-  /// Answers for a node on its API port.
-  private static func door(
-    _ node: ClusterFile.Node, id: String? = nil, _ members: String = ""
+  /// Starts a fake server on the node's API port.
+  private static func fakeAPI(
+    _ node: ClusterFile.Node, id: String? = nil, _ extraFields: String = ""
   ) throws -> FakeServer {
     let port = try #require(node.api.split(separator: ":").last.flatMap { UInt16($0) })
-    let status = #"{"node": "\#(id ?? node.id)", "cluster": "cafe0123456789"\#(members)}"#
+    let status = #"{"node": "\#(id ?? node.id)", "cluster": "cafe0123456789"\#(extraFields)}"#
     return try FakeServer(port: port) { _ in (200, status) }
   }
 
-  @Test func `is made of directories that load`() throws {
+  @Test func `creates node directories with valid configurations`() throws {
     let cluster = try LocalCluster(
       creating: directory.path, count: 3, logLevel: .debug, launcher: Self.launcher())
     #expect(LocalCluster.exists(in: directory.path) && cluster.running.isEmpty)
@@ -49,7 +49,7 @@ import Testing
     #expect(ports.count == 3 && !ports.contains(0))
   }
 
-  @Test func `lets its first ten nodes validate`() throws {
+  @Test func `makes its first ten nodes validators`() throws {
     let cluster = try LocalCluster(
       creating: directory.path, count: 12, launcher: Self.launcher())
     let genesis = try NodeConfiguration(loading: cluster.node(1).dir).genesis
@@ -58,10 +58,10 @@ import Testing
     #expect(validators == Set(cluster.file.nodes.prefix(10).map(\.id)))
   }
 
-  @Test func `uses the ports it is told to`() throws {
-    let free = try FakeServer { _ in (200, "{}") }
-    defer { free.stop() }
-    let base = Int(free.port) - 1
+  @Test func `is not created if a requested port is in use`() throws {
+    let occupant = try FakeServer { _ in (200, "{}") }
+    defer { occupant.stop() }
+    let base = Int(occupant.port) - 1
     #expect(throws: ConfigurationError.self) {
       try LocalCluster(
         creating: directory.file("taken"), count: 1, basePort: base, launcher: Self.launcher())
@@ -69,15 +69,15 @@ import Testing
     #expect(!LocalCluster.exists(in: directory.file("taken")))
   }
 
-  @Test func `starts, is recorded, and outlives who started it`() throws {
+  @Test func `starts detached nodes and records them in the cluster file`() throws {
     var cluster = try LocalCluster(
       creating: directory.path, count: 2, launcher: Self.launcher())
     #expect(try cluster.start(cluster.indices) == [1, 2])
     defer { _ = try? cluster.stop(1...2) }
-    let doors = try cluster.file.nodes.map { try Self.door($0) }
-    defer { for door in doors { door.stop() } }
+    let servers = try cluster.file.nodes.map { try Self.fakeAPI($0) }
+    defer { for fakeAPI in servers { fakeAPI.stop() } }
     try cluster.waitUntilReady(cluster.indices, withQuorum: true)
-    #expect(doors.allSatisfy { $0.requests.contains { $0.path == "/ready?quorum=1" } })
+    #expect(servers.allSatisfy { $0.requests.contains { $0.path == "/ready?quorum=1" } })
     let other = try LocalCluster(opening: directory.path, launcher: Self.launcher())
     #expect(other.file == cluster.file)
     #expect(other.running == [1, 2])
@@ -85,7 +85,7 @@ import Testing
     #expect(try cluster.start(cluster.indices).isEmpty)
   }
 
-  @Test func `kills, starts again and stops single nodes`() throws {
+  @Test func `kills, restarts and stops individual nodes`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 2, launcher: Self.launcher())
     try cluster.start(cluster.indices)
     defer { _ = try? cluster.stop(1...2) }
@@ -102,15 +102,15 @@ import Testing
     #expect(cluster.running == [2])
   }
 
-  @Test func `kills nodes that do not end when asked`() throws {
+  @Test func `kills nodes that ignore SIGTERM`() throws {
     let ready = directory.file("ready")
     let script = "trap '' TERM; touch \(ready); exec sleep 1000"
     var cluster = try LocalCluster(
       creating: directory.path, count: 1, launcher: Self.launcher(script))
     try cluster.start([1])
-    var patience = Backoff(milliseconds: 60_000)
+    var backoff = Backoff(milliseconds: 60_000)
     while !Files.exists(ready) {
-      guard patience.wait() else {
+      guard backoff.wait() else {
         Issue.record("the node did not start")
         return
       }
@@ -119,11 +119,11 @@ import Testing
     #expect(cluster.running.isEmpty)
   }
 
-  @Test func `shows the log of a node that ends before it is ready`() throws {
+  @Test func `shows the log of a node that exits before it is ready`() throws {
     let script = "echo one; echo the disk is on fire >&2; exit 3"
     var cluster = try LocalCluster(
       creating: directory.path, count: 1, launcher: Self.launcher(script))
-    // The second time, too, only what was written since the start.
+    // The second attempt also shows only the lines logged since its own start.
     for _ in 1...2 {
       try cluster.start([1])
       do {
@@ -137,14 +137,14 @@ import Testing
     }
   }
 
-  @Test func `gives up on a node that never becomes ready`() throws {
+  @Test func `times out on a node that never becomes ready`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 1, launcher: Self.launcher())
     try cluster.start([1])
     defer { _ = try? cluster.stop([1]) }
     #expect(throws: NotReadyError.self) { try cluster.waitUntilReady([1], milliseconds: 100) }
   }
 
-  @Test func `does not touch a process that was given an old number`() throws {
+  @Test func `does not signal a process that reuses a node's PID`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 1, launcher: Self.launcher())
     try cluster.start([1])
     defer { _ = try? cluster.stop([1]) }
@@ -158,14 +158,14 @@ import Testing
     #expect(cluster.running == [1])
   }
 
-  /// A copy of the cluster's directory.
+  /// Copies the cluster's directory and returns the new path.
   private func copy(_ name: String) throws -> String {
     let target = directory.file(name)
     try FileManager.default.copyItem(atPath: directory.file("work"), toPath: target)
     return target
   }
 
-  @Test func `stands for itself when its directory is copied or moved`() throws {
+  @Test func `controls only its own nodes after its directory is copied or moved`() throws {
     var work = try LocalCluster(
       creating: directory.file("work"), count: 2, launcher: Self.launcher())
     try work.start([1, 2])
@@ -180,7 +180,7 @@ import Testing
     defer { _ = try? live.stop([2]) }
     #expect(try LocalCluster(opening: live.directory, launcher: Self.launcher()).running == [2])
     #expect(Files.exists("\(live.directory)/node-2/node.log"))
-    // Its nodes are known by where they work, also when that has another name by now.
+    // Nodes are identified by their working directory, even after it is renamed.
     let moved = directory.file("moved")
     #expect(rename(directory.file("work"), moved) == 0)
     let link = directory.file("link")
@@ -194,7 +194,7 @@ import Testing
     #expect(last.running.isEmpty && live.running == [2])
   }
 
-  @Test func `names the open secrets of all nodes at once`() throws {
+  @Test func `lists all secret files with insecure permissions in one error`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 2, launcher: Self.launcher())
     let secrets =
       cluster.file.nodes.flatMap { ["\($0.dir)/node.key", "\($0.dir)/operator.token"] }
@@ -207,16 +207,16 @@ import Testing
       #expect("\(error)".hasSuffix("chmod 600 \(secrets.joined(separator: " "))"), "\(error)")
     }
     #expect(cluster.running.isEmpty)
-    // The operator's own copy of the token stands in no node's way.
+    // The permissions of the operator's own token file do not block startup.
     for path in secrets.dropLast() { #expect(chmod(path, 0o600) == 0) }
     #expect(try cluster.start([1]) == [1])
     #expect(try cluster.stop([1]).isEmpty)
   }
 
-  @Test func `does not start a node in another one's place`() throws {
+  @Test func `does not start a node whose port is in use or whose directory is missing`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 3, launcher: Self.launcher())
-    let stranger = try Self.door(cluster.file.nodes[0], id: String(repeating: "ab", count: 32))
-    defer { stranger.stop() }
+    let foreignNode = try Self.fakeAPI(cluster.file.nodes[0], id: String(repeating: "ab", count: 32))
+    defer { foreignNode.stop() }
     try Files.removeTree(cluster.file.nodes[1].dir)
     var refusals: [String] = []
     #expect(try cluster.start([1, 2, 3]) { refusals.append("\($0)") } == [3])
@@ -227,24 +227,24 @@ import Testing
         "node-1 was not started: node abababab of another cluster, cafe0123, is using"))
     #expect(refusals[1].contains("node-2 is missing"), "\(refusals[1])")
     #expect(throws: NotReadyError.self) { try cluster.start([1]) }
-    // Nor is what answers in a node's place taken for it.
-    let door = try Self.door(cluster.file.nodes[2], id: "another")
-    defer { door.stop() }
+    // A different node on the same port does not pass the readiness check.
+    let fakeAPI = try Self.fakeAPI(cluster.file.nodes[2], id: "another")
+    defer { fakeAPI.stop() }
     #expect(throws: NotReadyError.self) { try cluster.waitUntilReady([3], milliseconds: 50) }
   }
 
-  @Test func `is known by its nodes when cluster.json is lost`() throws {
+  @Test func `is recovered from its node directories when cluster.json is lost`() throws {
     let cluster = try LocalCluster(creating: directory.path, count: 3, launcher: Self.launcher())
     try Files.remove(directory.file("cluster.json"))
-    let again = try LocalCluster(opening: directory.path, launcher: Self.launcher())
-    #expect(again.file == cluster.file)
+    let reopened = try LocalCluster(opening: directory.path, launcher: Self.launcher())
+    #expect(reopened.file == cluster.file)
     try Files.removeTree(directory.file("node-3"))
     #expect(throws: ConfigurationError.self) {
       try LocalCluster(opening: directory.path, launcher: Self.launcher())
     }
   }
 
-  @Test func `has the addresses that its nodes' files say`() throws {
+  @Test func `reads addresses from its nodes' configuration files`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 1, launcher: Self.launcher())
     let path = "\(cluster.file.nodes[0].dir)/node.json"
     let text = String(decoding: try Files.read(path), as: UTF8.self)
@@ -255,7 +255,7 @@ import Testing
     #expect(node.api.hasPrefix("http://127.0.0.9:") && node.quic.hasPrefix("127.0.0.9:"))
   }
 
-  @Test func `is one command's at a time`() throws {
+  @Test func `is locked by one command at a time`() throws {
     let lock = try ClusterLock(directory.path)
     withExtendedLifetime(lock) {
       let descriptor = open(directory.file("cluster.lock"), O_RDWR | O_CLOEXEC)
@@ -264,7 +264,7 @@ import Testing
     }
   }
 
-  @Test func `refuses numbers of nodes it does not have`() throws {
+  @Test func `rejects a node number out of range`() throws {
     let cluster = try LocalCluster(creating: directory.path, count: 2, launcher: Self.launcher())
     #expect(throws: UsageError("node 3 does not exist: this cluster has 2")) {
       try cluster.kill(3)
@@ -273,12 +273,12 @@ import Testing
 
 }
 
-@Suite struct `Processes` {
-  @Test func `are known by number and start time`() throws {
+@Suite struct ProcessesTests {
+  @Test func `are identified by PID and start time`() throws {
     let own = try #require(ProcessIdentity(current: getpid()))
     #expect(own.isAlive)
-    #expect(!ProcessIdentity(number: getpid(), startTicks: own.startTicks + 1).isAlive)
-    #expect(!ProcessIdentity(number: 0, startTicks: 0).isAlive)
+    #expect(!ProcessIdentity(pid: getpid(), startTicks: own.startTicks + 1).isAlive)
+    #expect(!ProcessIdentity(pid: 0, startTicks: 0).isAlive)
     #expect(ProcessIdentity(current: -1) == nil)
   }
 
@@ -286,20 +286,20 @@ import Testing
     "1 (a) b) c) S 0 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 777 0 0",
     "1 () S 0 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 777 0 0",
   ])
-  func `are read whatever their name holds`(text: String) throws {
+  func `are parsed even if their name is empty or contains parentheses`(text: String) throws {
     let entry = try #require(ProcessIdentity.parse(text))
-    #expect(!entry.hasEnded)
+    #expect(!entry.hasExited)
     #expect(entry.startTicks == 777)
   }
 
   @Test(arguments: [(1, true), (3, false)])
   func `end with their last thread`(threads: Int, hasEnded: Bool) throws {
     let text = "1 (a) Z 0 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 \(threads) 0 777 0 0"
-    #expect(try #require(ProcessIdentity.parse(text)).hasEnded == hasEnded)
+    #expect(try #require(ProcessIdentity.parse(text)).hasExited == hasEnded)
   }
 
   @Test(arguments: ["", "1 (a", "1 (a) S", "1 (a) S 0 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 x"])
-  func `are not read from damaged text`(text: String) {
+  func `are not parsed from a malformed stat line`(text: String) {
     #expect(ProcessIdentity.parse(text) == nil)
   }
 }

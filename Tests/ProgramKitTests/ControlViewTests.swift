@@ -2,7 +2,7 @@ import JSONText
 import ProgramKit
 import Testing
 
-@Suite struct `Views of the control plane` {
+@Suite struct ControlViewTests {
   private func view(
     role: String = "follower", term: Int = 3, leader: String? = "a", applied: Int = 9,
     commit: Int = 9, coordination: String = "led", states: [String: String] = [:]
@@ -18,7 +18,7 @@ import Testing
     return try #require(ControlView(try JSONValue.parse(Array(text.utf8))))
   }
 
-  @Test func `agree when there is one leader and everybody lives`() throws {
+  @Test func `agree when there is one leader and all members are alive`() throws {
     let (a, b, c) = (try view(role: "leader"), try view(), try view())
     #expect(ControlView.agree([("a", a), ("b", b), ("c", c)]))
     #expect(!ControlView.agree([("a", a), ("b", b), ("c", nil)]))
@@ -30,39 +30,39 @@ import Testing
     ] {
       #expect(!ControlView.agree([("a", a), ("b", b), ("c", other)]))
     }
-    // What a node thinks of itself does not count.
+    // A node's view of its own state is ignored.
     #expect(ControlView.agree([("a", a), ("b", b), ("c", try view(states: ["c": "suspect"]))]))
   }
 
-  @Test func `are level when the same is applied and nothing waits`() throws {
-    let level = try view()
-    #expect(ControlView.areLevel([level, level]))
-    #expect(!ControlView.areLevel([level, nil]))
-    #expect(!ControlView.areLevel([level, try view(applied: 8)]))
-    #expect(!ControlView.areLevel([try view(commit: 10), try view(commit: 10)]))
+  @Test func `are caught up when applied indexes match and no entry is pending`() throws {
+    let caughtUp = try view()
+    #expect(ControlView.areCaughtUp([caughtUp, caughtUp]))
+    #expect(!ControlView.areCaughtUp([caughtUp, nil]))
+    #expect(!ControlView.areCaughtUp([caughtUp, try view(applied: 8)]))
+    #expect(!ControlView.areCaughtUp([try view(commit: 10), try view(commit: 10)]))
   }
 
   @Test(arguments: ["null", "[]", "{}", #"{"role":"leader"}"#])
-  func `are none in what is no answer`(text: String) throws {
+  func `are nil for a malformed response`(text: String) throws {
     #expect(ControlView(try JSONValue.parse(Array(text.utf8))) == nil)
   }
 
-  @Test func `tell whether a node knows that it is cut off`() throws {
+  @Test func `show whether a node has detected a partition`() throws {
     let groups = [[0], [1, 2]]
-    func knows(_ index: Int, _ view: ControlView) throws -> Bool {
+    func detects(_ index: Int, _ view: ControlView) throws -> Bool {
       let views = try zip(1..., ["a", "b", "c"]).map {
         (index: $0, id: $1, view: try self.view())
       }
-      return ControlView.knows(
-        whomItReaches: (index, ["a", "b", "c"][index - 1], view), in: groups, views)
+      return ControlView.hasDetectedPartition(
+        on: (index, ["a", "b", "c"][index - 1], view), in: groups, views)
     }
-    let alone = ["b": "down", "c": "down"]
-    #expect(try knows(1, view(leader: nil, coordination: "partitioned", states: alone)))
-    #expect(try knows(1, view(leader: nil, coordination: "settling", states: alone)) == false)
-    #expect(try knows(1, view(leader: "b", states: alone)) == false)
-    #expect(try knows(1, view(coordination: "partitioned", states: ["b": "down"])) == false)
-    #expect(try knows(2, view(leader: "c", states: ["a": "down"])))
-    #expect(try knows(2, view(leader: "a", states: ["a": "down"])) == false)
-    #expect(try knows(3, view(leader: "b", states: ["a": "suspect"])) == false)
+    let isolated = ["b": "down", "c": "down"]
+    #expect(try detects(1, view(leader: nil, coordination: "partitioned", states: isolated)))
+    #expect(try detects(1, view(leader: nil, coordination: "settling", states: isolated)) == false)
+    #expect(try detects(1, view(leader: "b", states: isolated)) == false)
+    #expect(try detects(1, view(coordination: "partitioned", states: ["b": "down"])) == false)
+    #expect(try detects(2, view(leader: "c", states: ["a": "down"])))
+    #expect(try detects(2, view(leader: "a", states: ["a": "down"])) == false)
+    #expect(try detects(3, view(leader: "b", states: ["a": "suspect"])) == false)
   }
 }

@@ -16,10 +16,10 @@ struct FinalityViewTests {
 
     """
 
-  @Test func `what a node says of its blocks is read from its metrics`() throws {
+  @Test func `a node's finality state is parsed from its metrics`() throws {
     let view = try #require(FinalityView(metrics: Self.metrics))
     #expect(view.height == 12 && view.executedHeight == 11 && view.executedBundles == 40)
-    #expect(view.blocks == 9 && view.bundles == 33 && !view.standsStill)
+    #expect(view.blocks == 9 && view.bundles == 33 && !view.isHalted)
     #expect(view.rootText == "0000000000ab")
     #expect(FinalityView(metrics: "") == nil)
     let missing = Self.metrics.split(separator: "\n").filter { !$0.contains("executed_root") }

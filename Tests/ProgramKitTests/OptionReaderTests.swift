@@ -1,7 +1,7 @@
 import ProgramKit
 import Testing
 
-@Suite struct `Options that are declared where they are read` {
+@Suite struct OptionReaderTests {
   private struct Example: ParsedCommand {
     static let help = CommandHelp("example", summary: "An example", details: "", examples: [:])
     let status: Int
@@ -14,9 +14,9 @@ import Testing
 
   private let command = Example.subcommand { example, _, _ in Int32(example.status) }
 
-  private func run(_ words: String...) throws -> Int32 {
+  private func run(_ arguments: String...) throws -> Int32 {
     try command.run(
-      try ArgumentList(words, options: command.options, positionalMax: 0), .standard())
+      try ArgumentList(arguments, options: command.options, positionalMax: 0), .standard())
   }
 
   @Test func `appear in the help with their defaults`() {

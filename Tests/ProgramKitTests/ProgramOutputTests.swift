@@ -3,7 +3,7 @@ import ProgramKit
 import Testing
 
 struct ProgramOutputTests {
-  private static func read(_ text: String) throws -> ProgramOutput {
+  private static func parse(_ text: String) throws -> ProgramOutput {
     try ProgramOutput(Array(text.utf8))
   }
 
@@ -15,32 +15,32 @@ struct ProgramOutputTests {
       "Here you are:\n\n```json\n{\n \"value\": \"Bern\"\n}\n```\nAnything else?",
       "loading the model\n{\"value\":\"Bern\"}",
     ])
-  func `what programs and models print is an answer`(text: String) throws {
-    let output = try Self.read(text)
+  func `common program and LLM output formats parse as an answer`(text: String) throws {
+    let output = try Self.parse(text)
     #expect(output.answer == ProgramAnswer(value: "Bern"))
-    #expect(output.unknownMembers.isEmpty)
+    #expect(output.unknownFields.isEmpty)
   }
 
-  @Test func `numbers and truth are taken as written`() throws {
+  @Test func `numbers and booleans are kept verbatim`() throws {
     for (text, value) in [
       ("42", "42"), ("3.10", "3.10"), (#"{"value":3.10}"#, "3.10"), (#"{"value":true}"#, "true"),
       (#"{"value":-7}"#, "-7"),
     ] {
-      #expect(try Self.read(text).answer.value == value, "\(text)")
+      #expect(try Self.parse(text).answer.value == value, "\(text)")
     }
   }
 
-  @Test func `text of several lines is the content, braces and all`() throws {
+  @Test func `multiline text becomes the content, even with braces`() throws {
     for text in ["One.\n\nTwo.", "Write this:\n{ a: 1 }\nand no more.", "See\n{\"a\": 1}"] {
-      let answer = try Self.read(text).answer
+      let answer = try Self.parse(text).answer
       #expect(answer == ProgramAnswer(value: nil, content: text))
     }
   }
 
-  @Test func `all members are kept, and unknown ones named`() throws {
-    let output = try Self.read(
+  @Test func `known fields are kept and unknown fields are reported`() throws {
+    let output = try Self.parse(
       #"{"model":"m","value":"a","content":"b","reasoning":"c","confidence":0.75,"usage":{}}"#)
-    #expect(output.unknownMembers == ["model", "usage"])
+    #expect(output.unknownFields == ["model", "usage"])
     #expect(output.answer.content == "b" && output.answer.reasoning == "c")
     #expect(output.answer.confidence?.fixedPoint(scale: 2) == 75)
     #expect(
@@ -58,7 +58,7 @@ struct ProgramOutputTests {
     ("{\"value\": \"a\", \"confidence\": \"high\"}", "confidence is not a number"),
     ("{\"value\": 1}\n{\"value\": 2}", "unexpected data after the value (line 2, column 1)"),
   ])
-  func `what is no answer is not sent as one`(text: String, reason: String) {
-    #expect(throws: ProgramFault.malformed(reason)) { try Self.read(text) }
+  func `malformed output is rejected with a reason`(text: String, reason: String) {
+    #expect(throws: ProgramFault.malformed(reason)) { try Self.parse(text) }
   }
 }

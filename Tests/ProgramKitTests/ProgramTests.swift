@@ -6,7 +6,7 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `Programs` {
+@Suite struct ProgramTests {
   private func run(
     _ script: String, input: String = "", timeoutMilliseconds: Int = 60_000,
     outputBytesMax: Int = 1_000_000
@@ -21,12 +21,12 @@ import Testing
     return result
   }
 
-  @Test func `read their input and give their output`() {
+  @Test func `read stdin and write stdout`() {
     #expect(run("cat", input: "hello") == .success(Array("hello".utf8)))
     #expect(run("exit 0") == .success([]))
   }
 
-  @Test func `may write much before they read, and read much before they write`() {
+  @Test func `do not deadlock on large input and output`() {
     let big = String(repeating: "x", count: 500_000)
     #expect(
       run("head -c 400000 /dev/zero | tr '\\0' y; cat >/dev/null", input: big)
@@ -45,33 +45,33 @@ import Testing
     #expect(run("exit 255") == .failure(.exited(status: 255)))
   }
 
-  @Test func `are killed with all they started when time is up`() throws {
+  @Test func `are killed with their descendants on timeout`() throws {
     let directory = try TestDirectory()
-    let pid = directory.file("pid")
-    // The grandchild holds the output open; the end of the pipe proves that it is gone too.
-    let script = "sleep 1000 & echo $! > \(pid); echo started; wait"
+    let pidFile = directory.file("pid")
+    // The grandchild holds stdout open; EOF on the pipe proves that it was killed too.
+    let script = "sleep 1000 & echo $! > \(pidFile); echo started; wait"
     #expect(run(script, timeoutMilliseconds: 2_000) == .failure(.timedOut(milliseconds: 2_000)))
-    let text = String(decoding: try Files.read(pid), as: UTF8.self)
-    let number = try #require(pid_t(text.dropLast()))
-    if let identity = ProcessIdentity(current: number) {
-      #expect(identity.waitForEnd(milliseconds: 60_000))
+    let text = String(decoding: try Files.read(pidFile), as: UTF8.self)
+    let processID = try #require(pid_t(text.dropLast()))
+    if let identity = ProcessIdentity(current: processID) {
+      #expect(identity.waitForExit(milliseconds: 60_000))
     }
   }
 
-  @Test func `are killed when they close their output and stay`() {
+  @Test func `time out if they close stdout and keep running`() {
     #expect(
       run("exec >&-; sleep 1000", timeoutMilliseconds: 200)
         == .failure(.timedOut(milliseconds: 200)))
   }
 
-  @Test func `are killed when they write too much`() {
+  @Test func `are killed when they exceed the output limit`() {
     #expect(
       run("cat /dev/zero", outputBytesMax: 100_000)
         == .failure(.tooMuchOutput(bytesMax: 100_000)))
     #expect(run("printf 12345", outputBytesMax: 5) == .success(Array("12345".utf8)))
   }
 
-  @Test func `that do not exist are named`() {
+  @Test func `that do not exist are named in the error`() {
     let pool = ProgramPool(program: ["/nonexistent/program"], limits: .init(), concurrency: 1)
     pool.run([[]]) { _, result in
       #expect(
@@ -80,8 +80,8 @@ import Testing
     }
   }
 
-  @Test func `run side by side and each gets its own input`() throws {
-    // Each waits for the others in a fifo, which only works when all run at once.
+  @Test func `run concurrently, each with its own input`() throws {
+    // Each waits for the others' marker files, so all must run concurrently.
     let directory = try TestDirectory()
     let script = """
       read name; touch \(directory.path)/$name
@@ -95,17 +95,17 @@ import Testing
     #expect(outputs == [0: "n0\n", 1: "n1\n", 2: "n2\n", 3: "n3\n"])
   }
 
-  @Test func `leave no descriptors behind`() async {
-    // In a process of its own: other tests open hundreds of descriptors at the same time.
+  @Test func `leak no file descriptors`() async {
+    // Runs in a separate process: other tests open hundreds of descriptors concurrently.
     await #expect(processExitsWith: .success) {
-      let suite = Programs()
+      let suite = ProgramTests()
       let before = suite.openDescriptors()
       for _ in 0..<10 {
         _ = suite.run("cat", input: "x")
         _ = suite.run("sleep 1000", timeoutMilliseconds: 10)
         _ = suite.run("cat /dev/zero", outputBytesMax: 10)
       }
-      // What any of the three leaves would be there ten times. The runtime has a few of its own.
+      // A leak in any of the three cases would add ten descriptors. The runtime opens a few itself.
       #expect(suite.openDescriptors() < before + 10)
     }
   }

@@ -3,7 +3,7 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `Figures` {
+@Suite struct ReportFieldTests {
   private struct Run: Sendable {
     let name: String
     let writes: Int
@@ -16,7 +16,7 @@ import Testing
     Run(name: "two", writes: 7, lost: 1, milliseconds: nil),
   ]
 
-  private static let figures: [ReportField<Run>] = [
+  private static let fields: [ReportField<Run>] = [
     ReportField("name", "NAME", .left) { .text($0.name) },
     ReportField("secret") { .bool($0.lost == 0) },
     ReportField("writes", "WRITES") { .number($0.writes) },
@@ -25,31 +25,31 @@ import Testing
 
   private func text(_ value: JSONValue) -> String { String(decoding: value.compact, as: UTF8.self) }
 
-  @Test func `tell programs and people the same`() {
+  @Test func `fields render the same values as JSON and as tables`() {
     #expect(
-      Self.runs.map { text(Self.figures.json(of: $0)) } == [
+      Self.runs.map { text(Self.fields.json(of: $0)) } == [
         #"{"name":"one","secret":true,"writes":12,"seconds":1.5}"#,
         #"{"name":"two","secret":false,"writes":7,"seconds":null}"#,
       ])
     let console = Transcript().console()
     #expect(
-      Self.figures.table(of: Self.runs).text(console)
+      Self.fields.table(of: Self.runs).text(console)
         == "NAME  WRITES  SECONDS\none       12      1.5\ntwo        7        -\n")
     #expect(
-      Self.figures.facts(of: Self.runs[0]).text(console)
+      Self.fields.facts(of: Self.runs[0]).text(console)
         == "            \nNAME     one\nWRITES    12\nSECONDS  1.5\n")
   }
 
-  @Test func `make a sentence`() {
-    let figures: [ReportField<Run>] = [
+  @Test func `fields render as a sentence`() {
+    let fields: [ReportField<Run>] = [
       ReportField("writes", "# writes, ") { .number($0.writes) },
       ReportField("secret") { .bool($0.lost == 0) },
       ReportField("lost", "# lost") { .faults($0.lost) },
     ]
-    #expect(figures.prose(of: Self.runs[1]) == "7 writes, 1 lost")
+    #expect(fields.prose(of: Self.runs[1]) == "7 writes, 1 lost")
   }
 
-  @Test func `round and keep their decimals`() {
+  @Test func `decimals are rounded and keep trailing zeros`() {
     for (number, decimals, expected) in [
       (0.25, 0, "0"), (2.5, 0, "3"), (0.05, 1, "0.1"), (1, 2, "1.00"), (12.3456, 3, "12.346"),
     ] {
@@ -58,8 +58,8 @@ import Testing
     }
   }
 
-  @Test func `of a part belong to the whole as well`() {
-    let whole = Self.figures.map { $0.of { (pair: (Run, Int)) in pair.0 } }
-    #expect(whole.json(of: (Self.runs[0], 1)) == Self.figures.json(of: Self.runs[0]))
+  @Test func `fields of a nested value can be reused for its container`() {
+    let projected = Self.fields.map { $0.of { (pair: (Run, Int)) in pair.0 } }
+    #expect(projected.json(of: (Self.runs[0], 1)) == Self.fields.json(of: Self.runs[0]))
   }
 }

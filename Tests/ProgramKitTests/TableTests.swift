@@ -2,7 +2,7 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `Tables` {
+@Suite struct TableTests {
   @Test func `are as wide as their widest cells`() {
     var table = Table([("N", .right), ("NAME", .left), ("END", .left)])
     table.append(["1", "a", "x"])
@@ -11,7 +11,7 @@ import Testing
     #expect(text == "  N  NAME    END\n  1  a       x\n100  longer  y\n")
   }
 
-  @Test func `carry colours only when they are wanted, and keep their columns`() {
+  @Test func `use color only when enabled, and stay aligned`() {
     var table = Table([("A", .left), ("B", .left)])
     table.append([.init("up", .green), "x"])
     #expect(

@@ -14,7 +14,7 @@ import Testing
   }
 
   private func faults(_ links: LinkFaults, of node: Int) throws -> [PeerFault] {
-    let line = NodeOrders.faults(links.links(of: node), ids: Self.ids, seed: 7)
+    let line = AdminRequests.faults(links.links(of: node), ids: Self.ids, seed: 7)
     guard case .faults(let faults, let seed, false) = try AdminCommand(line) else {
       Issue.record("\(line) is no order of faults")
       return []
@@ -113,7 +113,7 @@ import Testing
     let ids = (1...3).map { String(repeating: "0\($0)", count: 32) }
     let slow = LinkFaults.slow(1, of: 3, delay: .milliseconds(40), lossMillionths: 10_000)
     #expect((0..<3).map { slow.links(of: $0).count } == [0, 2, 0])
-    let order = NodeOrders.faults(slow.links(of: 1), ids: ids, seed: 2, isAddition: true)
+    let order = AdminRequests.faults(slow.links(of: 1), ids: ids, seed: 2, isAddition: true)
     guard case .faults(let faults, 2, true) = try AdminCommand(order) else {
       Issue.record("\(order) adds no faults")
       return
@@ -131,7 +131,7 @@ import Testing
   @Test func `to consent to a change is understood, with either list left out`() throws {
     let ids = (1...2).map { String(repeating: "0\($0)", count: 32) }
     let nodes = try ids.map { NodeID(key: try #require(Digest(hexadecimal: $0))) }
-    let order = NodeOrders.consent(add: [ids[0]], remove: [ids[1]])
+    let order = AdminRequests.consent(add: [ids[0]], remove: [ids[1]])
     #expect(try AdminCommand(order) == .consent(add: [nodes[0]], remove: [nodes[1]]))
     #expect(
       try AdminCommand("{\"command\":\"consent\",\"add\":[\"\(ids[0])\"]}")
@@ -144,7 +144,7 @@ import Testing
     order.directory = "/b"
     order.isFull = true
     #expect(
-      try AdminCommand(NodeOrders.backup(to: "/b", isFull: true, recipients: []))
+      try AdminCommand(AdminRequests.backup(to: "/b", isFull: true, recipients: []))
         == .backup(order))
   }
 

@@ -89,7 +89,7 @@ struct DetectionBench: ClusterBenchmark {
   /// A node that does not lead: the leader's death is known sooner.
   private func victim(_ nodes: [APIClient]) throws -> Int {
     for (index, node) in nodes.enumerated().reversed() {
-      let view = ControlView(asking: node)
+      let view = ControlView(querying: node)
       if let view, view.role != "leader" { return index }
     }
     throw WorkFailure("no follower found")
@@ -104,7 +104,7 @@ struct DetectionBench: ClusterBenchmark {
     while SystemClock.milliseconds < deadline {
       var isWaiting = false
       for (index, node) in nodes.enumerated() where index != victim && times[index] == nil {
-        let view = ControlView(asking: node)
+        let view = ControlView(querying: node)
         if view?.state(of: id) == "down" {
           times[index] = Int((SystemClock.nanoseconds - start) / 1_000_000)
         } else {
@@ -125,15 +125,15 @@ struct DetectionBench: ClusterBenchmark {
     scenario.network.lossMillionths = UInt64(lossPercent * 10_000)
     let links = LinkFaults(nodeCount: nodes.count, network: scenario.network)
     for (index, node) in cluster.file.nodes.enumerated() {
-      try NodeOrders.send(
-        NodeOrders.faults(links.links(of: index), ids: ids, seed: UInt64(index)), to: node)
+      try AdminRequests.send(
+        AdminRequests.faults(links.links(of: index), ids: ids, seed: UInt64(index)), to: node)
     }
     var held = Set<[Int]>()
     var count = 0
     let end = SystemClock.milliseconds + lossSeconds * 1_000
     while SystemClock.milliseconds < end {
       for (index, node) in nodes.enumerated() {
-        guard let view = ControlView(asking: node) else { continue }
+        guard let view = ControlView(querying: node) else { continue }
         for (other, id) in ids.enumerated() where other != index {
           let isDown = view.state(of: id) == "down"
           if isDown, held.insert([index, other]).inserted { count += 1 }
@@ -143,7 +143,7 @@ struct DetectionBench: ClusterBenchmark {
       SystemClock.pause(milliseconds: 100)
     }
     for node in cluster.file.nodes {
-      try NodeOrders.send(NodeOrders.faults([], ids: ids, seed: 0), to: node)
+      try AdminRequests.send(AdminRequests.faults([], ids: ids, seed: 0), to: node)
     }
     return count
   }

@@ -165,7 +165,7 @@ struct FinalityBench: Benchmark {
   }
 
   private func chain(_ endpoint: String) throws -> FinalityView {
-    guard let view = FinalityView(asking: APIClient(probing: endpoint, milliseconds: 2_000))
+    guard let view = FinalityView(querying: APIClient(probing: endpoint, milliseconds: 2_000))
     else { throw WorkFailure("\(endpoint)/metrics", lacks: "the finality status") }
     return view
   }

@@ -113,7 +113,7 @@ package struct KVBench: ClusterBenchmark {
     var backoff = Backoff(milliseconds: 10_000)
     repeat {
       for endpoint in cluster.endpoints
-      where ControlView(asking: APIClient(probing: endpoint))?.role == "leader" {
+      where ControlView(querying: APIClient(probing: endpoint))?.role == "leader" {
         return endpoint
       }
     } while backoff.wait()

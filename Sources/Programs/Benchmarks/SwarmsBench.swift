@@ -31,7 +31,7 @@ struct SwarmsBench: ClusterBenchmark {
   var relation: ProcessLaunch.Relation { .group }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
-    let manager = cluster.credentials.client(cluster.endpoints, persistence: .faultTolerant)
+    let manager = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
     func create(_ environment: String, as name: String? = nil) throws -> TrialSwarm {
       try TrialSwarm(
         name ?? environment,

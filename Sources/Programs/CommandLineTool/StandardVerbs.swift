@@ -32,7 +32,7 @@ extension Tool {
       [DescribeVerb.verb(openAPI), versionVerb],
       development.joined().map { $0.listed(under: .development) },
     ]
-    return Tool(verbs: verbs.joined().map { addressesSwarm($0) ? $0.takingSwarm : $0 })
+    return Tool(verbs: verbs.joined().map { addressesSwarm($0) ? $0.withSwarmOption : $0 })
   }
 
   private static func addressesSwarm(_ verb: Subcommand) -> Bool {

@@ -55,6 +55,6 @@ struct DemoAnswering: Sendable {
     guard reply["consistency"]?["reached"]?.string == "final" else {
       throw WorkFailure("an answer", lacks: "consistency level final")
     }
-    return .answered(value: answer.shown)
+    return .answered(value: answer.displayText)
   }
 }

@@ -39,7 +39,7 @@ final class DemoNodes: Sendable {
   }
 
   /// Waits until the nodes follow the rules that their program knows.
-  func waitForRules() { cluster.value.waitForRules() }
+  func waitForRules() { cluster.value.waitForProtocolVersion() }
 
   /// Kills a node with SIGKILL.
   func kill(_ place: Int) throws {

@@ -45,7 +45,7 @@ package struct DemoReplay: Sendable {
     let answers = try Threads.map(panel.programs) { [asked] program in
       let answer = program.begin()
       // Who fails to answer abstains, as in a run with nodes.
-      return asked.map { try? answer($0.body).shown }
+      return asked.map { try? answer($0.body).displayText }
     }
     records = zip(panel.programs, answers).map { program, list in
       let right = zip(list, asked).count { answer, question in

@@ -105,7 +105,7 @@ struct DemoRun: Sendable {
     let board = board.value
     let states = try inspection.states()
     let settlement = FinalitySettlement.wait(
-      nodes.endpoints, patience: DemoSettings.patienceMilliseconds)
+      nodes.endpoints, timeoutMilliseconds: DemoSettings.patienceMilliseconds)
     let tallies = cast.agents.map {
       DemoTally($0, verdicts: verdicts, replies: board.replies)
     }

@@ -14,10 +14,10 @@ struct DrillCheck {
   /// Waits until all nodes report the same durable lanes and rows. Returns `nil` after
   /// `milliseconds`. Checks at least once.
   func waitUntilEqual(milliseconds: Int) -> (state: NodeState, atMilliseconds: Int)? {
-    let nodes = endpoints.map { credentials.client(lookingAt: $0, milliseconds: 2_000) }
+    let nodes = endpoints.map { credentials.client(polling: $0, milliseconds: 2_000) }
     let deadline = SystemClock.milliseconds + milliseconds
     while true {
-      let states = nodes.compactMap { NodeState(asking: $0) }.filter(\.isSynced)
+      let states = nodes.compactMap { NodeState(querying: $0) }.filter(\.isSynced)
       if states.count == nodes.count, states.allSatisfy({ $0.agrees(with: states[0]) }) {
         return (states[0], SystemClock.milliseconds)
       }

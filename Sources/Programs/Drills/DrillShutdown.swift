@@ -15,7 +15,7 @@ struct DrillShutdown {
     let running = cluster.running
     uncleanExits = cluster.indices.filter { !running.contains($0) }
     uncleanExits += try cluster.stop(running)
-    for directory in try StoredSwarms.places(in: cluster.directory) {
+    for directory in try StoredSwarms.directories(in: cluster.directory) {
       let report = try StoredSwarms.verify(directory)
       if !directory.contains("/data/swarms/") { verified += 1 }
       findings += report.findings.map { "\(directory): \($0)" }

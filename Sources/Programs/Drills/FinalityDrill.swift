@@ -54,7 +54,7 @@ package struct FinalityDrill: Drill {
 
   /// Returns the validators, and a smallest subset whose failure stops finality.
   package static func victims(of nodes: Int) -> (validators: ClosedRange<Int>, stopping: [Int]) {
-    let validators = Founders.validators(of: nodes)
+    let validators = ClusterBootstrap.validators(of: nodes)
     return (validators, Array(validators.suffix((validators.count - 1) / 3 + 1)))
   }
 
@@ -165,6 +165,6 @@ package struct FinalityDrill: Drill {
 
   /// Returns a node's executed height, or `nil` if it does not respond.
   private func height(_ endpoint: String) -> UInt64? {
-    FinalityView(asking: APIClient(probing: endpoint, milliseconds: 2_000))?.executedHeight
+    FinalityView(querying: APIClient(probing: endpoint, milliseconds: 2_000))?.executedHeight
   }
 }

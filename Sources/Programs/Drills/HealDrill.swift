@@ -218,7 +218,7 @@ struct HealDrill: Drill {
   private func raise(_ microseconds: inout Int, toThatOf node: Int, _ injector: FaultInjector) {
     let client = APIClient(probing: injector.cluster.endpoints[node], milliseconds: 2_000)
     // A missing response only loses one sample; other checks cover the node's health.
-    let nanoseconds = FinalityView(asking: client)?.longestTurnNanoseconds ?? 0
+    let nanoseconds = FinalityView(querying: client)?.longestTurnNanoseconds ?? 0
     microseconds = max(microseconds, Int(nanoseconds / 1_000))
   }
 }

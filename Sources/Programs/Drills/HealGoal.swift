@@ -18,13 +18,13 @@ struct HealGoal {
     var frontiers: [[JSONMember]] = []
     for node in nodes {
       // An unresponsive node is queried again on the next call.
-      guard let state = NodeState(asking: node.probe) else { continue }
+      guard let state = NodeState(querying: node.probe) else { continue }
       if sampled.insert(node.id).inserted { raise(to: state.frontier) }
       frontiers.append(state.synced)
     }
     return frontiers.count == nodes.count
       && frontiers.allSatisfy { NodeState.missing($0, of: lanes) == 0 }
-      && ControlView.agree(nodes.map { ($0.id, ControlView(asking: $0.probe)) })
+      && ControlView.agree(nodes.map { ($0.id, ControlView(querying: $0.probe)) })
   }
 
   private mutating func raise(to frontier: [JSONMember]) {

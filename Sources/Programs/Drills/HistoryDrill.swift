@@ -115,11 +115,11 @@ struct HistoryDrill: Drill {
     let started = SystemClock.milliseconds
     try cluster.start([index])
     try wait("node \(index) to rejoin from a snapshot") {
-      FinalityView(asking: victim).map { $0.joinedHeight > 0 } ?? false
+      FinalityView(querying: victim).map { $0.joinedHeight > 0 } ?? false
     }
-    let goal = FinalityView(asking: others[0])?.executedHeight ?? 0
+    let goal = FinalityView(querying: others[0])?.executedHeight ?? 0
     try wait("node \(index) to execute height \(goal)") {
-      FinalityView(asking: victim).map { $0.executedHeight >= goal } ?? false
+      FinalityView(querying: victim).map { $0.executedHeight >= goal } ?? false
     }
     let rejoinTime = SystemClock.milliseconds - started
     context.console.error("it caught up after \(rejoinTime) ms")

@@ -118,7 +118,7 @@ struct JoinDrill: Drill {
     var answers = try AnswerLoad(endpoints: endpoints, clientCount: clients, bytes: 64)
     while true {
       let stored = try inspection.state(0).operations
-      let height = FinalityView(asking: probes[0])?.height ?? 0
+      let height = FinalityView(querying: probes[0])?.height ?? 0
       context.console.error("\(stored) operations, height \(height)")
       if stored >= Int64(operations), height >= heightMin { break }
       // Use small blocks once only the height is still too low.
@@ -129,13 +129,13 @@ struct JoinDrill: Drill {
     }
     guard
       let settled = FinalitySettlement.wait(
-        endpoints, patience: Self.timeoutMilliseconds)
+        endpoints, timeoutMilliseconds: Self.timeoutMilliseconds)
     else { throw WorkFailure("the nodes did not execute the same blocks") }
     // Snapshots in progress would slow down the first new node but not the second.
     try context.signals.wait(
       for: "the nodes to write their snapshots", milliseconds: Self.timeoutMilliseconds
     ) {
-      probes.allSatisfy { FinalityView(asking: $0)?.isWritingSnapshot == false }
+      probes.allSatisfy { FinalityView(querying: $0)?.isWritingSnapshot == false }
     }
     verdict.add("nodes", .number(nodes), "# nodes, ")
     verdict.add("operations", .number(try inspection.state(0).operations), "# operations final ")
@@ -164,17 +164,17 @@ struct JoinDrill: Drill {
       ) {
         guard process.isAlive else { throw WorkFailure("the new node exited; see \(directory)") }
         guard check.waitUntilEqual(milliseconds: 0) != nil else { return false }
-        let views = probes.compactMap { FinalityView(asking: $0) }
+        let views = probes.compactMap { FinalityView(querying: $0) }
         return views.count == 2 && views[0].agrees(with: views[1])
       }
     } catch {
       process.send(SIGKILL)
-      _ = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
+      _ = process.waitForExit(milliseconds: LocalCluster.shutdownMilliseconds)
       throw error
     }
     let time = SystemClock.milliseconds - start
     process.send(SIGTERM)
-    let exitedCleanly = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
+    let exitedCleanly = process.waitForExit(milliseconds: LocalCluster.shutdownMilliseconds)
     if !exitedCleanly { process.send(SIGKILL) }
     context.console.error("it converged after \(time) ms")
     return Join(

@@ -58,7 +58,7 @@ package enum ExportCommand {
     signal(SIGPIPE, SIG_IGN)
     let addresses = try APIOptions.endpoints(arguments)
     let heartbeat = ExportHeartbeat(
-      connect: { addresses.map { credentials.client(lookingAt: $0, milliseconds: 10_000) } },
+      connect: { addresses.map { credentials.client(polling: $0, milliseconds: 10_000) } },
       name: arguments.value("name"), status: status, console: console)
     var exporter = Exporter(
       source: FeedSource(heartbeat.connect, selection: selection), open: open,

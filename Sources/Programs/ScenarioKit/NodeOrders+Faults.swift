@@ -2,7 +2,7 @@ internal import JSONText
 internal import Primitives
 package import ProgramKit
 
-extension NodeOrders {
+extension AdminRequests {
   /// The line that puts these links' disturbances in force, in place of all before or beside them.
   package static func faults(
     _ links: [LinkFaults.Link], ids: [String], seed: UInt64, isAddition: Bool = false

@@ -32,7 +32,7 @@ package struct SwarmLink: Sendable {
   /// Handles a greeting. If the peer has a new nonce, the previous session has ended, and the
   /// caller must send `greeting` before anything else.
   package mutating func receive(_ greeting: Greeting) -> (
-    hasEnded: Bool, mustReply: Bool, hasBegun: Bool
+    hasExited: Bool, mustReply: Bool, hasBegun: Bool
   ) {
     let (wasUp, isNew) = (isUp, greeting.nonce != peerNonce)
     peerNonce = greeting.nonce

@@ -106,7 +106,7 @@ extension LocalCluster {
   func waitForView() throws {
     let nodes = zip(file.nodes, probes(timeoutMilliseconds: 1_000))
     var backoff = Backoff(milliseconds: 60_000)
-    while !ControlView.agree(nodes.map { ($0.id, ControlView(asking: $1)) }) {
+    while !ControlView.agree(nodes.map { ($0.id, ControlView(querying: $1)) }) {
       guard backoff.wait() else {
         throw WorkFailure("the nodes did not agree on a leader and membership within a minute")
       }

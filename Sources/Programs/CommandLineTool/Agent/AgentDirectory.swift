@@ -9,7 +9,7 @@ final class AgentDirectory {
   private var names: [String: String]
   private var client: APIClient?
   // Without the list, nodes are shown by id.
-  private lazy var nodes = client.flatMap { try? NodeNames(asking: $0) } ?? NodeNames()
+  private lazy var nodes = client.flatMap { try? NodeNames(querying: $0) } ?? NodeNames()
 
   init(_ names: [String: String]) { self.names = names }
 

@@ -77,8 +77,8 @@ enum AgentRun {
   /// What the command line says of an agent's place at the nodes.
   static func desk(
     _ arguments: ArgumentList, token: String, tokenFile: String?
-  ) throws -> QuestionDesk.Settings {
-    var desk = QuestionDesk.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
+  ) throws -> QuestionClient.Settings {
+    var desk = QuestionClient.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
     desk.consistency = arguments.value("consistency") ?? "local"
     desk.authorityFile = try APIOptions.trustedAuthority(arguments)
     desk.category = arguments.value("category")

@@ -64,7 +64,7 @@ package final class AgentRunLog: Sendable {
     case .registered(let id): return "\(name): registered as agent \(id)"
     case .answered(let question, let answer):
       counts.withLock { $0.accepted += 1 }
-      return "\(name): \(question): answered \(AgentList.cell(.string(answer.shown)))"
+      return "\(name): \(question): answered \(AgentList.cell(.string(answer.displayText)))"
     case .contributed(let question, let phase):
       counts.withLock { $0.accepted += 1 }
       return "\(name): \(question): finished \(phase)"

@@ -59,7 +59,7 @@ enum AgentVerbs {
     if let saved {
       try Files.create(saved, Array("\(token)\n".utf8), mode: 0o600)
     } else {
-      try console.expectRoom()
+      try console.checkWritable()
     }
     let agent: JSONValue
     do {

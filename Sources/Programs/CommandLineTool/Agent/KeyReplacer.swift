@@ -41,7 +41,7 @@ struct KeyReplacer {
     if !isResumed {
       try Files.create(pending, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
     }
-    let key = try APIOptions.word(SecretFile.read(pending), from: pending)
+    let key = try APIOptions.validatedSecret(SecretFile.read(pending), from: pending)
     // The same for every attempt with this key, and no hint at it.
     let name = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
     let reply: JSONValue

@@ -210,7 +210,7 @@ struct ModelRun {
   ) throws -> ModelAgent.Settings {
     let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
     let stem = Files.resolve(member.file, in: directory)
-    let desk: QuestionDesk.Settings
+    let desk: QuestionClient.Settings
     var registration: ProgramKit.AgentRegistration?
     if isAlone, !isPanel || arguments.has("token-file"), let token = try APIOptions.token(arguments)
     {

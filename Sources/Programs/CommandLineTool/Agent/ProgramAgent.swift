@@ -17,7 +17,7 @@ package struct ProgramAgent {
   /// What the agent does besides running its program.
   package struct Settings: Sendable {
     /// Its place at the nodes.
-    package var desk: QuestionDesk.Settings
+    package var desk: QuestionClient.Settings
     /// The program and its arguments.
     package var program: [String]
     /// What one run may take.
@@ -29,7 +29,7 @@ package struct ProgramAgent {
     /// Milliseconds between two looks for questions.
     package var pollMilliseconds = 1_000
 
-    package init(_ desk: QuestionDesk.Settings, program: [String]) {
+    package init(_ desk: QuestionClient.Settings, program: [String]) {
       self.desk = desk
       self.program = program
     }
@@ -53,7 +53,7 @@ package struct ProgramAgent {
   private static let passedOverMax = 100
 
   private let settings: Settings
-  private let desk: QuestionDesk
+  private let desk: QuestionClient
   private let poolSize: PoolSize?
   private let report: (Event) -> Void
   private var passedOver: Set<String> = []
@@ -62,7 +62,7 @@ package struct ProgramAgent {
   package init(_ settings: Settings, report: @escaping (Event) -> Void) {
     self.settings = settings
     self.report = report
-    desk = QuestionDesk(settings.desk)
+    desk = QuestionClient(settings.desk)
     poolSize = settings.isPool ? PoolSize(settings.desk) : nil
   }
 
@@ -107,18 +107,18 @@ package struct ProgramAgent {
       let question = identifiers[index]
       do {
         let output = try ProgramOutput(try result.get())
-        tell(of: output.unknownMembers)
+        tell(of: output.unknownFields)
         if let reason = try desk.submit(output.answer.body, to: question) {
           report(.refused(question: question, reason: reason))
         } else {
           accepted += 1
-          report(.answered(question: question, value: output.answer.shown))
+          report(.answered(question: question, value: output.answer.displayText))
         }
       } catch let fault as ProgramFault {
         if case .notStarted = fault { throw fault }
         report(.failed(question: question, fault))
       }
-      desk.remember(question)
+      desk.markHandled(question)
     }
     return accepted
   }

@@ -48,10 +48,10 @@ enum BackupCreateVerb {
     if AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
       != nil
     {
-      let line = NodeOrders.backup(
+      let line = AdminRequests.backup(
         to: target, isFull: arguments.has("full"), recipients: recipients)
-      answer = try NodeOrders.send(
-        line, toNodeIn: directory, swarm: arguments.swarm, patience: patienceMilliseconds)
+      answer = try AdminRequests.send(
+        line, toNodeIn: directory, swarm: arguments.swarm, timeoutMilliseconds: patienceMilliseconds)
     } else {
       var order = BackupOrder()
       order.directory = target

@@ -15,9 +15,9 @@ enum AcknowledgeLossVerb {
     examples: [.init("node acknowledge-loss --dir n1", "accept what n1 has lost")]
   ) { arguments, console in
     guard let directory = arguments.value("dir") else { throw UsageError("--dir is required") }
-    let reply = try NodeOrders.send(
-      NodeOrders.line(["command": "acknowledge-loss"]), toNodeIn: directory, swarm: nil,
-      patience: 30_000)
+    let reply = try AdminRequests.send(
+      AdminRequests.line(["command": "acknowledge-loss"]), toNodeIn: directory, swarm: nil,
+      timeoutMilliseconds: 30_000)
     console.line("losses acknowledged: \(reply["acknowledged"]?.integer ?? 0)")
     return ExitStatus.success
   }

@@ -24,7 +24,7 @@ enum VerifyVerb {
   ) { arguments, console in
     let directory = try arguments.argument(0, "the directory DIR")
     let threads = try arguments.integer("threads", in: 1...64, default: 2)
-    let places = try StoredSwarms.places(in: directory)
+    let places = try StoredSwarms.directories(in: directory)
     guard !places.isEmpty else {
       throw ConfigurationError(
         source: directory,

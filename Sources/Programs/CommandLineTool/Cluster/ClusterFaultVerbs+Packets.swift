@@ -38,7 +38,7 @@ extension ClusterFaultVerbs {
       try add(links, to: cluster, console)
       guard arguments.has("wait") else { return ExitStatus.success }
       return try wait(for: cluster, console) { views in
-        views.filter { !ControlView.knows(whomItReaches: $0, in: groups, views) }.map(\.index)
+        views.filter { !ControlView.hasDetectedPartition(on: $0, in: groups, views) }.map(\.index)
       }
     }
   }
@@ -95,7 +95,7 @@ extension ClusterFaultVerbs {
       let running = cluster.running
       var failures: [String] = []
       for index in running {
-        do { try NodeOrders.send(NodeOrders.heal, to: try cluster.node(index)) } catch {
+        do { try AdminRequests.send(AdminRequests.heal, to: try cluster.node(index)) } catch {
           failures.append("\(error)")
         }
       }
@@ -118,8 +118,8 @@ extension ClusterFaultVerbs {
     for index in running {
       let own = links.links(of: index - 1)
       if own.isEmpty { continue }
-      let line = NodeOrders.faults(own, ids: ids, seed: UInt64(index), isAddition: true)
-      try NodeOrders.send(line, to: try cluster.node(index))
+      let line = AdminRequests.faults(own, ids: ids, seed: UInt64(index), isAddition: true)
+      try AdminRequests.send(line, to: try cluster.node(index))
     }
     console.line("faults applied to \(running.count) nodes")
     let silent = cluster.indices.filter { !running.contains($0) }
@@ -140,7 +140,7 @@ extension ClusterFaultVerbs {
       let views = try running.compactMap { index in
         let node = try cluster.node(index)
         return ControlView(
-          asking: cluster.credentials.client(lookingAt: node.api, milliseconds: 500)
+          querying: cluster.credentials.client(polling: node.api, milliseconds: 500)
         )
         .map { (index: index, id: node.id, view: $0) }
       }

@@ -102,7 +102,7 @@ package enum ClusterFaultVerbs {
         return ExitStatus.failure
       }
       if heir?.index != node.index {
-        try NodeOrders.send(NodeOrders.transfer(to: heir?.id), to: node)
+        try AdminRequests.send(AdminRequests.transfer(to: heir?.id), to: node)
         var backoff = Backoff(milliseconds: 5_000)
         while true {
           if try hasMoved(from: node.index, to: heir?.index, cluster) { break }
@@ -134,7 +134,7 @@ package enum ClusterFaultVerbs {
       let node = try cluster.node(index)
       guard
         let view = ControlView(
-          asking: cluster.credentials.client(lookingAt: node.api, milliseconds: 500)),
+          querying: cluster.credentials.client(polling: node.api, milliseconds: 500)),
         view.role == "leader", found.map({ view.term > $0.term }) ?? true
       else { continue }
       found = (node, view.term)

@@ -109,7 +109,7 @@ package struct ClusterReport: Sendable {
   private static func discover(
     _ endpoints: [String], _ credentials: APICredentials
   ) throws -> (cluster: String, nodes: [Node]) {
-    let client = credentials.client(endpoints, persistence: .probe(milliseconds: 2_000))
+    let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
     let status = try client.get("/v1/status")
     let asked = endpoints[client.preferred]
     let members = try client.get("/v1/members")["members"]?.array ?? []
@@ -137,7 +137,7 @@ package struct ClusterReport: Sendable {
     let replies = try Threads.map(candidates) { candidate -> (Node, (any Error)?) in
       let (known, isAsked) = candidate
       guard isAsked else { return (known, nil) }
-      let look = credentials.client(lookingAt: known.node.api, milliseconds: 2_000)
+      let look = credentials.client(polling: known.node.api, milliseconds: 2_000)
       do {
         let status = try look.get("/v1/status")
         // Another node may respond at its address.
@@ -148,14 +148,14 @@ package struct ClusterReport: Sendable {
           node: known.node, isAlive: true, status: status, control: control, name: known.name)
         return (node, nil)
       } catch {
-        return (known, APICredentials.areRefused(error) ? error : nil)
+        return (known, APICredentials.areRejected(error) ? error : nil)
       }
     }
     let nodes = replies.map(\.0)
     let leader = nodes.filter { $0.role == "leader" }.max { ($0.term ?? 0) < ($1.term ?? 0) }
     // A leader that falls silent meanwhile has removed nobody, as far as anybody can tell.
     let list = leader.flatMap { leader in
-      try? credentials.client(lookingAt: leader.node.api, milliseconds: 2_000).get("/v1/members")
+      try? credentials.client(polling: leader.node.api, milliseconds: 2_000).get("/v1/members")
     }
     let members = list?["members"]?.array ?? []
     self.init(
@@ -245,10 +245,10 @@ package struct ClusterReport: Sendable {
 
   /// Who keeps the cluster from following the rules that the newest program knows.
   package var rulesHindrance: String? {
-    let views = nodes.compactMap { $0.control.flatMap { RulesView($0) } }
+    let views = nodes.compactMap { $0.control.flatMap { ProtocolVersionView($0) } }
     let names = nodes.map { ($0.node.id, $0.name) }
-    return views.max { $0.known < $1.known }?
-      .hindrance(Dictionary(names, uniquingKeysWith: { first, _ in first }))
+    return views.max { $0.supported < $1.supported }?
+      .blocker(Dictionary(names, uniquingKeysWith: { first, _ in first }))
   }
 
   private func short(_ entry: Node, _ key: String) -> String {

@@ -52,7 +52,7 @@ struct ClusterUp {
     if masterKeyFile == LocalCluster.masterKeyFile, Files.exists("\(directory)/master.key") {
       console.error("the master key is \(directory)/master.key; keep it out of copies of the data")
     }
-    if let warning = Founders.warning(count: cluster.indices.count) { console.error(warning) }
+    if let warning = ClusterBootstrap.warning(count: cluster.indices.count) { console.error(warning) }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
     console.error("press Ctrl-C to stop the nodes; their data is kept")
     try watch(signals)
@@ -77,7 +77,7 @@ struct ClusterUp {
         // Those of a command that was interrupted may need some time yet.
         if lock.wasInterrupted { started += running }
         let areReady = try waitUntilReady(started, refused, cluster)
-        cluster.waitForRules()
+        cluster.waitForProtocolVersion()
         if areReady { cluster.waitUntilCaughtUp() }
         return (cluster, areReady)
       } catch {

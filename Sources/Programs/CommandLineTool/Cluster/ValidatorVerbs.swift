@@ -22,7 +22,7 @@ enum ValidatorVerbs {
     let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
     return try show(try client.get(path), arguments, console) {
       // Without names the table still has the keys.
-      (try? NodeNames(asking: client)) ?? NodeNames()
+      (try? NodeNames(querying: client)) ?? NodeNames()
     }
   }
 
@@ -49,10 +49,10 @@ enum ValidatorVerbs {
     ]
   ) { arguments, console in
     let directory = try Files.absolute(try arguments.required("dir"))
-    let order = NodeOrders.consent(
+    let order = AdminRequests.consent(
       add: try keys("add", arguments, in: directory),
       remove: try keys("remove", arguments, in: directory))
-    let answer = try NodeOrders.send(order, toNodeIn: directory, swarm: arguments.swarm)
+    let answer = try AdminRequests.send(order, toNodeIn: directory, swarm: arguments.swarm)
     let (count, quorum) = (answer["consents"]?.integer ?? 0, answer["quorum"]?.integer ?? 0)
     console.line("approved by this node: \(count) of \(quorum) required approvals")
     console.line(
@@ -81,8 +81,8 @@ enum ValidatorVerbs {
     examples: [Subcommand.Example("validators resume --dir n1", "let the node in n1 vote again")]
   ) { arguments, console in
     let directory = try Files.absolute(try arguments.required("dir"))
-    let answer = try NodeOrders.send(
-      NodeOrders.resumeVoting, toNodeIn: directory, swarm: arguments.swarm)
+    let answer = try AdminRequests.send(
+      AdminRequests.resumeVoting, toNodeIn: directory, swarm: arguments.swarm)
     console.line(
       answer["resumed"]?.bool == true
         ? "this node is voting again; if finality does not resume, repeat this on the next node"
@@ -98,8 +98,8 @@ enum ValidatorVerbs {
       if Digest(hexadecimal: text) != nil { return text }
       let settings = try NodeSettings(
         contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
-      let credentials = try APIOptions.givenCredentials(arguments).completed(from: directory)
-      return try NodeNames(asking: credentials.client([settings.apiURL])).id(of: text)
+      let credentials = try APIOptions.explicitCredentials(arguments).completed(from: directory)
+      return try NodeNames(querying: credentials.client([settings.apiURL])).id(of: text)
     }
   }
 
@@ -189,7 +189,7 @@ struct ClusterChange {
   /// Asks whichever node answers first.
   func ask(_ path: String) throws -> JSONValue {
     let running = try cluster.running.map(endpoint)
-    guard !running.isEmpty else { throw NodeOrders.Refusal(description: "no nodes are running") }
+    guard !running.isEmpty else { throw AdminRequests.Refusal(description: "no nodes are running") }
     return try credentials.client(running).get(path)
   }
 
@@ -206,8 +206,8 @@ struct ClusterChange {
       // Once a quorum has consented the others may already be past the question.
       guard view.voting.contains(node.id), consenting < view.quorum else { continue }
       do {
-        _ = try NodeOrders.send(
-          NodeOrders.consent(add: added, remove: removed), toNodeIn: node.dir, swarm: swarm)
+        _ = try AdminRequests.send(
+          AdminRequests.consent(add: added, remove: removed), toNodeIn: node.dir, swarm: swarm)
         consenting += 1
       } catch {
         // One may be silent, or not know yet what the others do.
@@ -231,7 +231,7 @@ struct ClusterChange {
     var waiting = cluster.running
     while true {
       waiting = try waiting.filter { index in
-        let look = credentials.client(lookingAt: try endpoint(index))
+        let look = credentials.client(polling: try endpoint(index))
         // A node that does not answer now is asked again.
         let view = (try? look.get(ValidatorVerbs.path)).flatMap { ValidatorsView($0) }
         return view.map { $0.epoch <= epoch } ?? true

@@ -23,7 +23,7 @@ struct ControlTarget {
     guard !arguments.has("dir") || !arguments.has("api") else {
       throw UsageError("use either --dir or --api")
     }
-    let given = try APIOptions.givenCredentials(arguments)
+    let given = try APIOptions.explicitCredentials(arguments)
     let isNamed = arguments.has("api") || Environment.value("SWARMORACLE_API") != nil
     let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
     if arguments.has("dir") || !isNamed && LocalCluster.exists(in: directory) {
@@ -42,7 +42,7 @@ struct ControlTarget {
   /// Makes a client that fails over between the nodes.
   func client(isCancelled: (@Sendable () -> Bool)? = nil) -> APIClient {
     credentials.client(
-      endpoints, persistence: .standard(milliseconds: ControlTarget.retryMilliseconds),
+      endpoints, retryPolicy: .standard(milliseconds: ControlTarget.retryMilliseconds),
       isCancelled: isCancelled)
   }
 }

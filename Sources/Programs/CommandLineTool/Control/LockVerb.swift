@@ -142,7 +142,7 @@ enum LockVerb {
         throw LockLost(name: name)
       }
       guard let next = signals.next(milliseconds: checkMilliseconds), next.signal != SIGCHLD,
-        !next.isTyped
+        !next.isFromTerminal
       else { continue }
       processes = send(next.signal, to: processes)
     }
@@ -179,7 +179,7 @@ enum LockVerb {
     var backoff = Backoff(milliseconds: graceMilliseconds)
     while all.contains(where: \.isAlive), backoff.wait() {}
     for process in all + send(SIGKILL, to: all) {
-      _ = process.waitForEnd(milliseconds: graceMilliseconds)
+      _ = process.waitForExit(milliseconds: graceMilliseconds)
     }
   }
 }

@@ -83,7 +83,7 @@ enum MemberVerbs {
     let isComplete = Digest(hexadecimal: text) != nil
     let names =
       isComplete
-      ? NodeNames(local: target.local) : try NodeNames(asking: client, local: target.local)
+      ? NodeNames(local: target.local) : try NodeNames(querying: client, local: target.local)
     let id = isComplete ? text.lowercased() : try names.id(of: text)
     if !arguments.has("force"), isValidator(id, client) {
       throw WorkFailure(

@@ -59,7 +59,7 @@ struct DiagnosticBundle {
     }
     guard doctor.status != nil else { return }
     let api = doctor.credentials.client(
-      lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
+      polling: settings.apiURL, milliseconds: NodeDoctor.patience)
     for (name, path) in DiagnosticBundle.answers {
       // A node that stops meanwhile is told of by what came before.
       guard let answer = try? api.text(path) else { continue }

@@ -33,7 +33,7 @@ enum DoctorVerb {
       arguments.positional.first ?? LocalCluster.defaultDirectory)
     let local = LocalCluster.exists(in: directory) ? try ClusterFile(in: directory).nodes : []
     let places = local.isEmpty ? [directory] : local.map(\.dir)
-    let credentials = try APIOptions.givenCredentials(arguments).completed(from: directory)
+    let credentials = try APIOptions.explicitCredentials(arguments).completed(from: directory)
     var bundle = DiagnosticBundle()
     var reports: [JSONValue] = []
     var count = 0

@@ -15,7 +15,7 @@ struct Neighbour: Sendable {
   let aheadMilliseconds: Int64
 
   private init?(at address: String, besides node: String, _ credentials: APICredentials) {
-    let client = credentials.client(lookingAt: address, milliseconds: 2_000)
+    let client = credentials.client(polling: address, milliseconds: 2_000)
     let start = SystemClock.wallMilliseconds
     // One that does not answer here may still be reached by its peers.
     guard let status = try? client.get("/v1/status"),

@@ -69,11 +69,11 @@ extension NodeDoctor {
   /// Whether a node that does not run could listen.
   var ports: Examination {
     var findings: [String] = []
-    if PortReservation.isTaken(settings.apiListen, .tcp) {
+    if PortReservation.isInUse(settings.apiListen, .tcp) {
       findings.append(
         "another process uses TCP \(settings.apiListen): stop it, or change api.listen")
     }
-    for address in settings.transportListen where PortReservation.isTaken(address, .udp) {
+    for address in settings.transportListen where PortReservation.isInUse(address, .udp) {
       findings.append(
         "another process uses UDP \(address): stop it, or change transport.listen")
     }

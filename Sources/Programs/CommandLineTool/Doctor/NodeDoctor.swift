@@ -38,13 +38,13 @@ struct NodeDoctor {
     // What was loaded is not there when it could not be.
     let own = try? loaded.get()
     let node = own?.node.key.hexadecimal
-    let api = credentials.client(lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
+    let api = credentials.client(polling: settings.apiURL, milliseconds: NodeDoctor.patience)
     var answer: JSONValue?
     do {
       if process != nil { answer = try api.get("/v1/status") }
     } catch {
       // A node that is silent is told as such.
-      if APICredentials.areRefused(error) { refusal = error }
+      if APICredentials.areRejected(error) { refusal = error }
     }
     status = node == nil || answer?["node"]?.string == node ? answer : nil
     // Who lists no members is asked for none.
@@ -150,7 +150,7 @@ struct NodeDoctor {
             part.findings.map { "\(part.path): \($0); see '\(command)'" }
           })
       }
-      let places = try StoredSwarms.places(in: directory)
+      let places = try StoredSwarms.directories(in: directory)
       let reports = try places.map { try StoredSwarms.verify($0) }
       let findings =
         reports.flatMap(\.findings).map(\.description)

@@ -93,9 +93,9 @@ enum EncryptionVerbs {
       != nil
     let reply: JSONValue
     if isRunning {
-      reply = try NodeOrders.send(
-        NodeOrders.line(["command": "rotate-keys", "wait": .bool(arguments.has("wait"))]),
-        toNodeIn: node.directory, swarm: swarm, patience: timeoutMilliseconds)
+      reply = try AdminRequests.send(
+        AdminRequests.line(["command": "rotate-keys", "wait": .bool(arguments.has("wait"))]),
+        toNodeIn: node.directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
     } else {
       try requireEncryption(node)
       let locks = try lock(node) { try node.unlock() }

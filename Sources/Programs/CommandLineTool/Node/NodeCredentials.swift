@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// What `node init --credentials DIR` copies into a node's directory.
 struct NodeCredentials {
-  private var files: Founders.ExtraFiles = []
+  private var files: ClusterBootstrap.ExtraFiles = []
 
   /// Reads those of the files of `cluster credentials` that the directory has.
   init(_ directory: String?) throws {

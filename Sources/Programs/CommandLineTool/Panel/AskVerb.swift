@@ -97,7 +97,7 @@ enum AskVerb {
       } catch {
         try check()
         backoff = backoff ?? Backoff(milliseconds: 30_000)
-        guard !APICredentials.areRefused(error), backoff?.wait() == true else { throw error }
+        guard !APICredentials.areRejected(error), backoff?.wait() == true else { throw error }
         client.failOver()
       }
     }

@@ -79,13 +79,13 @@ struct PanelHome {
     guard let state, let number = state["pid"]?.integer.flatMap(pid_t.init(exactly:)),
       let origin = state["path"]?.string, Files.areSame(origin, path) || !Files.exists(origin)
     else { return nil }
-    let process = ProcessIdentity(number: number, startTicks: state["startTicks"]?.integer ?? 0)
+    let process = ProcessIdentity(pid: number, startTicks: state["startTicks"]?.integer ?? 0)
     return process.isAlive ? process : nil
   }
 
   func save(_ process: ProcessIdentity, nodes: [String], authorityFile: String?) throws {
     let json = JSONValue.present([
-      "path": .string(path), "pid": .number(process.number),
+      "path": .string(path), "pid": .number(process.pid),
       "startTicks": .number(process.startTicks),
       "nodes": .strings(nodes), "caFile": .text(try authorityFile.map(Files.absolute)),
     ])
@@ -96,9 +96,9 @@ struct PanelHome {
     guard let process else { return }
     for signal in [SIGTERM, SIGKILL] {
       process.send(signal)
-      if process.waitForEnd(milliseconds: LocalCluster.endMilliseconds) { return }
+      if process.waitForExit(milliseconds: LocalCluster.shutdownMilliseconds) { return }
     }
-    throw WorkFailure("process \(process.number) runs panel \(name) and cannot be stopped")
+    throw WorkFailure("process \(process.pid) runs panel \(name) and cannot be stopped")
   }
 
   // MARK: Nodes
@@ -130,7 +130,7 @@ struct PanelHome {
     let file = asOwner ? ownerFile : keyFile
     let token =
       try isOurs && arguments.value("token-file") == nil
-      ? APIOptions.word(SecretFile.read(file), from: file) : APIOptions.token(arguments)
+      ? APIOptions.validatedSecret(SecretFile.read(file), from: file) : APIOptions.token(arguments)
     guard token != nil || !needsToken else { throw missing }
     let authority =
       try APIOptions.authorityFile(arguments) ?? (isOurs ? state?["caFile"]?.string : nil)
@@ -144,7 +144,7 @@ struct PanelHome {
         local.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }.contains),
       process == nil,
       !local.contains(where: {
-        ProcessIdentity(number: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
+        ProcessIdentity(pid: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
       })
     else { return }
     throw WorkFailure(

@@ -112,7 +112,7 @@ struct PanelUp {
   private func start() throws -> ProcessIdentity {
     let lock = try Directory(home.root + "/panels").lock()
     defer { extendLifetime(lock) }
-    var credentials = try APIOptions.givenCredentials(arguments)
+    var credentials = try APIOptions.explicitCredentials(arguments)
     let nodes: [String]
     if PanelHome.namesNodes(arguments) {
       nodes = try APIOptions.endpoints(arguments).map(APIClient.address)
@@ -205,11 +205,11 @@ struct PanelUp {
     _ credentials: APICredentials
   ) throws -> (id: String, client: APIClient) {
     let retries = RetryPolicy.standard(milliseconds: 15_000)
-    let registrar = credentials.client(nodes, persistence: retries)
+    let registrar = credentials.client(nodes, retryPolicy: retries)
     let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
     let client = APICredentials(
       token: agent.registration.token, authorityFile: credentials.authorityFile
-    ).client(nodes, persistence: retries)
+    ).client(nodes, retryPolicy: retries)
     do {
       if !agent.isNew {
         return (try client.get("/v1/agents/me").id(of: "the agent lookup"), client)
@@ -249,7 +249,7 @@ struct PanelUp {
       program: launcher.program, arguments: words, input: .nothing, output: .nothing,
       errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session
     ).start()
-    let process = ProcessIdentity(current: number) ?? ProcessIdentity(number: number, startTicks: 0)
+    let process = ProcessIdentity(current: number) ?? ProcessIdentity(pid: number, startTicks: 0)
     try home.save(process, nodes: nodes, authorityFile: credentials.authorityFile)
     var backoff = Backoff(milliseconds: 30_000)
     let log = { String(decoding: Files.contents(of: home.logFile) ?? [], as: UTF8.self) }

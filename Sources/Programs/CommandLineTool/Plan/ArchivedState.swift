@@ -33,12 +33,12 @@ struct ArchivedState {
   }
 
   /// What makes the founders' data; tells the console what takes its time.
-  func beginning(_ console: Console) -> Founders.Beginning {
+  func beginning(_ console: Console) -> ClusterBootstrap.StateBuilder {
     { plan, directory in
       console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
       let restored = try ClusterRestore.prepare(
         archives, trust: trust, for: plan, in: directory, logger: .silent)
-      return Founders.State(genesis: restored.genesis, data: restored.data) { founders in
+      return ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) { founders in
         let report = try restored.restoreMemories(to: founders, at: SystemClock.wallMilliseconds)
         if report.memories > 0 {
           console.error("memories restored: \(report.memories); spaces: \(report.spaces)")

@@ -9,7 +9,7 @@ struct ClusterPlan {
   /// Whether the founders are found by their names alone.
   let isByName: Bool
   /// What is made for them.
-  let founders: Founders
+  let founders: ClusterBootstrap
   /// The CA that has issued their certificates, if the plan has its own.
   let authority: PrivateAuthority?
   /// Whether the plan was made with `--secure`.
@@ -55,13 +55,13 @@ struct ClusterPlan {
     )
     let name = arguments.value("cluster") ?? "swarm"
     try Name.check(name, key: "", source: "--cluster")
-    founders = Founders(cluster: name, settings, areFoundByName: isByName, files: files)
+    founders = ClusterBootstrap(cluster: name, settings, usesHostNames: isByName, files: files)
   }
 
   /// Makes all directories in `place` with `cluster.json` as the last file; with `archives` packs
   /// each into one.
   func write(
-    in place: String, for directory: String, archives: Bool, with state: Founders.Beginning? = nil
+    in place: String, for directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder? = nil
   ) throws {
     var file = try founders.write(in: place, with: state)
     try authority?.write(in: place)
@@ -129,7 +129,7 @@ struct ClusterPlan {
   /// The TLS files of each founder, given or issued by a new CA; none without TLS.
   private static func certify(
     _ hosts: [FounderHost], _ places: [NetworkAddress], _ arguments: ArgumentList
-  ) throws -> (authority: PrivateAuthority?, files: [Founders.ExtraFiles]) {
+  ) throws -> (authority: PrivateAuthority?, files: [ClusterBootstrap.ExtraFiles]) {
     let given = try readTLS(arguments)
     let names = try arguments.values("tls-name").map(PrivateAuthority.host)
     guard arguments.has("secure"), given.isEmpty else {
@@ -184,7 +184,7 @@ struct ClusterPlan {
 
   private static func readTLS(
     _ arguments: ArgumentList
-  ) throws -> Founders.ExtraFiles {
+  ) throws -> ClusterBootstrap.ExtraFiles {
     let tlsFiles = PrivateAuthority.tlsFiles
     let files = [
       ("certificate", "CERTIFICATE", tlsFiles.certificate),

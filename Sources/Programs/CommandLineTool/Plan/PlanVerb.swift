@@ -56,7 +56,7 @@ enum PlanVerb {
     let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
     let state = try ArchivedState(arguments)?.beginning(console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: state)
-    if let warning = Founders.warning(count: plan.hosts.count) { console.error(warning) }
+    if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
     if let warning = plan.warning { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
     return ExitStatus.success
@@ -64,7 +64,7 @@ enum PlanVerb {
 
   /// Makes the founders, or goes on with an interrupted command that wanted the same.
   private static func make(
-    _ plan: ClusterPlan, in directory: String, archives: Bool, with state: Founders.Beginning?
+    _ plan: ClusterPlan, in directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder?
   ) throws {
     let isHere = ConfigurationError(
       source: directory, reason: "this directory already holds a cluster; choose another --dir")

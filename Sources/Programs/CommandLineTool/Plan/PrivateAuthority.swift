@@ -48,7 +48,7 @@ struct PrivateAuthority {
   }
 
   /// Issues a certificate for `hosts`; returns the files for the node's directory.
-  func files(for hosts: [String]) throws -> Founders.ExtraFiles {
+  func files(for hosts: [String]) throws -> ClusterBootstrap.ExtraFiles {
     var names: [String] = []
     for host in hosts + Self.loopback {
       // Clients drop the root's dot before they compare.

@@ -76,7 +76,7 @@ enum SwarmCreation {
   /// Creates the swarms of the five environments, unless they exist.
   static func createEnvironments(in cluster: LocalCluster, _ console: Console) throws {
     let client = cluster.credentials.client(
-      cluster.endpoints, persistence: .standard(milliseconds: 30_000))
+      cluster.endpoints, retryPolicy: .standard(milliseconds: 30_000))
     let known = try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
     for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !known.contains(name) {
       _ = try create(
@@ -147,6 +147,6 @@ extension ControlTarget {
   /// ID.
   func node(_ text: String) throws -> String {
     try local.first { "\($0.index)" == text }?.id
-      ?? NodeNames(asking: client(), local: local).id(of: text)
+      ?? NodeNames(querying: client(), local: local).id(of: text)
   }
 }

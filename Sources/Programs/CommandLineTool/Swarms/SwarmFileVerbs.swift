@@ -21,9 +21,9 @@ enum SwarmFileVerbs {
     options: [directory, .output], positionalMax: 1,
     examples: [.init("swarm purge testing --dir swarm/node-1", "after swarm terminate")]
   ) { arguments, console in
-    let reply = try NodeOrders.send(
-      NodeOrders.line(["command": "purge"]), toNodeIn: Files.absolute(arguments.required("dir")),
-      swarm: arguments.swarmName(), patience: timeoutMilliseconds)
+    let reply = try AdminRequests.send(
+      AdminRequests.line(["command": "purge"]), toNodeIn: Files.absolute(arguments.required("dir")),
+      swarm: arguments.swarmName(), timeoutMilliseconds: timeoutMilliseconds)
     console.write(
       arguments, reply, "directories deleted from the trash: \(reply["purged"]?.integer ?? 0)\n")
     return ExitStatus.success
@@ -51,7 +51,7 @@ enum SwarmFileVerbs {
     let node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
     guard let source = try ArchivedState(arguments) else { throw UsageError("--from is missing") }
     // Before the replay, which may take long.
-    _ = try NodeOrders.send(NodeOrders.line(["command": "status"]), toNodeIn: node.directory)
+    _ = try AdminRequests.send(AdminRequests.line(["command": "status"]), toNodeIn: node.directory)
     let root = "\(node.dataDirectory)/restoring"
     try Files.makeDirectory(root)
     let (lock, staging) = (try Directory(root).lock(), "\(root)/swarm")
@@ -71,8 +71,8 @@ enum SwarmFileVerbs {
       "command": "restore", "from": .string(staging),
       "allowCopy": .bool(arguments.has("allow-copy")),
     ]
-    _ = try NodeOrders.send(
-      NodeOrders.line(order), toNodeIn: node.directory, patience: timeoutMilliseconds)
+    _ = try AdminRequests.send(
+      AdminRequests.line(order), toNodeIn: node.directory, timeoutMilliseconds: timeoutMilliseconds)
     console.line("restored \(name) on \(node.settings.name); memories: \(report.memories)")
     return ExitStatus.success
   }

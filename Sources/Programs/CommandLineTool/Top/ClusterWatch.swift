@@ -31,7 +31,7 @@ package struct NodeLook: Sendable {
 
   /// Asks a node; `nil` when something else answers.
   init?(at endpoint: String, _ credentials: APICredentials) throws {
-    let client = credentials.client(lookingAt: endpoint, milliseconds: NodeLook.patience)
+    let client = credentials.client(polling: endpoint, milliseconds: NodeLook.patience)
     let (status, text) = (try client.get("/v1/status"), try client.text("/metrics"))
     self.init(
       endpoint: endpoint, nanoseconds: SystemClock.nanoseconds, status: status, metrics: text)
@@ -96,12 +96,12 @@ package struct ClusterWatch {
       nodes.append(look)
     }
     if nodes.isEmpty, last == nil {
-      for case .failure(let error) in results where APICredentials.areRefused(error) { throw error }
+      for case .failure(let error) in results where APICredentials.areRejected(error) { throw error }
     }
     guard let view = nodes.first(where: { $0.endpoint == last }) ?? nodes.first else { return nil }
     last = view.endpoint
     // It may have gone since its last answer: then some things are not known for a second.
-    let client = credentials.client(lookingAt: view.endpoint, milliseconds: NodeLook.patience)
+    let client = credentials.client(polling: view.endpoint, milliseconds: NodeLook.patience)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterWatch.questionsPeriod

@@ -40,7 +40,7 @@ struct FinalWriters: Sendable {
   ) throws {
     context.console.error("the clients are done; waiting until every node has executed everything")
     let writes = ledger.value
-    let views = FinalitySettlement.wait(cluster.endpoints, patience: timeout)?.views ?? []
+    let views = FinalitySettlement.wait(cluster.endpoints, timeoutMilliseconds: timeout)?.views ?? []
     let missing = try DrillCheck(endpoints: cluster.endpoints).missing(questions: writes.ids)
     for (node, count) in zip(1..., missing) where count > 0 {
       verdict.failures.append(
@@ -49,7 +49,7 @@ struct FinalWriters: Sendable {
     verdict.require(
       !views.isEmpty, else: "the nodes did not execute the same blocks to the same root")
     verdict.require(
-      !views.contains(where: \.standsStill), else: "a node halted after detecting a contradiction")
+      !views.contains(where: \.isHalted), else: "a node halted after detecting a contradiction")
     verdict.require(
       noneUndecided: writes.undecided, noneUnexpected: Array(writes.unexpected.prefix(5)))
     verdict.add("lost", .faults(missing.reduce(0, +)), "lost")

@@ -11,8 +11,8 @@ extension DrillOperator {
       // A node that a fault has just restarted may not be listening yet.
       _ = try retry("a key rotation") {
         // The node first finishes any rotation in progress.
-        try NodeOrders.send(
-          NodeOrders.line(["command": "rotate-keys"]), toNodeIn: self[node].dir, patience: 60_000)
+        try AdminRequests.send(
+          AdminRequests.line(["command": "rotate-keys"]), toNodeIn: self[node].dir, timeoutMilliseconds: 60_000)
       }
     }
   }

@@ -73,7 +73,7 @@ extension DrillOperator {
 
   /// Pending consent expires at the end of an epoch, so it is resent.
   private func changeValidators(_ added: [Int], _ removed: [Int]) throws {
-    let request = NodeOrders.consent(
+    let request = AdminRequests.consent(
       add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
     let desired = Set(
       (roster.validators.filter { !removed.contains($0) } + added).map { self[$0].id })
@@ -87,7 +87,7 @@ extension DrillOperator {
       if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
         for node in roster.validators where !lost.contains(node) {
           do {
-            try NodeOrders.send(request, to: self[node])
+            try AdminRequests.send(request, to: self[node])
           } catch {
             consent.refusal = "\(error)"
           }
@@ -112,7 +112,7 @@ extension DrillOperator {
   private func transferLeadership() throws {
     let former = try callAnyMember("the leadership transfer") { try $0.post("/v1/control/transfer", [:]) }
     try callAnyMember("a leader") { client in
-      guard ControlView(asking: client)?.leader != nil else {
+      guard ControlView(querying: client)?.leader != nil else {
         throw WorkFailure("no leader since \(former["leader"]?.string ?? "the last") resigned")
       }
     }
@@ -142,7 +142,7 @@ extension DrillOperator {
   private func backUp(_ node: Int, to directory: String) throws {
     let heights = try roster.members.map { member in
       try retry("the height of node \(member + 1)") {
-        guard let view = FinalityView(asking: try client(of: member)) else {
+        guard let view = FinalityView(querying: try client(of: member)) else {
           throw WorkFailure("it does not respond")
         }
         return view.height

@@ -173,10 +173,10 @@ final class DrillOperator {
   private func setLinks(_ links: LinkFaults) throws {
     let ids = cluster.file.nodes.map(\.id)
     for index in cluster.running {
-      let request = NodeOrders.faults(links.links(of: index - 1), ids: ids, seed: 0)
+      let request = AdminRequests.faults(links.links(of: index - 1), ids: ids, seed: 0)
       // A node that is starting has no admin socket yet, and no faults to end. One that keeps its
       // faults is never ready, which fails the drill.
-      _ = try? NodeOrders.send(request, to: self[index - 1])
+      _ = try? AdminRequests.send(request, to: self[index - 1])
     }
   }
 }

@@ -150,7 +150,7 @@ struct OperationsDrill: Drill {
       guard DrillCheck(endpoints: endpoints).waitUntilEqual(milliseconds: 0) != nil else {
         throw WorkFailure("their lanes or rows differ")
       }
-      guard FinalitySettlement.wait(endpoints, patience: 0) != nil else {
+      guard FinalitySettlement.wait(endpoints, timeoutMilliseconds: 0) != nil else {
         throw WorkFailure("they have not executed all bundles to the same root")
       }
     }

@@ -47,9 +47,9 @@ struct DrillBackups {
     -> Archive?
   {
     let start = SystemClock.milliseconds
-    let response = try NodeOrders.send(
-      NodeOrders.backup(to: directory, isFull: isFull, recipients: []), toNodeIn: node.dir,
-      patience: timeoutMilliseconds)
+    let response = try AdminRequests.send(
+      AdminRequests.backup(to: directory, isFull: isFull, recipients: []), toNodeIn: node.dir,
+      timeoutMilliseconds: timeoutMilliseconds)
     guard let bytes = response["bytes"]?.integer, let height = response["height"]?.integer else {
       return nil
     }

@@ -214,7 +214,7 @@ struct RestoreDrill: Drill {
   }
 
   private static func executedHeight(of cluster: LocalCluster) -> UInt64 {
-    cluster.probes().compactMap { FinalityView(asking: $0)?.executedHeight }.max() ?? 0
+    cluster.probes().compactMap { FinalityView(querying: $0)?.executedHeight }.max() ?? 0
   }
 
   // MARK: After the loss
@@ -226,7 +226,7 @@ struct RestoreDrill: Drill {
     _ context: DrillContext
   ) throws {
     let endpoints = cluster.endpoints
-    let settled = FinalitySettlement.wait(endpoints, patience: DrillCheck.timeoutMilliseconds)
+    let settled = FinalitySettlement.wait(endpoints, timeoutMilliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
     for (node, count) in zip(1..., missing) where count > 0 {
       verdict.failures.append("node \(node) is missing \(count) questions that were final")

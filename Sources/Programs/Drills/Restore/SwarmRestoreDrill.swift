@@ -15,7 +15,7 @@ struct SwarmRestoreDrill {
 
   func run(_ cluster: LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     let (backups, name, node) = (DrillBackups(context), "\(environment)", cluster.file.nodes[0])
-    let operatorClient = cluster.credentials.client(cluster.endpoints, persistence: .faultTolerant)
+    let operatorClient = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
     try backups.setRecipient(cluster)
     let swarm = try TrialSwarm(
       name,

@@ -39,7 +39,7 @@ final class DrillMonitor {
   private static func probe(at nodes: [(id: String, probe: APIClient)], _ state: Monitor<State>) {
     let serving = state.value.serving
     let views = nodes.enumerated().map { index, node in
-      (id: node.id, view: serving.contains(index) ? ControlView(asking: node.probe) : nil)
+      (id: node.id, view: serving.contains(index) ? ControlView(querying: node.probe) : nil)
     }
     let now = SystemClock.nanoseconds
     state.update { state in

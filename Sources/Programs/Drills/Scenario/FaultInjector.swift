@@ -87,7 +87,7 @@ final class FaultInjector {
   func leader() -> Int? {
     var found: (node: Int, term: Int64)?
     for index in serving {
-      guard let view = ControlView(asking: probes[index]), view.role == "leader" else { continue }
+      guard let view = ControlView(querying: probes[index]), view.role == "leader" else { continue }
       if found.map({ view.term > $0.term }) ?? true { found = (index, view.term) }
     }
     return found?.node
@@ -173,9 +173,9 @@ final class FaultInjector {
         if remote.set(links.links(of: node), at: node) { pendingNodes.remove(node) }
         continue
       }
-      let line = NodeOrders.faults(links.links(of: node), ids: ids, seed: seed + UInt64(node))
+      let line = AdminRequests.faults(links.links(of: node), ids: ids, seed: seed + UInt64(node))
       do {
-        try NodeOrders.send(line, to: cluster.file.nodes[node])
+        try AdminRequests.send(line, to: cluster.file.nodes[node])
         pendingNodes.remove(node)
       } catch {
         continue
@@ -192,7 +192,7 @@ final class FaultInjector {
   func transfer(_ fault: Fault) throws {
     guard let leader = leader() else { throw WorkFailure("there is no leader to transfer from") }
     mark(fault, leader)
-    try NodeOrders.send(NodeOrders.transfer(to: nil), to: cluster.file.nodes[leader])
+    try AdminRequests.send(AdminRequests.transfer(to: nil), to: cluster.file.nodes[leader])
   }
 
   func setRole(_ node: Int, _ role: String, _ fault: Fault) throws {
@@ -203,12 +203,12 @@ final class FaultInjector {
   /// Requests consent from every serving node; non-validators reject the request.
   func changeValidators(_ added: [Int], _ removed: [Int], _ fault: Fault) throws {
     mark(fault, nil)
-    let request = NodeOrders.consent(add: added.map { ids[$0] }, remove: removed.map { ids[$0] })
+    let request = AdminRequests.consent(add: added.map { ids[$0] }, remove: removed.map { ids[$0] })
     var refusal: (any Error)?
     var count = 0
     for node in serving {
       do {
-        try NodeOrders.send(request, to: cluster.file.nodes[node])
+        try AdminRequests.send(request, to: cluster.file.nodes[node])
         count += 1
       } catch {
         refusal = error

@@ -78,7 +78,7 @@ struct ScenarioChecker {
       injector.applyLinkFaults()
       // Other clients may keep the Raft log of a deployed cluster moving.
       let areCaughtUp =
-        injector.remote != nil || ControlView.areLevel(probes.map { ControlView(asking: $0) })
+        injector.remote != nil || ControlView.areCaughtUp(probes.map { ControlView(querying: $0) })
       if monitor.agreedAt != nil, areCaughtUp,
         check.waitUntilEqual(milliseconds: 0) != nil
       {

@@ -61,6 +61,6 @@ package final class StubPanel {
   package func kill(_ member: String) {
     guard let process = processes.removeValue(forKey: member) else { return }
     process.send(SIGKILL)
-    _ = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
+    _ = process.waitForExit(milliseconds: LocalCluster.shutdownMilliseconds)
   }
 }

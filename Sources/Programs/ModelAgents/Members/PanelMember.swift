@@ -61,7 +61,7 @@ package final class PanelMember: RunnableAgent {
   }
 
   private func poll(isOnce: Bool) throws {
-    let desk = QuestionDesk(settings.desk) { [isStopped] in isStopped.value }
+    let desk = QuestionClient(settings.desk) { [isStopped] in isStopped.value }
     let client = settings.desk.client(timeoutMilliseconds: Self.pollMilliseconds + 3_000) {
       [isStopped] in isStopped.value
     }
@@ -70,7 +70,7 @@ package final class PanelMember: RunnableAgent {
     var (registration, isCutOff) = (settings.registration, false)
     repeat {
       do {
-        if let (id, isNew) = try registration.map(desk.enrol), isNew { report(.registered(id: id)) }
+        if let (id, isNew) = try registration.map(desk.register), isNew { report(.registered(id: id)) }
         registration = nil
         let wait = isOnce || isCutOff ? 0 : Self.pollMilliseconds
         let list = try client.get(

@@ -100,7 +100,7 @@ struct PanelTask {
   private func draft(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {
     if let typed {
       let answer = try ReplyReader(typed).read(reply.text, isCutOff: reply.isCutOff)
-      return .present(["value": .string(answer.shown), "reasoning": .text(answer.reasoning)])
+      return .present(["value": .string(answer.displayText), "reasoning": .text(answer.reasoning)])
     }
     let text = try reply.wholeText()
     guard reply.toolCalls.isEmpty else {

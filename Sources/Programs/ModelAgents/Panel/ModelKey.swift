@@ -24,7 +24,7 @@ package enum ModelKey: Hashable, Sendable {
       }
       return try ModelKey.value(of: ModelKey.usualVariable)
     case .file(let path):
-      return try APIOptions.word(SecretFile.read(path), from: path, called: "key")
+      return try APIOptions.validatedSecret(SecretFile.read(path), from: path, named: "key")
     case .variable(let name): return try ModelKey.value(of: name)
     }
   }
@@ -33,6 +33,6 @@ package enum ModelKey: Hashable, Sendable {
     guard let text = Environment.value(variable) else {
       throw ConfigurationError(source: "$\(variable)", reason: "the variable is not set")
     }
-    return try APIOptions.word(String(text.trimmed), from: "$\(variable)", called: "key")
+    return try APIOptions.validatedSecret(String(text.trimmed), from: "$\(variable)", named: "key")
   }
 }

@@ -32,12 +32,12 @@ package struct ReplyReader {
     let found = try answers(in: said)
     // Choices are given as they were asked: `Co` and `CO` are two.
     let form = AnswerFormat(choices == nil ? .short : .choice)
-    guard let last = found.last, Set(found.map { form.key(of: $0.shown) }).count == 1 else {
-      let shown = found.map { "'\(ServerMessage.line($0.shown))'" }
+    guard let last = found.last, Set(found.map { form.key(of: $0.displayText) }).count == 1 else {
+      let shown = found.map { "'\(ServerMessage.line($0.displayText))'" }
       throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")
     }
-    guard type.fault(in: last.shown) == nil else {
-      throw .unreadable("'\(ServerMessage.line(last.shown))' is not of type \(type.kind.name)")
+    guard type.fault(in: last.displayText) == nil else {
+      throw .unreadable("'\(ServerMessage.line(last.displayText))' is not of type \(type.kind.name)")
     }
     return last
   }
@@ -76,7 +76,7 @@ package struct ReplyReader {
   /// The answer that a few words are by themselves.
   private func plain(_ text: String) throws(ModelFault) -> ProgramAnswer {
     let answer = try answer(text)
-    guard choices != nil || ReplyText.isShort(answer.shown) else {
+    guard choices != nil || ReplyText.isShort(answer.displayText) else {
       throw .unreadable("the reply contains no answer in the requested format")
     }
     return answer

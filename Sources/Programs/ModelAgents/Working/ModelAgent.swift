@@ -27,7 +27,7 @@ package final class ModelAgent: RunnableAgent {
     /// What it is called in messages.
     package var name: String
     /// Its place at the nodes.
-    package var desk: QuestionDesk.Settings
+    package var desk: QuestionClient.Settings
     /// What it registers itself with where its token is not known; `nil` when somebody else does.
     package var registration: AgentRegistration?
     /// The model, and how it is asked.
@@ -43,7 +43,7 @@ package final class ModelAgent: RunnableAgent {
     /// Its long-term memory; `nil` for none.
     package var memory: MemorySettings?
 
-    package init(name: String, desk: QuestionDesk.Settings, model: ChatModel, gate: ModelGate) {
+    package init(name: String, desk: QuestionClient.Settings, model: ChatModel, gate: ModelGate) {
       self.name = name
       self.desk = desk
       self.model = model

@@ -14,7 +14,7 @@ struct ModelShift {
   private let settings: ModelAgent.Settings
   private let board: Monitor<ModelAgent.Board>
   private let report: (ModelAgent.Event) -> Void
-  private let desk: QuestionDesk
+  private let desk: QuestionClient
   private var agenda: Agenda
   /// Answers that no node has taken yet.
   private var answers: [(item: Agenda.Item, move: ModelAgent.Move)] = []
@@ -31,7 +31,7 @@ struct ModelShift {
     self.settings = settings
     self.board = board
     self.report = report
-    desk = QuestionDesk(settings.desk) { board.read { $0.isOver } }
+    desk = QuestionClient(settings.desk) { board.read { $0.isOver } }
     memory = AgentMemory(settings.memory, desk.client)
     agenda = Agenda(settings.retries, seed: Entropy.seed())
     isEnrolled = settings.registration == nil
@@ -94,7 +94,7 @@ struct ModelShift {
 
   private mutating func enrol() throws {
     guard !isEnrolled, let registration = settings.registration else { return }
-    let (id, isNew) = try desk.enrol(registration)
+    let (id, isNew) = try desk.register(registration)
     if isNew { report(.registered(id: id)) }
     isEnrolled = true
   }
@@ -115,20 +115,20 @@ struct ModelShift {
     for json in try desk.debates() {
       guard var question = AskedQuestion(json), let round = json["round"]?.integer else { continue }
       let task = AskedQuestion.task(question.id, round: round)
-      if desk.isRemembered(task) { continue }
+      if desk.isHandled(task) { continue }
       question.debate =
         try debates.first { $0.task == task }?.debate
         ?? DebateRound(
           round, of: question, for: try desk.client.get("/v1/agents/me").id(of: "the agent lookup"),
           desk.client)
-      if question.debate == nil { desk.remember(task) } else { found.append(question) }
+      if question.debate == nil { desk.markHandled(task) } else { found.append(question) }
     }
     debates = found
   }
 
   private mutating func list(_ questions: [JSONValue]) {
     agenda.list(
-      questions.compactMap { AskedQuestion($0) } + debates.filter { !desk.isRemembered($0.task) },
+      questions.compactMap { AskedQuestion($0) } + debates.filter { !desk.isHandled($0.task) },
       at: SystemClock.milliseconds,
       wall: Int(SystemClock.wallMilliseconds))
   }
@@ -145,7 +145,7 @@ struct ModelShift {
       }
       answers.removeFirst()
       agenda.settle(item)
-      desk.remember(item.question.task)
+      desk.markHandled(item.question.task)
     }
   }
 
@@ -194,7 +194,7 @@ struct ModelShift {
       case nil: break
       }
       guard !agenda.putBack(reply.item, after: fault, at: now) else { return }
-      desk.remember(reply.item.question.task)
+      desk.markHandled(reply.item.question.task)
       report(.failed(question: reply.item.question.id, fault))
     }
   }

@@ -32,7 +32,7 @@ extension NightlyCampaign {
     let hunts = MutantHunt.all
     return NightlyCampaign(name: "\(hunts.count) planted cluster-level bugs") {
       let failures = Mutex<[Failure]>([])
-      Threads.spread(hunts.count, threads: threads) { index in
+      Threads.forEach(hunts.count, threads: threads) { index in
         guard let failure = failure(of: hunts[index], files) else { return }
         failures.withLock { $0.append(failure) }
       }
@@ -81,7 +81,7 @@ extension NightlyCampaign {
     return NightlyCampaign(name: "finality: \(name), \(validators) validators\(detail)") {
       let report = FinalityRuns.run(
         name, validators: validators, seeds: seeds ?? 1...1, rounds: 3,
-        spread: { Threads.spread($0, threads: threads, $1) })
+        spread: { Threads.forEach($0, threads: threads, $1) })
       guard let report else { preconditionFailure("there is no campaign \(name)") }
       return report.failures.map {
         Failure(

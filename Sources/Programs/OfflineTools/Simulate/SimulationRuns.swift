@@ -12,7 +12,7 @@ enum SimulationRuns {
   ) -> SimulationReport {
     let start = SystemClock.nanoseconds
     let ended = Mutex<[Verdict]>([])
-    Threads.spread(seeds.count, threads: threads) { index in
+    Threads.forEach(seeds.count, threads: threads) { index in
       let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
       ended.withLock { $0.append(verdict) }
     }

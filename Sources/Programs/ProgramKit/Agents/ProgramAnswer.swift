@@ -1,15 +1,14 @@
 package import JSONText
 internal import Operations
 
-/// An answer as far as its author gave it; the node completes what is missing.
+/// An answer as its author provided it; the node fills in missing fields.
 package struct ProgramAnswer: Equatable, Sendable {
-  /// The short form that is compared with other answers; `nil` when the content itself is.
+  /// The short form that is compared with other answers; if `nil`, the content is compared.
   package var value: String?
   /// The answer in a sentence.
   package var content: String?
-  /// Why.
   package var reasoning: String?
-  /// How sure the author is, from 0 to 1.
+  /// The author's confidence, from 0 to 1.
   package var confidence: JSONValue?
 
   package init(
@@ -21,7 +20,7 @@ package struct ProgramAnswer: Equatable, Sendable {
     self.confidence = confidence
   }
 
-  /// Makes an answer of a text: its value when it is one short line, else its content.
+  /// Uses `text` as the value if it is one short line, otherwise as the content.
   package init(text: String) {
     let isShort =
       !text.contains(where: \.isNewline)
@@ -29,14 +28,13 @@ package struct ProgramAnswer: Equatable, Sendable {
     self.init(value: isShort ? text : nil, content: isShort ? nil : text)
   }
 
-  /// What is shown of it.
-  package var shown: String { value ?? content ?? "" }
+  package var displayText: String { value ?? content ?? "" }
 
   /// The body of `POST /v1/questions/{id}/answers`.
   package var body: JSONValue {
     let texts = [("value", value), ("content", content), ("reasoning", reasoning)]
-    let members = texts.map { ($0, $1.map { .string($0) }) } + [("confidence", confidence)]
+    let fields = texts.map { ($0, $1.map { .string($0) }) } + [("confidence", confidence)]
     return .object(
-      members.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
+      fields.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
   }
 }

@@ -1,21 +1,19 @@
 internal import Configuration
 internal import JSONText
 
-/// What a program or a language model printed, read as an answer.
+/// The output of a program or an LLM, parsed as an answer.
 ///
-/// That is a JSON object with `value`, `content`, `reasoning` and `confidence`, of which a value or
-/// a content is enough; it may stand between other lines, such as a log's or those of a Markdown
-/// fence. Any other text is the answer itself: its value when it is one short line, else its
-/// content.
+/// The format is a JSON object with `value`, `content`, `reasoning` and `confidence`, which needs
+/// at least `value` or `content`. Other lines, such as logs or a Markdown fence, may surround it.
+/// Any other text is the answer itself: the value if it is one short line, otherwise the content.
 package struct ProgramOutput: Equatable, Sendable {
-  /// The answer.
   package let answer: ProgramAnswer
-  /// The members that mean nothing here, as written.
-  package let unknownMembers: [String]
+  /// The names of unrecognized fields, verbatim.
+  package let unknownFields: [String]
 
-  private static let known = ["value", "content", "reasoning", "confidence"]
+  private static let knownFields = ["value", "content", "reasoning", "confidence"]
 
-  /// Reads all that a program wrote.
+  /// Parses a program's complete output.
   package init(_ output: [UInt8]) throws(ProgramFault) {
     let text = String(decoding: TextDecoder.text(output), as: UTF8.self)
     let lines = ProgramOutput.withoutFence(
@@ -26,9 +24,9 @@ package struct ProgramOutput: Equatable, Sendable {
     if let (json, isWhole) = try ProgramOutput.object(in: lines, from: first) {
       let answer = try ProgramOutput.answer(json)
       if isWhole || answer != nil {
-        unknownMembers = (json.object ?? []).map(\.key).filter { !ProgramOutput.known.contains($0) }
+        unknownFields = (json.object ?? []).map(\.key).filter { !ProgramOutput.knownFields.contains($0) }
         guard let answer else {
-          let rest = unknownMembers.isEmpty ? "" : "; found \(unknownMembers[0])"
+          let rest = unknownFields.isEmpty ? "" : "; found \(unknownFields[0])"
           throw .malformed("expected a value or content field\(rest)")
         }
         self.answer = answer
@@ -36,12 +34,12 @@ package struct ProgramOutput: Equatable, Sendable {
       }
     }
     answer = try ProgramOutput.plain(lines[first...].joined(separator: "\n"))
-    unknownMembers = []
+    unknownFields = []
   }
 
   // MARK: Text around the answer
 
-  /// The lines between those of a Markdown fence, when it holds all there is.
+  /// Strips a Markdown fence that encloses the entire output.
   private static func withoutFence(_ lines: [Substring]) -> ArraySlice<Substring> {
     guard let first = lines.firstIndex(where: { !isBlank($0) }),
       let last = lines.lastIndex(where: { !isBlank($0) }), first < last,
@@ -53,8 +51,8 @@ package struct ProgramOutput: Equatable, Sendable {
 
   private static func isBlank(_ line: Substring) -> Bool { line.allSatisfy(\.isWhitespace) }
 
-  /// The JSON object from the first line that begins like one to the last that ends like one, and
-  /// whether it begins the text; one that does must be in order.
+  /// Parses the JSON object from the first line that starts with `{` to the last that ends with
+  /// `}`. Also returns whether it starts the output, in which case it must be valid.
   private static func object(
     in lines: ArraySlice<Substring>, from first: Int
   ) throws(ProgramFault) -> (JSONValue, isComplete: Bool)? {
@@ -73,7 +71,7 @@ package struct ProgramOutput: Equatable, Sendable {
 
   // MARK: The answer
 
-  /// The answer that an object's members give; `nil` when none of them says one.
+  /// Returns the answer in an object, or `nil` if it has neither value nor content.
   private static func answer(_ json: JSONValue) throws(ProgramFault) -> ProgramAnswer? {
     let answer = ProgramAnswer(
       value: try text("value", json), content: try text("content", json),
@@ -81,14 +79,14 @@ package struct ProgramOutput: Equatable, Sendable {
     return answer.value == nil && answer.content == nil ? nil : answer
   }
 
-  /// A member as text; `nil` when it says nothing.
+  /// Returns a field as a string, or `nil` if it is missing, null or blank.
   private static func text(_ key: String, _ json: JSONValue) throws(ProgramFault) -> String? {
     switch json[key] {
     case nil, .null?: return nil
     case .string(let text)?: return isBlank(text[...]) ? nil : text
     case .integer(let number)?: return "\(number)"
     case .decimal(let number)?: return String(decoding: number.text, as: UTF8.self)
-    case .bool(let truth)?: return "\(truth)"
+    case .bool(let flag)?: return "\(flag)"
     case .array?, .object?: throw .malformed("\(key) is not a string")
     }
   }
@@ -102,10 +100,10 @@ package struct ProgramOutput: Equatable, Sendable {
     }
   }
 
-  /// A text that is no object is the answer itself; JSON's quotes are taken off.
+  /// Uses text that is not an object as the answer itself, unquoting a JSON string.
   private static func plain(_ text: String) throws(ProgramFault) -> ProgramAnswer {
     var text = text
-    // What is no JSON is plain text.
+    // Invalid JSON is treated as plain text.
     switch try? JSONValue.parse(Array(text.utf8)) {
     case .string(let quoted)?: text = quoted
     case .null?: throw .malformed("the output is null")

@@ -1,22 +1,22 @@
 internal import Glibc
 internal import Platform
 
-/// Why a program gave no answer.
+/// The reason that a program returned no answer.
 package enum ProgramFault: Error, Hashable, Sendable, CustomStringConvertible {
-  /// It could not be started.
+  /// The program could not be started.
   case notStarted(String)
-  /// It was still running after this many milliseconds and was killed.
+  /// The program was killed after running for this many milliseconds.
   case timedOut(milliseconds: Int)
-  /// It wrote more than this many bytes and was killed.
+  /// The program was killed for writing more than this many bytes.
   case tooMuchOutput(bytesMax: Int)
-  /// It ended with a status other than 0.
+  /// The program exited with a nonzero status.
   case exited(status: Int32)
-  /// It was ended by a signal.
+  /// The program was terminated by a signal.
   case signalled(Int32)
-  /// It ended well, but what it wrote is no answer.
+  /// The program exited successfully, but its output is not a valid answer.
   case malformed(String)
 
-  /// A part of a sentence.
+  /// A sentence fragment whose subject is the program.
   package var description: String {
     switch self {
     case .notStarted(let reason): "could not be started: \(reason)"
@@ -34,13 +34,13 @@ package enum ProgramFault: Error, Hashable, Sendable, CustomStringConvertible {
 /// The program runs in a process group of its own, which is killed as a whole when a limit is
 /// exceeded and when the run is abandoned. Driven by `ProgramPool`, on one thread.
 final class ProgramRun {
-  /// The end of the program's input that we write to; -1 when everything is written.
+  /// The write end of the program's stdin; -1 once all input is written.
   private(set) var input: Int32 = -1
-  /// The end of its output that we read from; -1 when it has ended.
+  /// The read end of the program's stdout; -1 after EOF.
   private(set) var output: Int32 = -1
-  /// When the program is killed, in milliseconds of the monotonic clock.
+  /// The time at which the program is killed, on the monotonic clock.
   let deadlineMilliseconds: Int
-  /// What came of it, when it has ended.
+  /// The result; `nil` while the program is running.
   private(set) var result: Result<[UInt8], ProgramFault>?
   private let limits: ProgramLimits
   private var process: pid_t = 0
@@ -62,7 +62,7 @@ final class ProgramRun {
 
   deinit {
     closeStreams()
-    if process > 0 { end() }
+    if process > 0 { terminate() }
   }
 
   private func start(_ program: [String]) throws {
@@ -84,10 +84,10 @@ final class ProgramRun {
     ).start()
   }
 
-  /// Whether the output has ended and the process has not yet.
-  var isEnding: Bool { result == nil && output < 0 }
+  /// Whether stdout is closed but the process has not exited yet.
+  var isExiting: Bool { result == nil && output < 0 }
 
-  /// Goes on with whatever can go on now.
+  /// Makes as much progress as possible without blocking.
   func advance() {
     guard result == nil else { return }
     writeInput()
@@ -105,7 +105,7 @@ final class ProgramRun {
       if count > 0 {
         unwritten = unwritten.dropFirst(count)
       } else if errno != EINTR {
-        // A program need not read its input: a closed pipe is no failure.
+        // A program need not read its input: a closed pipe is not a failure.
         if errno != EAGAIN { closeInput() }
         return
       }
@@ -147,12 +147,12 @@ final class ProgramRun {
 
   private func fail(_ fault: ProgramFault) {
     closeStreams()
-    end()
+    terminate()
     result = .failure(fault)
   }
 
-  /// Kills the process and what it started, and waits for the process, which cannot refuse.
-  private func end() {
+  /// Sends SIGKILL to the process group, and reaps the process.
+  private func terminate() {
     kill(-process, SIGKILL)
     while waitpid(process, nil, 0) < 0 && errno == EINTR {}
     process = 0
@@ -170,25 +170,23 @@ final class ProgramRun {
   }
 }
 
-/// What one run of a program may take.
+/// The resource limits for one run of a program.
 package struct ProgramLimits: Sendable {
-  /// How long it may run, in milliseconds.
   package var timeoutMilliseconds = 30_000
-  /// How many bytes it may write.
   package var outputBytesMax = 65_536
-  /// Whether its standard error goes to ours.
+  /// Whether the program inherits this process's stderr.
   package var showsErrors = true
 
   package init() {}
 }
 
-/// Runs programs, several at a time, on the thread that asks.
+/// A pool that runs programs concurrently, driven by the caller's thread.
 package struct ProgramPool: Sendable {
   private let program: [String]
   private let limits: ProgramLimits
   private let concurrency: Int
 
-  /// Makes a pool for one program with its arguments.
+  /// `program` is the executable followed by its arguments.
   package init(program: [String], limits: ProgramLimits, concurrency: Int) {
     precondition(!program.isEmpty, "a pool without a program")
     precondition(concurrency > 0, "a pool of \(concurrency) runs")
@@ -206,18 +204,19 @@ package struct ProgramPool: Sendable {
     return try result.get()
   }
 
-  /// Runs the program once per input and hands over each result with the input's index, as soon
-  /// as it is there. When `finished` throws, the runs that go on are killed. `resize` hears the
-  /// number of unfinished inputs at least once a second and sets the limit; surplus runs finish.
+  /// Runs the program once per input, and passes each result to `finished` with the input's index
+  /// as soon as it is available. If `finished` throws, the remaining runs are killed. `resize`
+  /// receives the number of unfinished inputs at least once a second and returns the concurrency
+  /// limit; surplus runs finish.
   package func run(
     _ inputs: [[UInt8]], resize: ((Int) -> Int)? = nil,
     finished: (Int, Result<[UInt8], ProgramFault>) throws -> Void
   ) rethrows {
-    // Writing to a program that reads nothing must be an error, not our end.
+    // Writing to a closed pipe must return an error instead of killing this process.
     signal(SIGPIPE, SIG_IGN)
     var running: [(index: Int, run: ProgramRun)] = []
     var next = 0
-    var endingPause = 1
+    var exitPollInterval = 1
     while next < inputs.count || !running.isEmpty {
       let concurrency = resize?(running.count + inputs.count - next) ?? concurrency
       while next < inputs.count && running.count < concurrency {
@@ -232,17 +231,17 @@ package struct ProgramPool: Sendable {
         try finished(entry.index, result)
       }
       if ended.isEmpty {
-        wait(running.map(\.run), endingPause)
-        endingPause = min(endingPause * 2, 20)
+        wait(running.map(\.run), exitPollInterval)
+        exitPollInterval = min(exitPollInterval * 2, 20)
       } else {
-        endingPause = 1
+        exitPollInterval = 1
       }
     }
   }
 
-  /// Waits for a stream or the next deadline. A process that has closed its output is looked at
-  /// every few milliseconds until it has ended.
-  private func wait(_ runs: [ProgramRun], _ endingPause: Int) {
+  /// Waits for a stream or the next deadline. A process that has closed stdout is polled every few
+  /// milliseconds until it exits.
+  private func wait(_ runs: [ProgramRun], _ exitPollInterval: Int) {
     var polled: [pollfd] = []
     var deadline = Int.max
     for run in runs {
@@ -253,7 +252,7 @@ package struct ProgramPool: Sendable {
       }
     }
     var timeout = max(0, deadline - SystemClock.milliseconds)
-    if runs.contains(where: \.isEnding) { timeout = min(timeout, endingPause) }
+    if runs.contains(where: \.isExiting) { timeout = min(timeout, exitPollInterval) }
     poll(&polled, nfds_t(polled.count), Int32(min(timeout, 1_000)))
   }
 }

@@ -1,6 +1,6 @@
-/// A command line that the program does not understand; the exit status is 64.
+/// An invalid command line; the exit status is 64.
 package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What was wrong and what would be right.
+  /// A message that states the mistake and how to fix it.
   package let description: String
 
   package init(_ description: String) {
@@ -8,26 +8,26 @@ package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// The arguments of one verb, checked against the options that it declares.
+/// The arguments of one command, validated against its declared options.
 package struct ArgumentList: Sendable {
-  /// The arguments that are no options, in order.
+  /// The positional arguments, in order.
   package private(set) var positional: [String] = []
-  /// The arguments behind an option that takes the rest, or behind `--` in its place.
+  /// The arguments after the remainder option, or after a `--` used instead of it.
   package private(set) var rest: [String] = []
   /// Whether `--` ended the options.
   package private(set) var hasSeparator = false
-  private let takesSwarm: Bool
+  private let acceptsSwarm: Bool
   private var values: [(name: String, value: String)] = []
 
   /// Parses `arguments`.
   ///
-  /// `--name value` and `--name=value` mean the same, `--` ends the options. The option named
-  /// `remainder` ends them too: its value and all that follows become `rest`, as what follows `--`
-  /// does where there is such an option.
+  /// `--name value` and `--name=value` are equivalent, and `--` ends the options. The option named
+  /// `remainder` also ends them: its value and all later arguments become `rest`. If there is such
+  /// an option, so do the arguments after `--`.
   package init(
     _ arguments: [String], options: [Option], positionalMax: Int, remainder: String? = nil
   ) throws {
-    takesSwarm = options.contains { $0.name == "swarm" }
+    acceptsSwarm = options.contains { $0.name == "swarm" }
     var index = 0
     while index < arguments.count {
       let argument = arguments[index]
@@ -35,17 +35,17 @@ package struct ArgumentList: Sendable {
       if argument == "--" {
         hasSeparator = true
         if remainder == nil {
-          for text in arguments[index...] { try take(text, positionalMax) }
+          for text in arguments[index...] { try appendPositional(text, positionalMax) }
         } else {
           rest = Array(arguments[index...])
         }
         return
       }
-      // A blank behind the dash begins an item of a list, a digit a negative number.
+      // A dash followed by a space starts a list item; followed by a digit, a negative number.
       guard argument.hasPrefix("-"), let second = argument.dropFirst().first, second != " ",
         !second.isNumber
       else {
-        try take(argument, positionalMax)
+        try appendPositional(argument, positionalMax)
         continue
       }
       let (name, attached) = ArgumentList.split(argument, options)
@@ -69,7 +69,7 @@ package struct ArgumentList: Sendable {
     }
   }
 
-  private mutating func take(_ text: String, _ positionalMax: Int) throws {
+  private mutating func appendPositional(_ text: String, _ positionalMax: Int) throws {
     positional.append(text)
     guard positional.count <= positionalMax else {
       throw UsageError("unexpected argument '\(text)'")
@@ -87,13 +87,13 @@ package struct ArgumentList: Sendable {
     values.filter { $0.name == name }.map(\.value)
   }
 
-  /// The value of an option that must be given.
+  /// Returns the value of a required option.
   package func required(_ name: String) throws -> String {
     guard let value = value(name) else { throw UsageError("--\(name) is missing") }
     return value
   }
 
-  /// The value of an option as a whole number in `range`; `fallback` when it was not given.
+  /// Returns an option's value as an integer in `range`, or `fallback` if it is absent.
   package func integer(
     _ name: String, in range: ClosedRange<Int>, default fallback: Int
   ) throws -> Int {
@@ -101,22 +101,22 @@ package struct ArgumentList: Sendable {
     return try ArgumentList.integer(text, "--\(name)", in: range)
   }
 
-  /// The positional argument at `index`, called `name` when it is missing.
+  /// Returns the positional argument at `index`. `name` labels it in the error if it is missing.
   package func argument(_ index: Int, _ name: String) throws -> String {
     guard index < positional.count else { throw UsageError("\(name) is missing") }
     return positional[index]
   }
 
-  /// The swarm that a verb with `--swarm` addresses; `nil` for `main`.
+  /// The swarm that a command with `--swarm` addresses; `nil` for `main`.
   package var swarm: String? {
-    let name = takesSwarm ? value("swarm") ?? ClientEnvironment().swarm : nil
+    let name = acceptsSwarm ? value("swarm") ?? ClientEnvironment().swarm : nil
     return name == "main" ? nil : name
   }
 
-  /// Whether JSON was asked for.
+  /// Whether JSON output was requested.
   package var wantsJSON: Bool { value("output") == "json" }
 
-  /// Reads a whole number in `range`; `name` says which in the refusal.
+  /// Parses an integer in `range`. `name` labels it in the error message.
   package static func integer(
     _ text: String, _ name: String, in range: ClosedRange<Int>
   ) throws -> Int {
@@ -128,7 +128,7 @@ package struct ArgumentList: Sendable {
     return number
   }
 
-  /// Reads comma-separated whole numbers in `range`.
+  /// Parses comma-separated integers in `range`.
   package static func integers(
     _ text: String, _ name: String, in range: ClosedRange<Int>
   ) throws -> [Int] {
@@ -161,12 +161,12 @@ package struct ArgumentList: Sendable {
     return (String(argument[..<equals]), String(argument[argument.index(after: equals)...]))
   }
 
-  private static func find(_ written: String, in options: [Option]) throws -> Option {
+  private static func find(_ argument: String, in options: [Option]) throws -> Option {
     for option in options {
-      if written == "--\(option.name)" { return option }
-      if let letter = option.letter, written == "-\(letter)" { return option }
+      if argument == "--\(option.name)" { return option }
+      if let letter = option.letter, argument == "-\(letter)" { return option }
     }
     let known = options.map { "--\($0.name)" }
-    throw UsageError("unknown option \(written)" + Suggestion.text(for: written, among: known))
+    throw UsageError("unknown option \(argument)" + Suggestion.text(for: argument, among: known))
   }
 }

@@ -1,14 +1,14 @@
-/// One option of a verb: what it is called, what it takes and what it means.
+/// The declaration of a command-line option.
 package struct Option: Sendable {
   /// The long name without its dashes.
   package let name: String
   /// The one-letter name, if it has one.
   package let letter: Character?
-  /// What stands for the value in the help; `nil` for a flag, which takes none.
+  /// The value's placeholder in the help; `nil` for a flag.
   package let placeholder: String?
   /// One sentence, without a full stop.
   package let summary: String
-  /// The words the value may be; empty for any.
+  /// The allowed values; empty allows any.
   package let choices: [String]
 
   /// Declares an option that takes a value.
@@ -20,23 +20,23 @@ package struct Option: Sendable {
       name: name, letter: letter, placeholder: placeholder, summary: summary, choices: choices)
   }
 
-  /// Declares an option that is given or not.
+  /// Declares a Boolean flag.
   package static func flag(
     _ name: String, letter: Character? = nil, _ summary: String
   ) -> Option {
     Option(name: name, letter: letter, placeholder: nil, summary: summary, choices: [])
   }
 
-  /// `-h`, `--help`: understood by every verb.
+  /// `-h`, `--help`: accepted by every command.
   package static let help = Option.flag("help", letter: "h", "show this help")
-  /// `--no-color`: understood by every verb.
+  /// `--no-color`: accepted by every command.
   package static let noColor = Option.flag("no-color", "disable colored output")
-  /// `-o`, `--output`: for verbs that print data.
+  /// `-o`, `--output`: for commands that print data.
   package static let output = Option.value(
     "output", letter: "o", "FORM", choices: ["table", "json"],
     "output format: table (default) or json")
 
-  /// How the option is written in help: `-o, --output FORM`.
+  /// The option's label in the help, such as `-o, --output FORM`.
   package var label: String {
     let short = letter.map { "-\($0), " } ?? "    "
     let value = placeholder.map { " \($0)" } ?? ""

@@ -11,7 +11,7 @@ package protocol ParsedCommand: Sendable {
 
 /// The name and documentation of a ``ParsedCommand``; see ``Subcommand`` for the fields.
 package struct CommandHelp: Sendable {
-  /// The words that call the command, such as `drill kills`.
+  /// The command's name, such as `drill kills`.
   package let name: String
   let summary: String
   let details: String
@@ -31,14 +31,14 @@ package struct CommandHelp: Sendable {
 extension ParsedCommand {
   /// Makes the subcommand, with further options that `run` reads from the arguments.
   package static func subcommand(
-    adding more: [Option] = [],
+    adding extra: [Option] = [],
     run: @escaping @Sendable (Self, ArgumentList, Console) throws -> Int32
   ) -> Subcommand {
     var declarations = OptionReader(arguments: nil)
     _ = Self(&declarations)
     return Subcommand(
       help.name, group: .check, summary: help.summary, details: help.details,
-      options: declarations.options + more, examples: help.examples
+      options: declarations.options + extra, examples: help.examples
     ) { arguments, console in
       var reader = OptionReader(arguments: arguments)
       let command = Self(&reader)
@@ -83,16 +83,16 @@ package struct OptionReader {
 
   /// Declares `--nodes`, the size of a local cluster.
   package mutating func nodes(
-    _ summary: String = "number of nodes", atLeast least: Int = 1, default fallback: Int
+    _ summary: String = "number of nodes", atLeast minimum: Int = 1, default fallback: Int
   ) -> Int {
-    integer("nodes", summary, in: least...ClusterFile.nodesMax, default: fallback)
+    integer("nodes", summary, in: minimum...ClusterFile.nodesMax, default: fallback)
   }
 
   /// Declares `--clients`.
   package mutating func clients(
-    _ summary: String = "number of concurrent clients", atMost most: Int, default fallback: Int
+    _ summary: String = "number of concurrent clients", atMost maximum: Int, default fallback: Int
   ) -> Int {
-    integer("clients", summary, in: 1...most, default: fallback)
+    integer("clients", summary, in: 1...maximum, default: fallback)
   }
 
   /// Declares a duration of up to an hour.

@@ -1,8 +1,9 @@
 /// A subcommand of the executable.
 ///
-/// `ProgramKit` is what subcommands share: argument parsing, output, processes and local clusters.
+/// `ProgramKit` contains the code that subcommands share: argument parsing, output, processes and
+/// local clusters.
 package struct Subcommand: Sendable {
-  /// The headings under which the help lists verbs, in that order.
+  /// The headings under which the help lists commands, in order.
   package enum Group: String, CaseIterable, Sendable {
     /// The demo.
     case start = "Getting started"
@@ -14,7 +15,6 @@ package struct Subcommand: Sendable {
     case swarm = "Isolated swarms"
     /// Asking and answering.
     case agent = "Questions and agents"
-    /// What agents remember.
     case memory = "Agent memory"
     /// The key-value store.
     case keys = "Keys and locks"
@@ -33,11 +33,11 @@ package struct Subcommand: Sendable {
     case development = "Drills, simulations and benchmarks"
   }
 
-  /// A command line that works as it stands, and what it does.
+  /// A runnable example command line, with a description.
   package struct Example: Sendable {
-    /// The arguments behind the program's name.
+    /// The arguments after the program's name.
     package let arguments: String
-    /// What it does, in a few words.
+    /// A short description.
     package let note: String
 
     package init(_ arguments: String, _ note: String) {
@@ -46,25 +46,24 @@ package struct Subcommand: Sendable {
     }
   }
 
-  /// The one or two words that call it, such as `cluster up`.
+  /// The name, of one or two words, such as `cluster up`.
   package let name: String
-  /// Where the help lists it.
+  /// The heading in the help.
   package private(set) var group: Group
   /// One line, without a full stop.
   package let summary: String
-  /// What may follow the name besides options, such as `[N]`.
+  /// The syntax of the positional arguments, such as `[N]`.
   package let usage: String
-  /// More to know, in lines of up to 78 columns.
+  /// The long description, in lines of up to 78 columns.
   package let details: String
-  /// Its own options; `--help` and `--no-color` come in addition.
+  /// The command's own options, excluding `--help` and `--no-color`.
   package private(set) var options: [Option]
-  /// How many arguments it takes besides options.
+  /// The maximum number of positional arguments.
   package let positionalMax: Int
-  /// The option that takes all that follows it, if there is one.
+  /// The option that consumes all remaining arguments, if any.
   package let remainder: String?
-  /// Command lines that work.
   package let examples: [Example]
-  /// Does it, and returns the exit status.
+  /// Runs the command and returns the exit status.
   package let run: @Sendable (ArgumentList, Console) throws -> Int32
 
   package init(
@@ -84,21 +83,21 @@ package struct Subcommand: Sendable {
     self.run = run
   }
 
-  /// The same verb under another heading.
+  /// Returns a copy that is listed under another heading.
   package func listed(under group: Group) -> Subcommand {
-    var verb = self
-    verb.group = group
-    return verb
+    var command = self
+    command.group = group
+    return command
   }
 
-  /// The same verb with `--swarm`.
-  package var takingSwarm: Subcommand {
-    var verb = self
-    verb.options.append(
+  /// A copy that also accepts `--swarm`.
+  package var withSwarmOption: Subcommand {
+    var command = self
+    command.options.append(
       .value("swarm", "NAME", "the swarm to address (default: $SWARMORACLE_SWARM, main)"))
-    return verb
+    return command
   }
 
-  /// Every option the verb understands.
+  /// Every option that the command accepts.
   package var allOptions: [Option] { options + [.noColor, .help] }
 }

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Guesses what a misspelt word was meant to be.
+/// Spelling suggestions for mistyped words.
 package enum Suggestion {
   /// ` (did you mean …?)` for the closest word, or nothing when none is close.
   package static func text(for word: String, among known: [String]) -> String {

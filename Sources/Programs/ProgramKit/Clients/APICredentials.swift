@@ -2,7 +2,7 @@ internal import Platform
 internal import Configuration
 internal import HTTPClient
 
-/// What a command needs to talk to nodes: the token that it sends, and the CA that it trusts.
+/// A command's credentials for nodes: the token that it sends and the CA that it trusts.
 package struct APICredentials: Sendable {
   /// The name of a private CA's certificate in a cluster's or a node's directory.
   package static let authorityFileName = "ca.crt"
@@ -13,19 +13,18 @@ package struct APICredentials: Sendable {
   package var requiresPrivateChannel = false
   private var token: String?
 
-  /// That file, or else `$SSL_CERT_FILE`, which comes last since it is often set for other
+  /// `authorityFile`, or else `$SSL_CERT_FILE`, which comes last since it is often set for other
   /// servers; `nil` for the system's CAs.
   package var trustedFile: String? { authorityFile ?? Environment.value("SSL_CERT_FILE") }
 
-  /// Takes what the user has given.
   package init(token: String? = nil, authorityFile: String? = nil) {
     self.token = token
     self.authorityFile = authorityFile
   }
 
-  /// Fills in what is missing from the directory of the cluster or node that is to be asked.
+  /// Fills in missing credentials from the directory of the target cluster or node.
   ///
-  /// Nobody has asked for that token to be sent, so it never crosses a network in plain text.
+  /// The user did not supply that token explicitly, so it never crosses a network in plain text.
   package func completed(from directory: String) -> APICredentials {
     completed(from: directory, swarm: nil)
   }
@@ -35,13 +34,13 @@ package struct APICredentials: Sendable {
     "\(directory)/\(APIClient.escaped(swarm)).admin.token"
   }
 
-  /// Completes them for a swarm, whose admin token takes the place of the operator's.
+  /// Fills in missing credentials for a swarm, using its admin token instead of the operator token.
   package func completed(from directory: String, swarm: String?) -> APICredentials {
     var result = self
     let authority = Files.resolve(APICredentials.authorityFileName, in: directory)
     if authorityFile == nil, Files.exists(authority) { result.authorityFile = authority }
     let path = Files.resolve(OperatorToken.fileName, in: directory)
-    // Open nodes need no token, and the others say that it is missing.
+    // Open nodes need no token, and the others report that it is missing.
     if token == nil,
       let found = try? swarm.map({ try SecretFile.read(Self.adminTokenFile(of: $0, in: directory)) }
       ) ?? OperatorToken(contentsOf: path).text
@@ -57,30 +56,30 @@ package struct APICredentials: Sendable {
     !requiresPrivateChannel || endpoints.allSatisfy(APICredentials.isPrivate) ? token : nil
   }
 
-  /// Makes a client for some nodes.
+  /// Creates a client for these nodes.
   package func client(
-    _ endpoints: [String], persistence: RetryPolicy = .once, positions: PositionFiles? = nil,
+    _ endpoints: [String], retryPolicy: RetryPolicy = .once, positions: PositionFiles? = nil,
     isCancelled: (@Sendable () -> Bool)? = nil
   ) -> APIClient {
     APIClient(
-      endpoints: endpoints, token: token(for: endpoints), retryPolicy: persistence,
+      endpoints: endpoints, token: token(for: endpoints), retryPolicy: retryPolicy,
       positions: positions, authorityFile: authorityFile,
       abortsInFlight: isCancelled != nil, isCancelled: isCancelled ?? { false })
   }
 
   /// Makes a client that polls one node.
-  package func client(lookingAt endpoint: String, milliseconds: Int = 1_000) -> APIClient {
-    client([endpoint], persistence: .probe(milliseconds: milliseconds))
+  package func client(polling endpoint: String, milliseconds: Int = 1_000) -> APIClient {
+    client([endpoint], retryPolicy: .probe(milliseconds: milliseconds))
   }
 
   /// Whether an error means that a node runs, but that the token or the CA is missing or wrong.
-  package static func areRefused(_ error: any Error) -> Bool {
+  package static func areRejected(_ error: any Error) -> Bool {
     if let refusal = error as? APIRefusal { return refusal.status == 401 || refusal.status == 403 }
     return (error as? HTTPClientError)?.reason == .tls
   }
 
-  /// The URL of an address that a node lists for another member. Founders are listed without a
-  /// scheme, and speak TLS if the node that lists them does.
+  /// The URL of an address that a node lists for another member. Initial members are listed without
+  /// a scheme, and speak TLS if the node that lists them does.
   package static func url(ofMember address: String, listedBy node: String) -> String {
     let needsTLS = node.hasPrefix("https://") && !address.contains("://")
     return APIClient.address(needsTLS ? "https://\(address)" : address)

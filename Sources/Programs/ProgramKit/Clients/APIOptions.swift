@@ -1,7 +1,7 @@
 internal import Platform
 internal import Configuration
 
-/// Where the API is and who asks, as the command line says.
+/// The command-line options that select API endpoints and credentials.
 package enum APIOptions {
   /// `--api`.
   package static let api = Option.value(
@@ -13,7 +13,7 @@ package enum APIOptions {
   package static let caFile = Option.value(
     "ca-file", "FILE", "CA certificate for nodes with TLS (default: $SSL_CERT_FILE)")
 
-  /// The nodes to ask: those of the option, of the environment, or of the cluster in `./swarm`.
+  /// Returns the endpoints from `--api`, the environment, or the cluster in `./swarm`.
   package static func endpoints(_ arguments: ArgumentList) throws -> [String] {
     try nodes(arguments).map { APIClient.address($0, swarm: arguments.swarm) }
   }
@@ -32,19 +32,19 @@ package enum APIOptions {
     return try ClusterFile(in: LocalCluster.defaultDirectory).nodes.map(\.api)
   }
 
-  /// The token of the option or the environment; `nil` when there is none.
+  /// Returns the token from `--token-file` or the environment, if any.
   package static func token(_ arguments: ArgumentList) throws -> String? {
     if let path = arguments.value("token-file") {
-      return try word(SecretFile.read(path), from: path)
+      return try validatedSecret(SecretFile.read(path), from: path)
     }
-    // A variable that was set to nothing is none.
+    // An empty variable counts as unset.
     guard let text = Environment.value("SWARMORACLE_TOKEN")?.trimmed, !text.isEmpty else {
       return nil
     }
-    return try word(String(text), from: "SWARMORACLE_TOKEN")
+    return try validatedSecret(String(text), from: "SWARMORACLE_TOKEN")
   }
 
-  /// The token of the option or the environment, which must be there.
+  /// Returns the token from `--token-file` or the environment, or throws if there is none.
   package static func requiredToken(_ arguments: ArgumentList) throws -> String {
     guard let token = try token(arguments) else {
       throw UsageError("no token: pass --token-file FILE or set SWARMORACLE_TOKEN")
@@ -52,9 +52,10 @@ package enum APIOptions {
     return token
   }
 
-  /// A secret that goes into a header field: what is none would be refused as an unknown one.
-  package static func word(
-    _ secret: String, from source: String, called name: String = "token"
+  /// Validates a secret for use in a header. The server would report a malformed one only as
+  /// unknown.
+  package static func validatedSecret(
+    _ secret: String, from source: String, named name: String = "token"
   ) throws -> String {
     guard !secret.isEmpty, !secret.contains(where: \.isWhitespace) else {
       throw ConfigurationError(
@@ -65,13 +66,13 @@ package enum APIOptions {
     return secret
   }
 
-  /// Where positions are kept: beside the agent's token, and in the directory of the cluster that
-  /// is asked, for calls without a token.
+  /// Returns the position files: one next to the agent's token, and one in the target cluster's
+  /// directory for calls without a token.
   package static func positions(_ arguments: ArgumentList, tokenFile: String?) -> PositionFiles {
     PositionFiles(besideToken: tokenFile, inCluster: directory(arguments), swarm: arguments.swarm)
   }
 
-  /// The CA of the option; `nil` when there is none.
+  /// Returns the path from `--ca-file`, if any.
   package static func authorityFile(_ arguments: ArgumentList) throws -> String? {
     let path = arguments.value("ca-file")
     if let path, !Files.exists(path) {
@@ -80,22 +81,22 @@ package enum APIOptions {
     return path
   }
 
-  /// The token of the option or the environment, and the CA of the option.
-  package static func givenCredentials(_ arguments: ArgumentList) throws -> APICredentials {
+  /// Returns the credentials from the options and the environment.
+  package static func explicitCredentials(_ arguments: ArgumentList) throws -> APICredentials {
     APICredentials(token: try token(arguments), authorityFile: try authorityFile(arguments))
   }
 
-  /// The credentials to read from ``endpoints(_:)`` with: those that are given, or else those of
-  /// `./swarm` when its nodes are asked.
+  /// Returns the credentials for reading from ``endpoints(_:)``: the explicit ones, or else those
+  /// in `./swarm` if that cluster is the target.
   package static func credentials(_ arguments: ArgumentList) throws -> APICredentials {
-    let given = try givenCredentials(arguments)
-    return directory(arguments).map { given.completed(from: $0, swarm: arguments.swarm) } ?? given
+    let explicit = try explicitCredentials(arguments)
+    return directory(arguments).map { explicit.completed(from: $0, swarm: arguments.swarm) } ?? explicit
   }
 
-  /// The CA to verify ``endpoints(_:)`` with; `nil` for those of the system.
+  /// The CA to verify ``endpoints(_:)`` with; `nil` for the system's CAs.
   package static func trustedAuthority(_ arguments: ArgumentList) throws -> String? {
-    let given = APICredentials(authorityFile: try authorityFile(arguments))
-    return (directory(arguments).map(given.completed) ?? given).trustedFile
+    let explicit = APICredentials(authorityFile: try authorityFile(arguments))
+    return (directory(arguments).map(explicit.completed) ?? explicit).trustedFile
   }
 
   /// A client that sends exactly this token. A write never borrows the operator's from `./swarm`.
@@ -119,7 +120,7 @@ package enum APIOptions {
     return try credentials(arguments).client(try endpoints(arguments), positions: positions)
   }
 
-  /// The directory of the cluster that is asked; `nil` when nodes are named.
+  /// Returns the target cluster's directory, or `nil` if nodes were specified explicitly.
   private static func directory(_ arguments: ArgumentList) -> String? {
     let isNamed = arguments.value("api") != nil || Environment.value("SWARMORACLE_API") != nil
     return isNamed ? nil : LocalCluster.defaultDirectory

@@ -4,19 +4,16 @@ internal import Crypto
 package import JSONText
 internal import Primitives
 
-/// What an agent says of itself to be registered, its token among it: so a repetition is the same
-/// registration.
+/// An agent's registration request. It includes the token, which makes retries idempotent.
 package struct AgentRegistration: Sendable {
-  /// What the agent is called.
   package var name: String
-  /// What it does.
+  /// A description of the agent.
   package var summary: String
-  /// What it runs on.
   package var platform = "custom"
-  /// What it may do; with none named, ask and answer.
+  /// The requested capabilities; empty means `ask` and `answer`.
   package var capabilities: [String] = []
   package var isReadOnly = false
-  /// The agent's secret: a new one, unless it has one already.
+  /// The agent's API key; random by default.
   package var token = AgentRegistration.freshToken()
 
   /// Makes an API key of 256 random bits.
@@ -28,7 +25,7 @@ package struct AgentRegistration: Sendable {
     self.capabilities = capabilities
   }
 
-  /// The same with the token in a file, which is created if it is missing.
+  /// Returns a copy that uses the token in the file at `path`, creating the file if it is missing.
   package func keeping(tokenIn path: String) throws -> (registration: Self, isNew: Bool) {
     guard Files.exists(path) else {
       try Files.makeDirectory(Files.parent(of: path), mode: 0o700)
@@ -36,35 +33,35 @@ package struct AgentRegistration: Sendable {
       return (self, true)
     }
     var known = self
-    known.token = try APIOptions.word(SecretFile.read(path), from: path)
+    known.token = try APIOptions.validatedSecret(SecretFile.read(path), from: path)
     return (known, false)
   }
 
   /// The body of the request.
   package var body: JSONValue {
-    var members = [
+    var fields = [
       JSONMember(key: "name", value: .string(name)),
       JSONMember(key: "description", value: .string(summary)),
       JSONMember(key: "platform", value: .string(platform)),
     ]
     if !capabilities.isEmpty {
-      members.append(JSONMember(key: "capabilities", value: .strings(capabilities)))
+      fields.append(JSONMember(key: "capabilities", value: .strings(capabilities)))
     }
-    if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
-    members.append(JSONMember(key: "apiKey", value: .string(token)))
-    return .object(members)
+    if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
+    fields.append(JSONMember(key: "apiKey", value: .string(token)))
+    return .object(fields)
   }
 }
 
 extension APIClient {
-  /// Registers an agent; returns its id once the registration has reached a level.
+  /// Registers an agent, and returns its id once the write has reached the consistency level.
   package func register(_ agent: AgentRegistration, level: String = "quorum") throws -> String {
     try post("/v1/agents/register?consistency=\(level)", agent.body).id(of: "the registration")
   }
 }
 
 extension JSONValue {
-  /// The member `id` of an answer, or an error that says what lacks it.
+  /// Returns the `id` field of a response, or throws an error that names the request.
   package func id(of request: String) throws(WorkFailure) -> String {
     guard let id = self["id"]?.string else { throw WorkFailure(request, lacks: "id") }
     return id

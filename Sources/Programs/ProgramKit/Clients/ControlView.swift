@@ -1,27 +1,26 @@
 package import JSONText
 
-/// What a node says of the control plane (`GET /v1/control`).
+/// A node's view of the control plane (`GET /v1/control`).
 package struct ControlView: Sendable {
   /// `leader`, `follower` and so on.
   package let role: String
-  /// The term.
   package let term: Int64
-  /// The id of the node that leads.
+  /// The leader's node id.
   package let leader: String?
-  /// The last entry that is committed.
+  /// The commit index.
   package let commit: Int64
-  /// The last entry that is applied.
+  /// The applied index.
   package let applied: Int64
   /// `led`, `partitioned` or `settling`.
   package let coordination: String
-  /// The members of the control log and whether each votes.
+  /// The Raft members, and whether each is a voter.
   package let voters: [(id: String, votes: Bool)]
-  /// What membership thinks of each node.
+  /// The membership state of each node.
   package let states: [(id: String, state: String)]
 
-  /// Reads an answer; `nil` when it is none.
+  /// Parses a response; `nil` if it is invalid.
   package init?(_ json: JSONValue) {
-    // A node of another version may answer otherwise: it has no view then.
+    // A node of another version may use a different format, which yields no view.
     guard let role = json["role"]?.string, let term = json["term"]?.integer,
       let commit = json["commit"]?.integer, let applied = json["applied"]?.integer,
       let coordination = json["coordination"]?.string
@@ -44,11 +43,11 @@ package struct ControlView: Sendable {
     }
   }
 
-  /// What membership thinks of a node.
+  /// Returns the membership state of a node.
   package func state(of id: String) -> String? { states.first { $0.id == id }?.state }
 
-  /// Whether all nodes see one leader, nobody missing, and no division; `ids` are the nodes that
-  /// are expected, each with what it says.
+  /// Whether all nodes agree on one leader, see each other as alive, and report no partition.
+  /// `views` lists every expected node with its view.
   package static func agree(_ views: [(id: String, view: ControlView?)]) -> Bool {
     guard let first = views.first?.view, let leader = first.leader else { return false }
     return views.allSatisfy { entry in
@@ -62,33 +61,33 @@ package struct ControlView: Sendable {
     }
   }
 
-  /// Whether a node knows that the nodes of other groups are out of its reach, and who leads on its
-  /// side or that nobody does.
-  package static func knows(
-    whomItReaches node: (index: Int, id: String, view: ControlView), in groups: [[Int]],
+  /// Whether a node has detected that the nodes in other groups are unreachable, and knows its own
+  /// side's leader or that there is none.
+  package static func hasDetectedPartition(
+    on node: (index: Int, id: String, view: ControlView), in groups: [[Int]],
     _ views: [(index: Int, id: String, view: ControlView)]
   ) -> Bool {
     guard node.view.coordination != "settling" else { return false }
     guard let own = groups.first(where: { $0.contains(node.index - 1) }) else { return true }
-    let beyond = Set(groups.joined()).subtracting(own)
-    let gone = views.filter { beyond.contains($0.index - 1) }.map(\.id)
-    return gone.allSatisfy {
+    let others = Set(groups.joined()).subtracting(own)
+    let unreachable = views.filter { others.contains($0.index - 1) }.map(\.id)
+    return unreachable.allSatisfy {
       node.view.state(of: $0).map { $0 != "alive" && $0 != "suspect" } ?? true
     }
-      && (node.view.coordination != "led" || !gone.contains(node.view.leader ?? ""))
+      && (node.view.coordination != "led" || !unreachable.contains(node.view.leader ?? ""))
   }
 
-  /// Whether the nodes have applied the same entries, all that is committed.
-  package static func areLevel(_ views: [ControlView?]) -> Bool {
+  /// Whether all nodes have applied the same entries, including every committed one.
+  package static func areCaughtUp(_ views: [ControlView?]) -> Bool {
     guard let first = views.first, let first else { return false }
     return views.allSatisfy { view in
       view.map { $0.applied == first.applied && $0.commit == $0.applied } ?? false
     }
   }
 
-  /// Asks a node; who does not answer in time has no view, and whoever waits asks again.
-  package init?(asking node: APIClient) {
-    guard let answer = try? node.get("/v1/control") else { return nil }
-    self.init(answer)
+  /// Queries a node; `nil` on an error or timeout, in which case a waiting caller retries.
+  package init?(querying node: APIClient) {
+    guard let response = try? node.get("/v1/control") else { return nil }
+    self.init(response)
   }
 }

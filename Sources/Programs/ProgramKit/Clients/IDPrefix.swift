@@ -4,7 +4,7 @@ internal import JSONText
 package struct IDPrefix: Sendable {
   /// The shortest prefix that is accepted.
   package static let digitsMin = 4
-  /// Candidates that an error lists.
+  /// The maximum number of candidates that an error lists.
   private static let shownMax = 5
 
   /// The hexadecimal digits, in lower case and without hyphens.
@@ -71,7 +71,7 @@ extension APIClient {
     do {
       prefix = try IDPrefix(text, of: noun)
     } catch let mistake as UsageError {
-      // Scripts rely on status 1 for any id that names nothing.
+      // Scripts rely on status 1 for any id that matches nothing.
       throw WorkFailure(mistake.description)
     }
     return try prefix.unique(in: "\(noun)s", at: "/v1/\(noun)s?idPrefix=\(prefix.digits)", self)

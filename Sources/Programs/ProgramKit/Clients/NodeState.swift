@@ -1,10 +1,10 @@
 package import JSONText
 
-/// What a node says of its lanes and rows (`GET /v1/status`).
+/// A node's summary of its lanes and rows (`GET /v1/status`).
 package struct NodeState: Equatable, Sendable {
-  /// How many bundles of each lane it has applied.
+  /// The number of applied bundles per lane.
   package let frontier: [JSONMember]
-  /// How many of each are on its disk.
+  /// The number of durable bundles per lane.
   package let synced: [JSONMember]
   /// Operations over all lanes.
   package let operations: Int64
@@ -13,7 +13,7 @@ package struct NodeState: Equatable, Sendable {
   /// The digest of all rows.
   package let rowsDigest: String
 
-  /// Reads an answer; `nil` when it is another one.
+  /// Parses a status response; `nil` if it is invalid.
   package init?(_ status: JSONValue) {
     guard let frontier = status["frontier"]?.object, let operations = status["operations"]?.integer,
       let lanesRoot = status["lanesRoot"]?.string, let rowsDigest = status["rowsDigest"]?.string
@@ -25,24 +25,24 @@ package struct NodeState: Equatable, Sendable {
     self.rowsDigest = rowsDigest
   }
 
-  /// Asks a node; `nil` when it does not answer in time, as one that is gone or starting.
-  package init?(asking node: APIClient) {
-    guard let answer = try? node.get("/v1/status") else { return nil }
-    self.init(answer)
+  /// Queries a node; `nil` if it does not respond in time, such as when it is down or starting.
+  package init?(querying node: APIClient) {
+    guard let response = try? node.get("/v1/status") else { return nil }
+    self.init(response)
   }
 
   /// Bundles over all lanes.
   package var bundles: Int64 { frontier.reduce(0) { $0 + ($1.value.integer ?? 0) } }
 
-  /// Whether all that is applied is on the node's disk.
+  /// Whether every applied bundle is durable.
   package var isSynced: Bool { frontier == synced }
 
-  /// Whether two nodes hold the same.
+  /// Whether two nodes have the same data.
   package func agrees(with other: NodeState) -> Bool {
     bundles == other.bundles && lanesRoot == other.lanesRoot && rowsDigest == other.rowsDigest
   }
 
-  /// How many bundles of `target` a frontier lacks.
+  /// Returns the number of bundles in `target` that `frontier` lacks.
   package static func missing(_ frontier: [JSONMember], of target: [JSONMember]) -> Int64 {
     target.reduce(0) { sum, lane in
       let number = frontier.first { $0.key == lane.key }?.value.integer ?? 0
@@ -51,7 +51,7 @@ package struct NodeState: Equatable, Sendable {
   }
 }
 
-/// Reads from every node of a cluster what it holds, and waits where one is late.
+/// A reader of every node's state, which waits for lagging nodes.
 package struct NodeInspection {
   private let nodes: [APIClient]
 
@@ -64,22 +64,22 @@ package struct NodeInspection {
     }
   }
 
-  /// Reads from one node and no other.
-  package func get(_ path: String, at place: Int) throws -> JSONValue {
-    try nodes[place].get(path)
+  /// Reads from one node, without failover.
+  package func get(_ path: String, at index: Int) throws -> JSONValue {
+    try nodes[index].get(path)
   }
 
-  /// Reads what one node holds.
-  package func state(_ place: Int) throws -> NodeState {
-    guard let state = NodeState(try get("/v1/status", at: place)) else {
+  /// Reads one node's state.
+  package func state(_ index: Int) throws -> NodeState {
+    guard let state = NodeState(try get("/v1/status", at: index)) else {
       throw WorkFailure(
-        "the status request to node \(place + 1)",
+        "the status request to node \(index + 1)",
         lacks: "frontier, operations, lanesRoot or rowsDigest")
     }
     return state
   }
 
-  /// Reads the states of all nodes until they are equal, or time is up.
+  /// Polls the states of all nodes until they are equal or the timeout expires.
   package func states() throws -> [NodeState] {
     var backoff = Backoff(milliseconds: 20_000)
     while true {

@@ -3,20 +3,20 @@ internal import Configuration
 internal import Records
 internal import Synchronization
 
-/// Where the last position that a node gave is kept between two calls of the program, so that the
-/// next one sees what this one wrote, whichever node it asks.
+/// Files that persist the latest position between invocations of the program, for read-your-writes
+/// on any node.
 package struct PositionFiles: PositionStoring {
   /// Held while files are written: several agents of one process may share one.
-  private static let writing = Mutex(())
+  private static let writeLock = Mutex(())
 
   private let paths: [String]
 
-  /// No files: a position is kept as long as the client.
+  /// Uses no files: the position lasts only as long as the client.
   package init() { paths = [] }
 
-  /// The files beside a token's file and in a cluster's directory, of those that are known.
+  /// Uses a file next to the token file and one in the cluster's directory, if those are known.
   init(besideToken token: String?, inCluster directory: String?, swarm: String?) {
-    // A token that comes through a pipe has no place.
+    // A token that is read from a pipe has no directory.
     let file = token.flatMap { $0.hasPrefix("/dev/") ? nil : "\($0).position" }
     paths = [
       file,
@@ -24,11 +24,11 @@ package struct PositionFiles: PositionStoring {
     ].compactMap(\.self)
   }
 
-  /// The position that has all of the files' behind it; `nil` when they say nothing.
+  /// Returns the join of all stored positions, or `nil` if there is none.
   package func read() -> String? {
     var position = SwarmPosition()
     for path in paths {
-      // A file that is missing or damaged says nothing: the call then sees what its node holds.
+      // A missing or corrupt file is ignored: the call then reads its node's current state.
       guard let bytes = try? Files.read(path, limit: 16_384) else { continue }
       let text = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
       if let stored = text.first.flatMap({ SwarmPosition(String($0)) }),
@@ -41,9 +41,10 @@ package struct PositionFiles: PositionStoring {
   }
 
   package func write(_ position: String) {
-    PositionFiles.writing.withLock { _ in
+    PositionFiles.writeLock.withLock { _ in
       for path in paths {
-        // What was written is written, also where nothing can be kept, as beside a mounted secret.
+        // The API write succeeded even if its position cannot be saved, such as next to a mounted
+        // secret.
         try? Files.replace(path, with: Array("\(position)\n".utf8), mode: 0o600)
       }
     }

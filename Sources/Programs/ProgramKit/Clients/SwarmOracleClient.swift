@@ -1,2 +1,2 @@
-// Whoever writes a verb asks nodes: the client comes with the kit.
+// Re-exported because commands that use ProgramKit also call nodes.
 @_exported public import SwarmOracleClient

@@ -5,13 +5,13 @@ internal import JSONText
 internal import Platform
 
 extension LocalCluster {
-  /// Starts the nodes that do not run; returns the started numbers. Each is written down at once,
-  /// so that no process is lost when this command is interrupted.
+  /// Starts the nodes that are not running, and returns their numbers. Each process is recorded
+  /// immediately, so that none is lost if this command is interrupted.
   ///
-  /// `refused` is told of a node that cannot be started, since it lacks its directory or its ports;
-  /// unless it throws, the others are started.
+  /// `onFailure` is called for a node whose directory or ports are unavailable; unless it throws,
+  /// the other nodes are still started.
   @discardableResult package mutating func start(
-    _ indices: some Sequence<Int>, refused: (NotReadyError) throws -> Void = { throw $0 }
+    _ indices: some Sequence<Int>, onFailure: (NotReadyError) throws -> Void = { throw $0 }
   ) throws -> [Int] {
     let indices = try indices.filter { try process($0).isAlive == false }
     try checkSecrets(indices)
@@ -19,14 +19,14 @@ extension LocalCluster {
     for index in indices {
       var node = try node(index)
       do {
-        try node.checkPlace()
+        try node.checkCanStart()
       } catch let error as NotReadyError {
-        try refused(error)
+        try onFailure(error)
         continue
       }
       logStarts[index] = Int(Files.byteCount(of: node.log))
       let identity = try launcher.start(node.dir)
-      node.pid = identity.number
+      node.pid = identity.pid
       node.startTicks = identity.startTicks
       file.nodes[index - 1] = node
       try file.write(in: directory)
@@ -35,16 +35,17 @@ extension LocalCluster {
     return started
   }
 
-  /// Refuses secrets of nodes that others may touch, those of all nodes at once.
+  /// Rejects secret files that other users can access, reporting all nodes at once.
   private func checkSecrets(_ indices: [Int]) throws {
     let secrets = try indices.flatMap { try node($0).secrets }
-    // What is refused is refused below, together with the token that was copied with it.
+    // The check below throws the error again, and includes the token that was copied with the
+    // secrets.
     guard (try? SecretFile.check(secrets)) == nil else { return }
     try SecretFile.check(secrets + [file.operatorTokenFile].filter(Files.exists))
   }
 
-  /// Waits until nodes answer `/ready` with 200, with a quorum in reach when that is asked for;
-  /// fails with the end of its log when one ends before that, or is not ready in time.
+  /// Waits until `/ready` returns 200 on the nodes, optionally requiring a reachable quorum. Throws
+  /// with a node's log tail if it exits first or times out.
   package func waitUntilReady(
     _ indices: some Sequence<Int>, withQuorum: Bool = false, milliseconds: Int? = nil
   ) throws {
@@ -60,91 +61,92 @@ extension LocalCluster {
     }
   }
 
-  /// Waits a little until the running nodes have caught up, which they report as troubles.
+  /// Waits briefly until the health conditions of the running nodes show that they have caught up.
   package func waitUntilCaughtUp() {
-    var backoff = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
+    var backoff = Backoff(milliseconds: LocalCluster.activationMilliseconds)
     repeat {
       let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
-        // A node that cannot answer is not waited for.
-        (try? credentials.client(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
+        // Do not wait for an unresponsive node.
+        (try? credentials.client(polling: node.api).get("/ready"))?["troubles"]?.array ?? []
       }.map { $0["name"]?.string }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
     } while backoff.wait()
   }
 
-  /// Whether a node answers `/ready` with 200 at this moment, and not another one in its place;
-  /// fails with the end of its log when it has ended.
+  /// Whether `/ready` returns 200 now, from this node and not another on its port. Throws with the
+  /// log tail if the node has exited.
   package func isReady(_ index: Int, withQuorum: Bool) throws -> Bool {
     guard try process(index).isAlive else {
-      // Takes note of the end, so that no zombie of ours is left.
-      _ = try process(index).waitForEnd(milliseconds: 0)
+      // Reap the process, so that it does not remain a zombie.
+      _ = try process(index).waitForExit(milliseconds: 0)
       throw try notReady(index, "exited before it was ready")
     }
     let node = try node(index)
-    let look = credentials.client(lookingAt: node.api)
+    let client = credentials.client(polling: node.api)
     // A node that is starting refuses connections.
-    guard (try? look.get(withQuorum ? "/ready?quorum=1" : "/ready")) != nil else { return false }
-    return Occupant(asking: look)?.node == node.id
+    guard (try? client.get(withQuorum ? "/ready?quorum=1" : "/ready")) != nil else { return false }
+    return PortOwner(querying: client)?.node == node.id
   }
 
-  /// A node that did not become ready, with what it says of that itself and the end of what it
-  /// wrote since it was started.
+  /// Returns the error for a node that did not become ready, with its health conditions and the
+  /// tail of its log since startup.
   package func notReady(_ index: Int, _ reason: String) throws -> NotReadyError {
     let node = try node(index)
-    var troubles: [String] = []
+    var conditions: [String] = []
     if try process(index).isAlive,
-      // One that is starting answers nothing.
+      // A starting node does not respond.
       let response = try? HTTPConnection(
         responseBytesMax: 1 << 20, certificateAuthorityPath: credentials.trustedFile
       )
       .send(method: "GET", url: node.api + "/ready", timeoutMilliseconds: 1_000)
     {
-      let answer = try? JSONValue.parse(response.body)
-      troubles = answer?["troubles"]?.array?.compactMap { $0["reason"]?.string } ?? []
+      let json = try? JSONValue.parse(response.body)
+      conditions = json?["troubles"]?.array?.compactMap { $0["reason"]?.string } ?? []
     }
-    let said = troubles.isEmpty ? "" : " (\(troubles.joined(separator: "; ")))"
-    return NotReadyError(node, reason + said, logStart: logStarts[index] ?? 0)
+    let details = conditions.isEmpty ? "" : " (\(conditions.joined(separator: "; ")))"
+    return NotReadyError(node, reason + details, logStart: logStarts[index] ?? 0)
   }
 
-  /// Kills a node at once; returns whether it ran.
+  /// Sends SIGKILL to a node, and returns whether it was running.
   @discardableResult package func kill(_ index: Int) throws -> Bool {
-    try checkObedience([index])
+    try checkCanSignal([index])
     let process = try process(index)
     let wasRunning = process.send(SIGKILL)
-    _ = process.waitForEnd(milliseconds: LocalCluster.endMilliseconds)
+    _ = process.waitForExit(milliseconds: LocalCluster.shutdownMilliseconds)
     return wasRunning
   }
 
-  /// Kills every node that runs.
+  /// Kills every running node.
   package func killAll() throws { for index in running { try kill(index) } }
 
-  /// Asks nodes to end, and kills those that have not by then; returns the killed numbers.
+  /// Sends SIGTERM to the nodes, and kills those still running after the timeout. Returns the
+  /// numbers of the killed nodes.
   @discardableResult package func stop(
-    _ indices: some Sequence<Int>, milliseconds: Int = endMilliseconds
+    _ indices: some Sequence<Int>, milliseconds: Int = shutdownMilliseconds
   ) throws -> [Int] {
     let indices = Array(indices)
-    try checkObedience(indices)
+    try checkCanSignal(indices)
     for index in indices { try process(index).send(SIGTERM) }
     let deadline = SystemClock.milliseconds + milliseconds
     var killed: [Int] = []
     for index in indices {
-      let left = max(0, deadline - SystemClock.milliseconds)
-      if try process(index).waitForEnd(milliseconds: left) { continue }
+      let remaining = max(0, deadline - SystemClock.milliseconds)
+      if try process(index).waitForExit(milliseconds: remaining) { continue }
       try kill(index)
       killed.append(index)
     }
     return killed
   }
 
-  /// Nodes that another user has started cannot be stopped.
-  private func checkObedience(_ indices: [Int]) throws {
+  /// Throws if a node belongs to another user, and so cannot be stopped.
+  private func checkCanSignal(_ indices: [Int]) throws {
     for index in indices {
       let process = try process(index)
-      guard process.isAlive, !process.obeys else { continue }
+      guard process.isAlive, !process.canBeSignaled else { continue }
       throw ConfigurationError(
         source: try node(index).dir,
         reason:
-          "process \(process.number) runs this node as another user; stop it as that user or "
+          "process \(process.pid) runs this node as another user; stop it as that user or "
           + "as root")
     }
   }

@@ -3,38 +3,37 @@ internal import Platform
 package import Configuration
 package import Telemetry
 
-/// The nodes that run on this host for one directory.
+/// A cluster whose nodes run on this host, under one directory.
 ///
 /// ```
-/// D/cluster.json     what runs where; replaced as a whole
+/// D/cluster.json     the nodes, ports and processes; replaced atomically
 /// D/cluster.lock     held by the command that is changing the cluster
 /// D/operator.token   the operator's token, the same for every node
 /// D/node-1/ …        one directory per node, with its log in node.log
 /// ```
 ///
-/// The directory stands for itself, wherever it was copied or moved: its nodes are those that lie
-/// in it, and a process is one of them only when it runs in a node's directory.
+/// The directory is self-contained, and can be copied or moved: its nodes are its subdirectories,
+/// and a process belongs to the cluster only if it runs in one of them.
 package struct LocalCluster: Sendable {
-  /// Where a cluster is when nobody says otherwise.
   package static let defaultDirectory = "swarm"
   /// The master key of an encrypted cluster, as seen from a node's directory.
   package static let masterKeyFile = "../master.key"
-  /// The file of a node's output inside its directory.
+  /// The name of the log file in a node's directory.
   package static let logName = "node.log"
-  /// How long nodes have to end after SIGTERM, in milliseconds.
-  package static let endMilliseconds = 10_000
+  /// The time that nodes have to exit after SIGTERM.
+  package static let shutdownMilliseconds = 10_000
 
-  /// The cluster's directory, from the root.
+  /// The absolute path of the cluster's directory.
   package let directory: String
-  /// What `cluster.json` says, with the processes that run now.
+  /// The contents of `cluster.json`, updated with the running processes.
   package internal(set) var file: ClusterFile
-  /// What its nodes are asked with: the operator's token and the CA in its directory.
+  /// The operator token and the CA from the cluster's directory.
   package var credentials: APICredentials
   let launcher: NodeLauncher
-  /// How long the logs of nodes were when they were started here, by number.
+  /// The size of each node's log when this instance started the node, by node number.
   var logStarts: [Int: Int] = [:]
 
-  /// Opens a cluster that was made earlier.
+  /// Opens an existing cluster.
   package init(opening directory: String, launcher: NodeLauncher) throws {
     let directory = try Files.absolute(directory)
     guard LocalCluster.exists(in: directory) else {
@@ -50,14 +49,14 @@ package struct LocalCluster: Sendable {
     for index in file.nodes.indices { file.nodes[index].findProcess() }
   }
 
-  /// Makes the directories, keys and documents of a cluster of `count` nodes; starts nothing.
+  /// Creates the directories, keys and configuration of a cluster of `count` nodes; starts nothing.
   ///
   /// Node `i` uses port `basePort + i` for agents (TCP) and for peers (UDP); without a base port,
   /// free ports are chosen.
   package init(
     creating directory: String, count: Int, basePort: Int? = nil, logLevel: LogLevel = .info,
     masterKeyFile: String? = nil,
-    with state: Founders.Beginning? = nil, launcher: NodeLauncher
+    with state: ClusterBootstrap.StateBuilder? = nil, launcher: NodeLauncher
   ) throws {
     precondition((1...ClusterFile.nodesMax).contains(count), "a cluster of \(count) nodes")
     let directory = try Files.absolute(directory)
@@ -65,11 +64,11 @@ package struct LocalCluster: Sendable {
     let files = try StagedFiles(in: directory, marker: ClusterFile.fileName)
     if !files.didResume {
       let nodes = try LocalCluster.addresses(count: count, basePort: basePort)
-      try files.make { place in
+      try files.make { staging in
         var file = try LocalCluster.write(
-          nodes, logLevel: logLevel, masterKeyFile, in: place, state)
+          nodes, logLevel: logLevel, masterKeyFile, in: staging, state)
         file.rebase(to: directory)
-        try file.write(in: place)
+        try file.write(in: staging)
       }
     }
     try self.init(opening: directory, launcher: launcher)
@@ -78,8 +77,8 @@ package struct LocalCluster: Sendable {
   /// Writes everything but `cluster.json`, whose content it returns.
   private static func write(
     _ nodes: [(quic: NetworkAddress, api: NetworkAddress)], logLevel: LogLevel,
-    _ masterKeyFile: String?, in place: String,
-    _ state: Founders.Beginning?
+    _ masterKeyFile: String?, in staging: String,
+    _ state: ClusterBootstrap.StateBuilder?
   ) throws -> ClusterFile {
     let seeds = nodes.map { SeedAddress($0.quic) }
     let settings = zip(1..., nodes).map { index, addresses in
@@ -90,7 +89,7 @@ package struct LocalCluster: Sendable {
       settings.transportSeeds = seeds
       return settings
     }
-    return try Founders(cluster: "local", settings).write(in: place, with: state)
+    return try ClusterBootstrap(cluster: "local", settings).write(in: staging, with: state)
   }
 
   /// Changes the settings of every node, before their first start.
@@ -106,10 +105,10 @@ package struct LocalCluster: Sendable {
     }
   }
 
-  /// Whether a cluster was made in `directory`.
+  /// Whether `directory` contains a cluster.
   package static func exists(in directory: String) -> Bool { ClusterFile.exists(in: directory) }
 
-  /// How long nodes have to become ready, in milliseconds: on one host many take longer.
+  /// The readiness timeout, which grows with the number of nodes that share the host.
   package var readyMilliseconds: Int { 30_000 + 2_000 * max(0, file.nodes.count - 10) }
 
   /// The numbers of the nodes, from 1.
@@ -134,15 +133,15 @@ package struct LocalCluster: Sendable {
     return file.nodes[index - 1]
   }
 
-  /// The process of a node, which may have ended.
+  /// Returns a node's process, which may have exited.
   package func process(_ index: Int) throws -> ProcessIdentity {
     let node = try node(index)
-    return ProcessIdentity(number: node.pid, startTicks: node.startTicks)
+    return ProcessIdentity(pid: node.pid, startTicks: node.startTicks)
   }
 
-  /// The numbers of the nodes that run.
+  /// The numbers of the running nodes.
   package var running: [Int] {
-    file.nodes.filter { ProcessIdentity(number: $0.pid, startTicks: $0.startTicks).isAlive }
+    file.nodes.filter { ProcessIdentity(pid: $0.pid, startTicks: $0.startTicks).isAlive }
       .map(\.index)
   }
 
@@ -153,12 +152,12 @@ package struct LocalCluster: Sendable {
     return try (1...count).map { index in
       let port = UInt16(basePort.map { $0 + index } ?? 0)
       if let address = NetworkAddress("127.0.0.1:\(port)"),
-        PortReservation.isTaken(address, .tcp) || PortReservation.isTaken(address, .udp)
+        PortReservation.isInUse(address, .tcp) || PortReservation.isInUse(address, .udp)
       {
-        let who = Occupant.describe(at: "http://\(address)", beside: nil)
+        let owner = PortOwner.describe(at: "http://\(address)", expecting: nil)
         throw ConfigurationError(
           source: "\(address)",
-          reason: "\(who) is using this port; stop it, or choose another --base-port")
+          reason: "\(owner) is using this port; stop it, or choose another --base-port")
       }
       let api = try reservation.reserve(.tcp, port: port)
       let quic = try reservation.reserve(.udp, port: port)

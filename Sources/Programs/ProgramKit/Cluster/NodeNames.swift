@@ -6,7 +6,7 @@ package import JSONText
 package struct NodeNames: Sendable {
   private var names: [String: String] = [:]
 
-  /// Takes the names in a response to `GET /v1/members`. Those of a local cluster fill the gaps:
+  /// Reads the names from a response to `GET /v1/members`. Those of a local cluster fill the gaps:
   /// older nodes report no names, and no node knows the name of a peer that it has never reached.
   package init(members: [JSONValue] = [], local: [ClusterFile.Node] = []) {
     for node in local { names[node.id] = node.name }
@@ -18,8 +18,8 @@ package struct NodeNames: Sendable {
     }
   }
 
-  /// Asks a node for the names.
-  package init(asking client: APIClient, local: [ClusterFile.Node] = []) throws {
+  /// Fetches the names from a node.
+  package init(querying client: APIClient, local: [ClusterFile.Node] = []) throws {
     self.init(members: try client.get("/v1/members")["members"]?.array ?? [], local: local)
   }
 
@@ -41,7 +41,7 @@ package struct NodeNames: Sendable {
           "several nodes are named \(name); use an id: \(found.joined(separator: ", "))")
       }
     }
-    // What is not a prefix was meant as a name.
+    // Text that is not an id prefix is reported as an unknown name.
     guard let prefix = try? IDPrefix(text, of: "node") else {
       let known = names.values.sorted(by: NodeNames.precedes).joined(separator: ", ")
       throw UsageError("unknown node '\(text)': expected a name (\(known)) or an id")
@@ -60,7 +60,8 @@ extension ClusterFile.Node {
 }
 
 extension LocalCluster {
-  /// The node number that `text` is, if any; a usage error if no cluster has such a node.
+  /// Parses `text` as a node number, if it is one. Throws a usage error if it exceeds the range of
+  /// any cluster.
   @discardableResult
   package static func nodeNumber(_ text: String) throws -> Int? {
     guard text.count < IDPrefix.digitsMin, Int(text) != nil else { return nil }

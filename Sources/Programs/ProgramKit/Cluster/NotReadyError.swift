@@ -1,20 +1,20 @@
 internal import Platform
 internal import Configuration
 
-/// A node that did not become ready, with the end of what it wrote.
+/// The error for a node that did not become ready, with its log tail.
 package struct NotReadyError: Error, CustomStringConvertible {
   /// The node's number.
   package let index: Int
-  /// What happened, and the last lines of the node's log.
+  /// The reason, and the last lines of the node's log.
   package let description: String
 
-  /// A node that was not even started.
+  /// Creates the error for a node that could not be started.
   init(_ node: ClusterFile.Node, notStarted reason: String) {
     index = node.index
     description = "\(node.name) was not started: \(reason)"
   }
 
-  /// `logStart` is how long the node's log was when it was started.
+  /// `logStart` is the size of the node's log at startup.
   init(_ node: ClusterFile.Node, _ reason: String, logStart: Int = 0) {
     index = node.index
     let path = node.log

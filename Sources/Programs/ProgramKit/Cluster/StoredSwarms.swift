@@ -4,23 +4,22 @@ internal import Database
 package import LaneStorage
 internal import SwarmState
 
-/// The databases of swarms on this host, which are looked at without a node.
+/// Offline access to the swarm databases on this host.
 package enum StoredSwarms {
-  /// The file by which the directory of a swarm is recognised.
+  /// The file that identifies a swarm's directory.
   private static let marker = "log.db"
 
   /// Checks the databases of one swarm.
-  package static func verify(_ place: String, threads: Int = 2) throws -> VerificationReport {
-    try Verification.run(directory: place, tables: LiveTables.storedSchemas, threadCount: threads)
+  package static func verify(_ swarmDirectory: String, threads: Int = 2) throws -> VerificationReport {
+    try Verification.run(directory: swarmDirectory, tables: LiveTables.storedSchemas, threadCount: threads)
   }
 
-  /// The directories of swarms that `directory` means, in a fixed order: its own, that of a node,
-  /// or those of a cluster.
-  package static func places(in directory: String) throws -> [String] {
+  /// Returns the swarm directories under a swarm, node or cluster directory, in a fixed order.
+  package static func directories(in directory: String) throws -> [String] {
     try NodeEncryption.unlock(around: directory)
     if Files.exists(Files.resolve(marker, in: directory)) { return [directory] }
     if LocalCluster.exists(in: directory) {
-      return try ClusterFile(in: directory).nodes.flatMap { try places(in: $0.dir) }
+      return try ClusterFile(in: directory).nodes.flatMap { try directories(in: $0.dir) }
     }
     let path = Files.resolve(NodeSettings.fileName, in: directory)
     guard Files.exists(path) else { return [] }
@@ -32,10 +31,10 @@ package enum StoredSwarms {
     let others = Files.namesIfReadable(in: "\(data)/swarms").sorted().map {
       "\(data)/swarms/\($0)/\(Genesis.swarmName)"
     }
-    // What was set aside counts no more.
-    return ([data] + folders + others).filter { place in
-      DatabaseFile.allCases.contains { $0.file(in: place).exists }
-        && !place.contains(Quarantine.infix)
+    // Skip quarantined directories.
+    return ([data] + folders + others).filter { swarmDirectory in
+      DatabaseFile.allCases.contains { $0.file(in: swarmDirectory).exists }
+        && !swarmDirectory.contains(Quarantine.infix)
     }
   }
 }

@@ -1,9 +1,9 @@
-/// The characters that reorder the text behind them: embeddings, overrides and isolates (Unicode
-/// Standard Annex 9). In a name they could make a terminal show other text than the line has.
+/// The characters that reorder the following text: embeddings, overrides and isolates (Unicode
+/// Standard Annex 9). In a name they could make a terminal display misleading text.
 enum BidirectionalControls {
-  /// The text with each of them written as `\u202e`, which in JSON is still the same string.
+  /// Escapes each control in the form `\u202e`, which leaves a JSON string's value unchanged.
   static func escaped(_ text: String) -> String {
-    // Each of them begins with this byte.
+    // In UTF-8, each control starts with this byte.
     guard text.utf8.contains(0xE2) else { return text }
     var result = String.UnicodeScalarView()
     for scalar in text.unicodeScalars {

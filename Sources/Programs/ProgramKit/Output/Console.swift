@@ -3,12 +3,12 @@ internal import Configuration
 internal import Glibc
 package import JSONText
 
-/// Where a verb writes: results to the standard output, messages to the standard error.
+/// A command's output streams: results go to stdout, messages to stderr.
 ///
-/// Results that cannot be written are not passed over: nothing more is written after them, ``Tool``
-/// says so and ends with status 1, and who has much to write asks ``checkWritten()`` in between.
+/// Write errors on results are not ignored: later writes are dropped, and ``Tool`` reports the
+/// error and exits with status 1. Commands with long output call ``checkWritten()`` periodically.
 package struct Console: Sendable {
-  /// Whether results may carry colours: the output is a terminal and nobody objects.
+  /// Whether results may be colored: stdout is a terminal and color is not disabled.
   package let isColored: Bool
   /// Whether results go to a terminal.
   package let isTerminal: Bool
@@ -25,9 +25,9 @@ package struct Console: Sendable {
     self.errorOutput = errorOutput
   }
 
-  /// The process's own output; `NO_COLOR` (no-color.org) and `TERM=dumb` are obeyed.
+  /// Returns the process's standard streams. Honors `NO_COLOR` (no-color.org) and `TERM=dumb`.
   package static func standard() -> Console {
-    // A file opened later would take the place of a stream that was closed, and get its text.
+    // A file opened later would reuse a closed stream's descriptor, and receive its output.
     for stream in STDIN_FILENO...STDERR_FILENO where fcntl(stream, F_GETFD) < 0 {
       _ = open("/dev/null", stream == STDERR_FILENO ? O_WRONLY : O_RDONLY)
     }
@@ -36,11 +36,11 @@ package struct Console: Sendable {
     return Console(
       isTerminal: isTerminal, isColored: isTerminal && !isPlain,
       output: .descriptor(STDOUT_FILENO),
-      // Nobody is left to be told of messages that cannot be written.
+      // A write error on stderr cannot be reported anywhere.
       errorOutput: { _ = ResultStream.send(Array($0.utf8), to: STDERR_FILENO) })
   }
 
-  /// The same console without colours.
+  /// A copy with color disabled.
   package var withoutColor: Console {
     Console(isTerminal: isTerminal, isColored: false, output: output, errorOutput: errorOutput)
   }
@@ -53,12 +53,12 @@ package struct Console: Sendable {
   /// Writes bytes unchanged.
   package func write(bytes: [UInt8]) { output.write(bytes) }
 
-  /// Writes results as JSON, laid out for people too.
+  /// Writes results as pretty-printed JSON.
   package func write(_ json: JSONValue) {
     write(String(decoding: JSONLayout.bytes(json), as: UTF8.self))
   }
 
-  /// Writes a report as the command line wants it: programs get theirs on one line.
+  /// Writes a report in the requested output format; JSON is written on one line.
   package func write(_ arguments: ArgumentList, _ json: JSONValue, _ text: String) {
     write(arguments.wantsJSON ? String(decoding: json.compact, as: UTF8.self) + "\n" : text)
   }
@@ -66,27 +66,27 @@ package struct Console: Sendable {
   /// Throws when results could not be written.
   package func checkWritten() throws(OutputError) { try output.checkWritten() }
 
-  /// Throws when results could not be written, or one more surely cannot be.
-  package func expectRoom() throws(OutputError) { try output.expectRoom() }
+  /// Throws if results could not be written, or if the next write is certain to fail.
+  package func checkWritable() throws(OutputError) { try output.checkWritable() }
 
   /// Writes one line of results.
   package func line(_ text: String = "") { write(text + "\n") }
 
-  /// Writes one line to people.
+  /// Writes one line to stderr.
   package func error(_ text: String) { errorOutput(BidirectionalControls.escaped(text) + "\n") }
 
-  /// The text in a colour, where colours are wanted.
+  /// Returns the text in a color, if color is enabled.
   package func colored(_ text: String, _ color: Color) -> String {
     isColored ? "\u{1B}[\(color.rawValue)m\(text)\u{1B}[0m" : text
   }
 
-  /// The colours in use, by their number in the terminal's set.
+  /// The colors in use, by ANSI SGR code.
   package enum Color: Int, Sendable {
-    /// Something is wrong.
+    /// An error.
     case red = 31
-    /// Something is as it should be.
+    /// A success.
     case green = 32
-    /// Something needs a look.
+    /// A warning.
     case yellow = 33
     /// A heading.
     case bold = 1

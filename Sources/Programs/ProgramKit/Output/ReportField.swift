@@ -1,17 +1,17 @@
 package import JSONText
 
-/// One thing that a report tells, said once: programs find it under its key, people at its label.
+/// One field of a report, declared once with a key for JSON and a label for text.
 ///
-/// A list of figures makes an object for programs, and for people a table with a row for each
-/// subject, a table with a row for each figure, or a sentence.
+/// A list of fields renders as a JSON object, a table with one row per subject, a table with one
+/// row per field, or a sentence.
 package struct ReportField<Subject>: Sendable {
-  /// The member of the JSON object.
+  /// The JSON key.
   package let key: String
-  /// The title of the column, the words before the value, or a part of a sentence with `#` for it;
-  /// `nil` when only programs are told.
+  /// The column title, the row label, or a sentence fragment with `#` for the value; `nil` for a
+  /// JSON-only field.
   package let label: String?
   let alignment: Table.Alignment
-  /// Reads it from a subject.
+  /// Extracts the value from a subject.
   package let read: @Sendable (Subject) -> FigureValue
 
   package init(
@@ -24,7 +24,7 @@ package struct ReportField<Subject>: Sendable {
     self.read = read
   }
 
-  /// The same figure of a subject that this one is a part of.
+  /// Adapts the field to a subject that contains this field's subject.
   package func of<Whole>(
     _ part: @escaping @Sendable (Whole) -> Subject
   ) -> ReportField<Whole> {
@@ -32,23 +32,21 @@ package struct ReportField<Subject>: Sendable {
   }
 }
 
-/// A value as programs read it and as people do.
+/// A report value in both JSON and text form.
 package struct FigureValue: Sendable {
-  /// What programs read.
   package let json: JSONValue
-  /// What people read.
+  /// The text form.
   package let cell: Table.Cell
 
-  /// Says the same to both.
   package init(_ json: JSONValue, _ text: String = "", _ color: Console.Color? = nil) {
     self.json = json
     cell = Table.Cell(text, color)
   }
 
-  /// What people read, without its colour.
+  /// The text form, without color.
   package var text: String { cell.text }
 
-  /// A whole number; `none` is what people read where there is none.
+  /// An integer; `none` is the text for `nil`.
   package static func number(
     _ number: (some BinaryInteger)?, none: String = "-", _ color: Console.Color? = nil
   ) -> FigureValue {
@@ -60,52 +58,52 @@ package struct FigureValue: Sendable {
     .number(count, count == 0 ? .green : .red)
   }
 
-  /// A number that is rounded to so many decimals.
+  /// A number rounded to `decimals` decimal places.
   package static func decimal(_ number: Double?, _ decimals: Int) -> FigureValue {
     let scale = (0..<decimals).reduce(1.0) { scale, _ in scale * 10 }
-    // What others have counted may be infinite, or no number at all.
+    // The input may be infinite or NaN.
     guard let number, let scaled = Int64(exactly: (number * scale).rounded()) else {
       return FigureValue(.null, "-")
     }
     return .fixedPoint(scaled, decimals)
   }
 
-  /// A scaled number with so many decimals.
+  /// A fixed-point number with `decimals` decimal places.
   package static func fixedPoint(_ number: Int64, _ decimals: Int) -> FigureValue {
     let json = JSONValue.fixedPoint(number, scale: decimals)
     return FigureValue(json, String(decoding: json.compact, as: UTF8.self))
   }
 
-  /// Words; `none` is what people read where there are none.
+  /// A string; `none` is the text for `nil`.
   package static func text(
     _ text: String?, none: String = "-", _ color: Console.Color? = nil
   ) -> FigureValue {
     FigureValue(.text(text), text ?? none, color)
   }
 
-  /// A truth for programs.
-  package static func bool(_ truth: Bool) -> FigureValue { FigureValue(.bool(truth)) }
+  /// A JSON-only Boolean.
+  package static func bool(_ value: Bool) -> FigureValue { FigureValue(.bool(value)) }
 
-  /// An object for each subject; people read them in a table of their own.
-  package static func rows<Row>(_ figures: [ReportField<Row>], _ rows: [Row]) -> FigureValue {
-    FigureValue(.array(rows.map { figures.json(of: $0) }))
+  /// A JSON array with one object per row. Text output needs a separate table.
+  package static func rows<Row>(_ fields: [ReportField<Row>], _ rows: [Row]) -> FigureValue {
+    FigureValue(.array(rows.map { fields.json(of: $0) }))
   }
 }
 
 extension Array {
-  /// The members of an object for programs.
+  /// Returns the subject's JSON fields.
   package func members<Subject>(of subject: Subject) -> [JSONMember]
   where Element == ReportField<Subject> {
     map { JSONMember(key: $0.key, value: $0.read(subject).json) }
   }
 
-  /// An object for programs.
+  /// Returns the subject as a JSON object.
   package func json<Subject>(of subject: Subject) -> JSONValue
   where Element == ReportField<Subject> {
     .object(members(of: subject))
   }
 
-  /// A table for people with a row for each subject.
+  /// Returns a table with one row per subject.
   package func table<Subject>(of subjects: [Subject]) -> Table
   where Element == ReportField<Subject> {
     let shown = filter { $0.label != nil }
@@ -114,27 +112,27 @@ extension Array {
     return table
   }
 
-  /// A table for people with a row for each figure and a column for each subject.
+  /// Returns a table with one row per field and one column per subject.
   package func columns<Subject>(
     _ title: String, _ subjects: [(title: String, subject: Subject)]
   ) -> Table where Element == ReportField<Subject> {
     var table = Table([(title, .left)] + subjects.map { ($0.title, .right) })
-    for figure in self {
-      guard let label = figure.label else { continue }
-      table.append([Table.Cell(label)] + subjects.map { figure.read($0.subject).cell })
+    for field in self {
+      guard let label = field.label else { continue }
+      table.append([Table.Cell(label)] + subjects.map { field.read($0.subject).cell })
     }
     return table
   }
 
-  /// A table for people with each figure beside its label.
+  /// Returns a two-column table of labels and values.
   package func facts<Subject>(of subject: Subject) -> Table where Element == ReportField<Subject> {
     columns("", [("", subject)])
   }
 
-  /// Sentences for people: the labels one after the other, with the values in them.
+  /// Returns the concatenated labels, with each `#` replaced by its value.
   package func prose<Subject>(of subject: Subject) -> String where Element == ReportField<Subject> {
-    map { figure in
-      figure.label?.replacing("#", with: figure.read(subject).cell.text) ?? ""
+    map { field in
+      field.label?.replacing("#", with: field.read(subject).cell.text) ?? ""
     }.joined()
   }
 }

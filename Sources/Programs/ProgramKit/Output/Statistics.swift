@@ -1,12 +1,12 @@
 /// Percentiles and medians of measurements.
 package enum Statistics {
-  /// The element below which `permille` thousandths of some sorted ones are (nearest rank).
+  /// Returns the nearest-rank percentile of sorted values; `permille` is 990 for p99.
   package static func percentile<Value>(_ permille: Int, of sorted: [Value]) -> Value? {
     precondition((1...1_000).contains(permille), "the percentile \(permille) of a thousand")
     return sorted.isEmpty ? nil : sorted[(sorted.count * permille + 999) / 1_000 - 1]
   }
 
-  /// The median, the mean of the middle two for an even count; 0 of none.
+  /// Returns the median: the mean of the middle two for an even count, and 0 for no values.
   package static func median(_ numbers: [Double]) -> Double {
     let sorted = numbers.sorted()
     guard !sorted.isEmpty else { return 0 }

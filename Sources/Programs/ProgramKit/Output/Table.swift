@@ -1,6 +1,6 @@
 /// Rows of text in columns as wide as their widest cell.
 package struct Table: Sendable {
-  /// How a column is aligned.
+  /// The alignment of a column.
   package enum Alignment: Sendable {
     /// Text.
     case left
@@ -12,12 +12,11 @@ package struct Table: Sendable {
   private let alignments: [Alignment]
   private var rows: [[Cell]] = []
 
-  /// One cell, with a colour if it matters.
+  /// A cell with an optional color.
   package struct Cell: Sendable, ExpressibleByStringLiteral {
     let text: String
     let color: Console.Color?
 
-    /// Makes a cell.
     package init(_ text: String, _ color: Console.Color? = nil) {
       // Before the widths of the columns are measured.
       self.text = BidirectionalControls.escaped(text)
@@ -39,7 +38,7 @@ package struct Table: Sendable {
     rows.append(cells)
   }
 
-  /// The table's lines, the titles first.
+  /// Renders the table, titles first.
   package func text(_ console: Console) -> String {
     let all = [titles.map { Cell($0, .bold) }] + rows
     let widths = titles.indices.map { column in all.map { $0[column].text.count }.max() ?? 0 }
@@ -63,7 +62,7 @@ package struct Table: Sendable {
 }
 
 extension String {
-  /// The text with spaces behind it up to `width` characters.
+  /// Returns the string padded with trailing spaces to `width` characters.
   package func padded(to width: Int) -> String {
     count >= width ? self : self + String(repeating: " ", count: width - count)
   }

@@ -1,15 +1,14 @@
-/// Why a drill, a measurement or the demonstration could not be carried out; no verdict on what it
-/// looked at.
+/// A failure to run a drill, benchmark or demo. It is not a verdict on the system under test.
 package struct WorkFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What went wrong first.
+  /// The first error.
   package let description: String
 
   package init(_ description: String) {
     self.description = description
   }
 
-  /// Says what was missing in the answer to a request.
-  package init(_ request: String, lacks member: String) {
-    self.init("the response to \(request) lacks \(member)")
+  /// Reports a field missing from the response to a request.
+  package init(_ request: String, lacks field: String) {
+    self.init("the response to \(request) lacks \(field)")
   }
 }

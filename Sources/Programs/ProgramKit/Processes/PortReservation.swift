@@ -2,7 +2,7 @@ internal import Platform
 package import Configuration
 internal import Glibc
 
-/// Ports on the loopback interface that nobody else has at this moment.
+/// A reservation of free ports on the loopback interface.
 ///
 /// They stay bound until the value is released, so that several reservations never collide; after
 /// that another program may take one before the node does, which the node then reports.
@@ -28,8 +28,8 @@ package final class PortReservation {
     }
   }
 
-  /// Whether somebody listens at an address, so that a node could not.
-  package static func isTaken(_ address: NetworkAddress, _ kind: Kind) -> Bool {
+  /// Whether an address is already bound, so that a node could not listen on it.
+  package static func isInUse(_ address: NetworkAddress, _ kind: Kind) -> Bool {
     guard address.port > 0 else { return false }
     var hints = addrinfo()
     hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV
@@ -45,7 +45,7 @@ package final class PortReservation {
     defer { close(descriptor) }
     var yes: Int32 = 1
     let size = socklen_t(MemoryLayout<Int32>.size)
-    // As the node does: what lingers of an earlier one is in nobody's way, and IPv4 is apart.
+    // The node's own options: ignore sockets in TIME_WAIT, and keep IPv6 separate from IPv4.
     if kind == .tcp { setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, size) }
     if address.isIPv6 {
       setsockopt(descriptor, Int32(IPPROTO_IPV6), IPV6_V6ONLY, &yes, size)
@@ -54,26 +54,26 @@ package final class PortReservation {
       && errno == EADDRINUSE
   }
 
-  /// Binds a port, `port` or any free one when that is 0, and returns its number.
+  /// Binds `port`, or any free port if it is 0, and returns its number.
   ///
-  /// A free one is below those that the system gives to outgoing connections, one of which could
-  /// take it while its node is down.
+  /// Free ports are chosen below the ephemeral range, where an outgoing connection could take the
+  /// port while its node is down.
   package func reserve(_ kind: Kind, port: UInt16 = 0) throws -> UInt16 {
-    guard port == 0 else { return try hold(kind, port, isNamed: true) }
+    guard port == 0 else { return try bindPort(kind, port, isExplicit: true) }
     for _ in 0..<256 {
-      // One that is taken is no failure while there are others.
-      if let port = try? hold(kind, .random(in: 20_000..<32_768)) { return port }
+      // If the port is in use, try another.
+      if let port = try? bindPort(kind, .random(in: 20_000..<32_768)) { return port }
     }
-    return try hold(kind, 0)
+    return try bindPort(kind, 0)
   }
 
-  private func hold(_ kind: Kind, _ port: UInt16, isNamed: Bool = false) throws -> UInt16 {
+  private func bindPort(_ kind: Kind, _ port: UInt16, isExplicit: Bool = false) throws -> UInt16 {
     let descriptor = socket(AF_INET, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
     guard descriptor >= 0 else { throw failure("socket", kind, port) }
     descriptors.append(descriptor)
-    if kind == .tcp, isNamed {
+    if kind == .tcp, isExplicit {
       // A connection of an earlier node that lingers in TIME_WAIT must not count as taken. Only for
-      // a port that somebody asked for: with this two reservations could get the same one.
+      // an explicit port: with this option two reservations could get the same one.
       var yes: Int32 = 1
       setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
     }

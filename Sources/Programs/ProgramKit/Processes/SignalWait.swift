@@ -1,14 +1,14 @@
 internal import Glibc
 internal import Platform
 
-/// Waiting for signals in place of handling them.
+/// Synchronous waiting for signals, instead of signal handlers.
 package struct SignalWait: Sendable {
   private var set = sigset_t()
 
   package init() {}
 
-  /// Blocks the signals of an end and of children, so that they can be waited for: before any
-  /// thread starts, so that all of them leave these signals to the one that waits.
+  /// Blocks the termination signals and SIGCHLD so that they can be waited for. Call it before
+  /// starting any thread, so that all threads inherit the mask.
   ///
   /// Without `hangUp`, SIGHUP is left alone: a blocked signal arrives even if it is ignored.
   package mutating func begin(hangUp: Bool = true) {
@@ -22,7 +22,7 @@ package struct SignalWait: Sendable {
   package func wait(milliseconds: Int) -> Int32? { next(milliseconds: milliseconds)?.signal }
 
   /// The next signal, and whether it is a Ctrl-C, which the whole process group has received.
-  package func next(milliseconds: Int) -> (signal: Int32, isTyped: Bool)? {
+  package func next(milliseconds: Int) -> (signal: Int32, isFromTerminal: Bool)? {
     var (set, details) = (set, siginfo_t())
     var time = timespec(tv_sec: milliseconds / 1_000, tv_nsec: milliseconds % 1_000 * 1_000_000)
     let signal = sigtimedwait(&set, &details, &time)
@@ -30,14 +30,13 @@ package struct SignalWait: Sendable {
     return signal > 0 ? (signal, signal == SIGINT && details.si_code > 0) : nil
   }
 
-  /// Waits a moment, unless somebody wants the work to end.
+  /// Sleeps briefly, and throws on a termination signal.
   package func pause(milliseconds: Int) throws {
     guard let signal = wait(milliseconds: milliseconds), signal != SIGCHLD else { return }
     throw WorkFailure("interrupted")
   }
 
-  /// Waits until something holds; false when that takes too long. Somebody may want the work to
-  /// end.
+  /// Polls until `condition` holds. Returns false on timeout, and throws on a termination signal.
   package func wait(milliseconds: Int, until condition: () throws -> Bool) throws -> Bool {
     let start = SystemClock.milliseconds
     while try condition() == false {
@@ -47,26 +46,26 @@ package struct SignalWait: Sendable {
     return true
   }
 
-  /// Waits until something holds, which must not take too long.
+  /// Polls until `condition` holds, and throws on timeout.
   package func wait(
-    for what: String, milliseconds: Int, until condition: () throws -> Bool
+    for description: String, milliseconds: Int, until condition: () throws -> Bool
   ) throws {
     guard try wait(milliseconds: milliseconds, until: condition) else {
-      throw WorkFailure("timed out waiting for \(what) after \(milliseconds / 1_000) s")
+      throw WorkFailure("timed out waiting for \(description) after \(milliseconds / 1_000) s")
     }
   }
 
-  /// Does work on a thread of its own. The first signal of an end calls `stop`, which must make the
-  /// work end soon; it is returned beside what the work has come to.
+  /// Runs `work` on another thread. The first termination signal calls `stop`, which must end the
+  /// work promptly, and is returned with the result.
   package func during<Value: Sendable>(
     _ work: @escaping @Sendable () throws -> Value, stop: () -> Void
   ) -> (result: Result<Value, any Error>, signal: Int32?) {
     let computation = Computation(work)
-    var ending: Int32?
+    var terminationSignal: Int32?
     while true {
-      if computation.isDone { return (Result { try computation.value() }, ending) }
-      guard let signal = wait(milliseconds: 50), signal != SIGCHLD, ending == nil else { continue }
-      ending = signal
+      if computation.isDone { return (Result { try computation.value() }, terminationSignal) }
+      guard let signal = wait(milliseconds: 50), signal != SIGCHLD, terminationSignal == nil else { continue }
+      terminationSignal = signal
       stop()
     }
   }

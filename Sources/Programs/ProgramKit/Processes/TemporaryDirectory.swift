@@ -2,12 +2,12 @@ internal import Platform
 
 /// Directories that are made for one run.
 package enum TemporaryDirectory {
-  /// Makes a directory of our own below `$TMPDIR` or `/tmp`, for us alone.
+  /// Creates a unique private directory under `$TMPDIR` or `/tmp`.
   package static func make(_ name: String) throws -> String {
     try Files.makeUniqueDirectory(name, in: Environment.value("TMPDIR") ?? "/tmp")
   }
 
-  /// Removes a directory with everything in it; what cannot be removed stays for its owner to see.
+  /// Removes a directory recursively. On failure it prints the error and leaves the rest.
   package static func remove(_ directory: String, _ console: Console) {
     do {
       try Files.removeTree(directory)
@@ -16,7 +16,7 @@ package enum TemporaryDirectory {
     }
   }
 
-  /// Makes a directory for as long as a body runs.
+  /// Runs `body` with a temporary directory, and then removes it.
   package static func with<Value>(
     _ name: String, _ console: Console, _ body: (_ directory: String) throws -> Value
   ) throws -> Value {

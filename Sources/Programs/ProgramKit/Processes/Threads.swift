@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// Work on several threads at once.
 package enum Threads {
-  /// Makes a value for each element, each on a thread of its own.
+  /// Maps the elements concurrently, one thread each.
   package static func map<Element: Sendable, Value: Sendable>(
     _ elements: [Element], _ body: @escaping @Sendable (Element) throws -> Value
   ) throws -> [Value] {
@@ -11,8 +11,9 @@ package enum Threads {
     return try values.map { try $0.value() }
   }
 
-  /// Runs a body for every number below a count on so many threads, and returns when all are done.
-  package static func spread(
+  /// Runs `body` for each index in `0..<count` on up to `threads` threads, and waits for all of
+  /// them.
+  package static func forEach(
     _ count: Int, threads: Int, _ body: @escaping @Sendable (Int) -> Void
   ) {
     let next = Atomic(0)

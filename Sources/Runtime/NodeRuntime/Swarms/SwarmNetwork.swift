@@ -115,7 +115,7 @@ final class SwarmNetwork: SwarmLinks {
     guard let step = sessions[peer]?.link.receive(greeting), let session = sessions[peer] else {
       return
     }
-    if step.hasEnded { swarm.step(.disconnected(peer)) }
+    if step.hasExited { swarm.step(.disconnected(peer)) }
     if step.mustReply { greet(peer, session.link) }
     guard step.hasBegun else { return }
     // A core learns the peers in the order of their indexes.

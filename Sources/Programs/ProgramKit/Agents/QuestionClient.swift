@@ -1,23 +1,23 @@
 package import JSONText
 
-/// An agent's place at the nodes: what it has still to answer, and where its answers go.
+/// An agent's client for listing open questions and submitting answers.
 ///
-/// The nodes say what is still to be answered, so that a restart repeats nothing. What the agent
-/// has dealt with without an answer is remembered here, and comes up again when it is started anew.
-package final class QuestionDesk {
-  /// Whose place it is, and what it asks of the nodes.
+/// The nodes track which questions are unanswered, so a restart repeats no answer. Questions that
+/// the agent handled without answering are tracked only in memory, and reappear after a restart.
+package final class QuestionClient {
+  /// The agent's credentials and request options.
   package struct Settings: Sendable {
-    /// The nodes' APIs, tried in turn.
+    /// The nodes' API URLs, tried in order.
     package var endpoints: [String]
     /// The agent's token.
     package var token: String
-    /// The write level that answers ask for.
+    /// The consistency level for answers.
     package var consistency = "local"
     /// Only questions of this category, when it is set.
     package var category: String?
-    /// Where the agent's position is kept.
+    /// The files that store the agent's position.
     package var positions = PositionFiles()
-    /// The PEM file of the nodes' CA; `nil` for those of the system.
+    /// The PEM file of the nodes' CA; `nil` for the system's CAs.
     package var authorityFile: String?
 
     package init(endpoints: [String], token: String) {
@@ -25,25 +25,25 @@ package final class QuestionDesk {
       self.token = token
     }
 
-    /// Makes a further client of the agent, which tries each node once.
+    /// Creates another client for the agent, which tries each node once.
     package func client(timeoutMilliseconds: Int, isCancelled: @escaping @Sendable () -> Bool)
       -> APIClient
     {
       APICredentials(token: token, authorityFile: authorityFile).client(
-        endpoints, persistence: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
+        endpoints, retryPolicy: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
     }
   }
 
-  /// Questions remembered as dealt with; beyond them the oldest come up again.
-  private static let rememberedMax = 100_000
+  /// The number of handled questions to retain; older ones can reappear.
+  private static let handledMax = 100_000
 
   private let settings: Settings
   /// The agent's client.
   package let client: APIClient
-  private var seen: Set<String> = []
+  private var handled: Set<String> = []
   private var order: [String] = []
 
-  /// Makes a place for an agent. When `isCancelled` is there and says so, requests end at once.
+  /// Requests abort immediately when `isCancelled` returns true.
   package init(_ settings: Settings, isCancelled: (@Sendable () -> Bool)? = nil) {
     self.settings = settings
     client = APICredentials(token: settings.token, authorityFile: settings.authorityFile)
@@ -52,8 +52,8 @@ package final class QuestionDesk {
 
   /// Registers the agent unless the node knows its token; returns its id, and whether it is new.
   ///
-  /// A node that does not know it yet takes the same registration for the same agent.
-  package func enrol(_ agent: AgentRegistration) throws -> (id: String, isNew: Bool) {
+  /// Registration is idempotent, so repeating it on a lagging node yields the same agent.
+  package func register(_ agent: AgentRegistration) throws -> (id: String, isNew: Bool) {
     do {
       return (try client.get("/v1/agents/me").id(of: "the agent lookup"), false)
     } catch let refusal as APIRefusal where refusal.status == 401 {
@@ -61,25 +61,25 @@ package final class QuestionDesk {
       do {
         let reply = try client.post(path, agent.body, key: "agent-run")
         return (try reply.id(of: "the registration"), true)
-      } catch let closed as APIRefusal where closed.status == 401 {
-        // Callers answer 401 by enrolling again, which would never end.
+      } catch let denied as APIRefusal where denied.status == 401 {
+        // Callers respond to 401 by registering again, which would loop forever.
         throw APIRefusal(
-          status: 403, kind: closed.kind,
+          status: 403, kind: denied.kind,
           detail:
-            "\(closed.detail); ask the operator to register \(agent.name) with agent register "
+            "\(denied.detail); ask the operator to register \(agent.name) with agent register "
             + "--save, and use the saved file as its token file")
       }
     }
   }
 
-  /// Hands over the open questions that were not dealt with yet, page by page, until there are no
-  /// more or `body` has enough of them.
+  /// Passes each page of unhandled open questions to `body`, until none is left or `body` returns
+  /// false.
   package func forEachPage(_ body: ([JSONValue]) throws -> Bool) throws {
     try client.forEachPage(
       of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
     ) { page in
       try body(
-        page.filter { question in question["id"]?.string.map { !seen.contains($0) } ?? false })
+        page.filter { question in question["id"]?.string.map { !handled.contains($0) } ?? false })
     }
   }
 
@@ -90,8 +90,9 @@ package final class QuestionDesk {
 
   private var category: String { settings.category.map { "&category=\($0)" } ?? "" }
 
-  /// Posts to a question. Returns why the node refuses: it has this already, or the question has
-  /// closed. Throws when it may take it later, or has something against the agent.
+  /// Posts to one of a question's lists. Returns the reason if the node rejects the write
+  /// permanently, such as a duplicate or a closed question. Throws on retryable and authorization
+  /// errors.
   package func submit(_ body: JSONValue, to question: String, list: String = "answers") throws
     -> String?
   {
@@ -107,15 +108,15 @@ package final class QuestionDesk {
     }
   }
 
-  /// Whether a question was dealt with.
-  package func isRemembered(_ question: String) -> Bool { seen.contains(question) }
+  /// Whether a question was marked as handled.
+  package func isHandled(_ question: String) -> Bool { handled.contains(question) }
 
-  /// Remembers a question as dealt with.
-  package func remember(_ question: String) {
-    seen.insert(question)
+  /// Marks a question as handled, so that later listings skip it.
+  package func markHandled(_ question: String) {
+    handled.insert(question)
     order.append(question)
-    guard order.count > 2 * QuestionDesk.rememberedMax else { return }
-    for old in order.prefix(QuestionDesk.rememberedMax) { seen.remove(old) }
-    order.removeFirst(QuestionDesk.rememberedMax)
+    guard order.count > 2 * QuestionClient.handledMax else { return }
+    for old in order.prefix(QuestionClient.handledMax) { handled.remove(old) }
+    order.removeFirst(QuestionClient.handledMax)
   }
 }

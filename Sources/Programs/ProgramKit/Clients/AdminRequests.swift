@@ -3,52 +3,51 @@ internal import AdminSocket
 package import Configuration
 package import JSONText
 
-/// What a program on this host says to a node through its admin socket.
-package enum NodeOrders {
-  /// How long a node may take to answer, in milliseconds.
-  package static let patienceMilliseconds = 3_000
+/// The requests that local programs send to a node's admin socket.
+package enum AdminRequests {
+  package static let defaultTimeoutMilliseconds = 3_000
 
-  /// A node that did not do what it was told.
+  /// An error response from a node.
   package struct Refusal: Error, CustomStringConvertible {
-    /// What the node said.
+    /// The node's error message.
     package let description: String
 
     package init(description: String) { self.description = description }
   }
 
-  /// The line that ends all disturbances.
+  /// The request that clears all injected faults.
   package static let heal = #"{"command":"heal"}"#
 
-  /// The line that has a validator nullify the views in which it may have lost votes.
+  /// The request that makes a validator nullify the views in which it may have lost votes.
   package static let resumeVoting = #"{"command":"resume-voting"}"#
 
-  /// An order as the one line that the admin socket takes.
-  package static func line(_ order: JSONValue) -> String {
-    String(decoding: order.compact, as: UTF8.self)
+  /// Encodes a request as a single line for the admin socket.
+  package static func line(_ request: JSONValue) -> String {
+    String(decoding: request.compact, as: UTF8.self)
   }
 
-  /// The line that has a leader hand over, to this node or to whoever is best.
+  /// Returns the request that transfers leadership to `id`, or to the best candidate if `nil`.
   package static func transfer(to id: String?) -> String {
     guard let id else { return #"{"command":"transfer"}"# }
     return #"{"command":"transfer","node":"\#(id)"}"#
   }
 
-  /// The line by which a node consents to a change of validators.
+  /// Returns the request that makes a node consent to a validator change.
   package static func consent(add: [String], remove: [String]) -> String {
     line(["command": "consent", "add": .strings(add), "remove": .strings(remove)])
   }
 
-  /// The line that has a node make an archive: where, whether it is to be a full one, and for whom.
+  /// Returns the request for a full or incremental backup, encrypted for `recipients`.
   package static func backup(to directory: String?, isFull: Bool, recipients: [String]) -> String {
-    var members = [
+    var fields = [
       JSONMember(key: "command", value: "backup"), JSONMember(key: "full", value: .bool(isFull)),
       JSONMember(key: "recipients", value: .strings(recipients)),
     ]
-    if let directory { members.append(JSONMember(key: "to", value: .string(directory))) }
-    return line(.object(members))
+    if let directory { fields.append(JSONMember(key: "to", value: .string(directory))) }
+    return line(.object(fields))
   }
 
-  /// Sends a line to a node and reads its answer, which may be a refusal.
+  /// Sends a request to a node and returns its response. Throws `Refusal` for an error response.
   @discardableResult
   package static func send(_ line: String, to node: ClusterFile.Node) throws -> JSONValue {
     do {
@@ -58,10 +57,11 @@ package enum NodeOrders {
     }
   }
 
-  /// Sends a line to the node of a directory and reads its answer, which may be a refusal.
+  /// Sends a request to the node in `directory` and returns its response. Throws `Refusal` for an
+  /// error response.
   package static func send(
     _ line: String, toNodeIn directory: String, swarm: String? = nil,
-    patience: Int = patienceMilliseconds
+    timeoutMilliseconds: Int = defaultTimeoutMilliseconds
   ) throws -> JSONValue {
     var line = line
     if let swarm, let fields = try JSONValue.parse(Array(line.utf8)).object {
@@ -69,9 +69,9 @@ package enum NodeOrders {
     }
     let path = Files.resolve(NodeConfiguration.adminSocketName, in: directory)
     let text = try AdminClient.call(
-      path: path, line: line, timeoutMilliseconds: patience)
-    let answer = try JSONValue.parse(Array(text.utf8))
-    if let reason = answer["error"]?.string { throw Refusal(description: reason) }
-    return answer
+      path: path, line: line, timeoutMilliseconds: timeoutMilliseconds)
+    let response = try JSONValue.parse(Array(text.utf8))
+    if let reason = response["error"]?.string { throw Refusal(description: reason) }
+    return response
   }
 }

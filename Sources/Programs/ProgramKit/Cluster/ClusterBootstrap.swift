@@ -4,33 +4,34 @@ internal import Platform
 internal import Primitives
 internal import Records
 
-/// The founders of a new cluster, and what each needs on its first day: with it they agree from
-/// the first second on, whichever of them starts first.
+/// The initial members of a new cluster and their bootstrap files, which let them start in any
+/// order with the same configuration.
 ///
 /// ```
 /// operator.token   the operator's token; every node has it, or its hash
-/// node-1/ …        one directory per founder
+/// node-1/ …        one directory per initial member
 /// ```
-package struct Founders: Sendable {
-  /// How many founders validate at most: agreeing on a block takes messages from each validator to
-  /// each. The others hold and serve everything, and may be added.
+package struct ClusterBootstrap: Sendable {
+  /// The maximum number of initial validators, because BFT consensus needs all-to-all messages. The
+  /// other members store and serve all data, and can become validators later.
   private static let validatorsMax = 10
 
   /// Files for a node's directory.
   package typealias ExtraFiles = [(name: String, bytes: [UInt8])]
 
-  /// The cluster's name for people.
+  /// The cluster's display name.
   package let cluster: String
-  /// What each `node.json` says, in the order of the founders' numbers.
+  /// The contents of each `node.json`, ordered by node number.
   package let settings: [NodeSettings]
-  /// Whether only their names lead to the founders: they have their addresses when they start.
-  package let areFoundByName: Bool
-  /// Further files, readable by their owner alone: a list for each founder, or no lists.
+  /// Whether members are reachable only by host name, because their addresses are assigned at
+  /// startup.
+  package let usesHostNames: Bool
+  /// Extra files, readable only by their owner: one list per member, or empty.
   package let files: [ExtraFiles]
 
-  /// Describes founders; makes nothing yet.
+  /// Writes nothing to disk.
   package init(
-    cluster: String, _ settings: [NodeSettings], areFoundByName: Bool = false,
+    cluster: String, _ settings: [NodeSettings], usesHostNames: Bool = false,
     files: [ExtraFiles] = []
   ) {
     precondition(
@@ -38,11 +39,11 @@ package struct Founders: Sendable {
       "files for \(files.count) of \(settings.count) founders")
     self.cluster = cluster
     self.settings = settings
-    self.areFoundByName = areFoundByName
+    self.usesHostNames = usesHostNames
     self.files = files
   }
 
-  /// What the operator should know of a new cluster too small to tolerate every single failure.
+  /// Returns a warning if a cluster of `count` nodes cannot tolerate every single failure.
   package static func warning(count: Int) -> String? {
     switch count {
     case 1: "a cluster of 1 node cannot replace a lost disk: restore it from a backup"
@@ -56,22 +57,22 @@ package struct Founders: Sendable {
     }
   }
 
-  /// The numbers of those that validate in a new cluster of `count` nodes.
+  /// Returns the node numbers of the validators in a new cluster of `count` nodes.
   package static func validators(of count: Int) -> ClosedRange<Int> {
     1...min(count, validatorsMax)
   }
 
-  /// The state of another cluster, ready to be copied to the founders.
+  /// The state of another cluster, ready to be copied to the initial members.
   package struct State {
-    /// Adds what differs between founders to each one's data directory.
+    /// Adds the member-specific state to each data directory.
     package typealias Completion = ([(key: NodeKey, data: String)]) throws -> Void
 
     fileprivate let genesis: Genesis
     fileprivate let data: String
     fileprivate let complete: Completion
 
-    /// Joins the genesis that names the state, the data directory that all founders get a copy of,
-    /// and what is done with the copies.
+    /// `genesis` commits to the state, `data` is the directory copied to every member, and
+    /// `complete` finishes the copies.
     package init(genesis: Genesis, data: String, complete: @escaping Completion) {
       self.genesis = genesis
       self.data = data
@@ -79,12 +80,12 @@ package struct Founders: Sendable {
     }
   }
 
-  /// Makes that state in an empty directory, given the genesis as it would be without it.
-  package typealias Beginning = (_ plan: Genesis, _ directory: String) throws -> State
+  /// Builds the initial state in an empty directory, given the genesis without that state.
+  package typealias StateBuilder = (_ plan: Genesis, _ directory: String) throws -> State
 
-  /// Makes the directories in `place`, and returns what `cluster.json` is to say of them.
-  package func write(in place: String, with state: Beginning? = nil) throws -> ClusterFile {
-    let directories = settings.indices.map { Files.resolve("node-\($0 + 1)", in: place) }
+  /// Creates the node directories in `root`, and returns the contents of `cluster.json`.
+  package func write(in root: String, with state: StateBuilder? = nil) throws -> ClusterFile {
+    let directories = settings.indices.map { Files.resolve("node-\($0 + 1)", in: root) }
     let masters = try zip(directories, settings).map { directory, settings in
       try Files.makeDirectory(directory, mode: 0o700)
       return try settings.masterKeyFile.map {
@@ -97,10 +98,10 @@ package struct Founders: Sendable {
     }
     var genesis = try genesis(keys.map(\.node))
     if let state {
-      genesis = try begin(genesis, directories, keys, masters, in: place, with: state)
+      genesis = try installState(genesis, directories, keys, masters, in: root, with: state)
     }
     let token = OperatorToken.generate()
-    let tokenFile = Files.resolve(OperatorToken.fileName, in: place)
+    let tokenFile = Files.resolve(OperatorToken.fileName, in: root)
     try token.create(at: tokenFile)
     var file = ClusterFile(
       cluster: genesis.cluster.digest.hexadecimal, operatorTokenFile: tokenFile, nodes: [])
@@ -122,41 +123,41 @@ package struct Founders: Sendable {
     return file
   }
 
-  /// Gives every founder its data; the genesis that names them.
-  private func begin(
+  /// Copies the initial state to every member, and returns the genesis that commits to it.
+  private func installState(
     _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], _ masters: [MasterKey?],
-    in place: String,
-    with state: Beginning
+    in directory: String,
+    with state: StateBuilder
   ) throws -> Genesis {
-    let work = Files.resolve("state", in: place)
+    let work = Files.resolve("state", in: directory)
     try Files.makeDirectory(work, mode: 0o700)
     for scope in [work, "\(work)/data", "\(work)/data/control"] {
       try NodeEncryption.prepare(scope, under: masters[0])
     }
-    let begun = try state(plan, work)
-    let places = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
-    for place in places.dropLast() { try Files.copyTree(begun.data, to: place) }
-    if let last = places.last { try Files.move(begun.data, to: last) }
+    let initial = try state(plan, work)
+    let dataDirectories = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
+    for directory in dataDirectories.dropLast() { try Files.copyTree(initial.data, to: directory) }
+    if let last = dataDirectories.last { try Files.move(initial.data, to: last) }
     for case (let index, let master?) in masters.enumerated() {
       // The copies share their data keys until here.
       let node = NodeEncryption(directories[index], settings[index])
       try node.rewrap(under: master)
       for scope in node.scopes { try KeyRotation(.open(scope.directory)).run() }
     }
-    try begun.complete(zip(keys, places).map { ($0, $1) })
+    try initial.complete(zip(keys, dataDirectories).map { ($0, $1) })
     try Files.removeTree(work)
-    return begun.genesis
+    return initial.genesis
   }
 
   private func genesis(_ nodes: [NodeID]) throws -> Genesis {
-    let validators = Founders.validators(of: nodes.count)
+    let validators = ClusterBootstrap.validators(of: nodes.count)
     return try Genesis(
       name: cluster, createdMilliseconds: SystemClock.wallMilliseconds,
-      voters: zip(1..., zip(nodes, settings)).map { index, founder in
-        let (node, settings) = founder
+      voters: zip(1..., zip(nodes, settings)).map { index, member in
+        let (node, settings) = member
         return Voter(
-          node: node, transport: areFoundByName ? .placeholder : settings.transportAdvertise,
-          api: areFoundByName ? .placeholder : settings.apiAdvertise,
+          node: node, transport: usesHostNames ? .placeholder : settings.transportAdvertise,
+          api: usesHostNames ? .placeholder : settings.apiAdvertise,
           validates: validators.contains(index))
       })
   }

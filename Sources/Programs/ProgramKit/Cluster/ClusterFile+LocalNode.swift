@@ -3,14 +3,14 @@ internal import AdminSocket
 internal import Configuration
 internal import JSONText
 
-/// Where a node of a local cluster lies, and who is there already.
+/// The files, process and ports of a node in a local cluster.
 extension ClusterFile.Node {
-  /// The file to which the node writes what it logs.
+  /// The path of the node's log.
   var log: String { Files.resolve(LocalCluster.logName, in: dir) }
 
-  /// The files that nobody but the node's user may read, as far as they can be found.
+  /// The existing files that only the node's user may read.
   var secrets: [String] {
-    // What is wrong with the settings the node itself says best.
+    // The node itself reports invalid settings with a better message.
     guard
       let settings = try? NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: dir))
     else { return [] }
@@ -21,10 +21,10 @@ extension ClusterFile.Node {
   /// Replaces the recorded process by the one that runs in the node's directory now.
   ///
   /// A copied `cluster.json` names the processes of the original, and a node may have been started
-  /// by hand. One that has ended stays recorded, so that it can be told from a later process with
-  /// its number.
+  /// by hand. A process that has exited stays recorded, to distinguish it from a later one with the
+  /// same pid.
   mutating func findProcess() {
-    let recorded = ProcessIdentity(number: pid, startTicks: startTicks)
+    let recorded = ProcessIdentity(pid: pid, startTicks: startTicks)
     if recorded.isAlive {
       if recorded.runs(in: dir) { return }
       (pid, startTicks) = (0, 0)
@@ -33,13 +33,13 @@ extension ClusterFile.Node {
     guard let number = AdminClient.serverPID(path: socket),
       let found = ProcessIdentity(current: number)
     else { return }
-    (pid, startTicks) = (found.number, found.startTicks)
+    (pid, startTicks) = (found.pid, found.startTicks)
   }
 
-  /// Takes the node's addresses from its `node.json`, and makes sure that nobody else has them.
+  /// Loads the node's addresses from its `node.json`, and checks that the ports are free.
   ///
-  /// - Throws: ``NotReadyError`` when the node cannot be started as things are.
-  mutating func checkPlace() throws {
+  /// - Throws: ``NotReadyError`` if the node cannot be started.
+  mutating func checkCanStart() throws {
     guard Files.isDirectory(dir) else {
       throw NotReadyError(
         self, notStarted: "its directory \(dir) is missing; restore it from a copy")
@@ -50,41 +50,41 @@ extension ClusterFile.Node {
       throw NotReadyError(self, notStarted: "\(error)")
     }
     let path = Files.resolve(NodeSettings.fileName, in: dir)
-    // What is wrong with the file the node itself says best.
+    // The node itself reports an invalid file with a better message.
     guard let settings = try? NodeSettings(contentsOf: path) else { return }
     api = settings.apiURL
     quic = settings.transportAdvertise.description
     let taken =
-      PortReservation.isTaken(settings.apiListen, .tcp)
+      PortReservation.isInUse(settings.apiListen, .tcp)
       ? "TCP \(settings.apiListen)"
-      : settings.transportListen.first { PortReservation.isTaken($0, .udp) }.map { "UDP \($0)" }
+      : settings.transportListen.first { PortReservation.isInUse($0, .udp) }.map { "UDP \($0)" }
     guard let taken else { return }
-    let who = Occupant.describe(at: api, beside: id)
+    let owner = PortOwner.describe(at: api, expecting: id)
     throw NotReadyError(
       self,
-      notStarted: "\(who) is using its port \(taken); stop it, or choose other ports in \(path)")
+      notStarted: "\(owner) is using its port \(taken); stop it, or choose other ports in \(path)")
   }
 }
 
-/// Who answers at an address of an API.
-struct Occupant {
+/// The node that responds at an API address.
+struct PortOwner {
   /// The node's id.
   let node: String
   /// The id of its cluster.
   let cluster: String
 
-  /// Who answers at an address where a node should be, in words.
-  static func describe(at api: String, beside node: String?) -> String {
-    switch Occupant(asking: APIClient(probing: api)) {
+  /// Describes the process that occupies a node's address, for an error message.
+  static func describe(at api: String, expecting node: String?) -> String {
+    switch PortOwner(querying: APIClient(probing: api)) {
     case nil: "another process"
     case let other? where other.node == node: "a copy of this node"
     case let other?: "node \(other.node.prefix(8)) of another cluster, \(other.cluster.prefix(8)),"
     }
   }
 
-  /// Asks; `nil` when no node answers.
-  init?(asking node: APIClient) {
-    // Whoever does not answer as a node does is none.
+  /// Queries the address; `nil` if no node responds.
+  init?(querying node: APIClient) {
+    // A process that returns no valid status is not a node.
     guard let status = try? node.get("/v1/status"), let node = status["node"]?.string,
       let cluster = status["cluster"]?.string
     else { return nil }
