@@ -6,15 +6,15 @@ import Records
 import SwarmRuntime
 import Testing
 
-/// What the next archive follows, and which archives go.
+/// Backup planning: the base of the next archive, and retention.
 @Suite struct BackupPlanTests {
   private static let hour: UInt64 = 3_600_000
   private static let day: UInt64 = 24 * hour
 
-  /// Archives that a node could have made.
-  private struct Shelf {
+  /// A set of synthetic archives.
+  private struct Fixture {
     private let genesis: Genesis
-    private(set) var marks: [ArchiveSummary] = []
+    private(set) var archives: [ArchiveSummary] = []
     private var count: UInt64 = 0
 
     init() throws {
@@ -30,27 +30,27 @@ import Testing
       after previous: ArchiveSummary?, at now: UInt64, for recipients: [ArchiveRecipient] = []
     ) -> ArchiveSummary {
       count += 1
-      let mark = ArchiveSummary(
+      let archive = ArchiveSummary(
         path: "/archives/\(count).soar",
         header: ArchiveHeader(
           genesis: genesis, createdMilliseconds: now, previous: previous?.link),
         link: ArchiveLink(digest: Digest(words: count, 0, 0, 0), height: 10 * count), bytes: 1,
         recipients: recipients)
-      marks.append(mark)
-      return mark
+      archives.append(archive)
+      return archive
     }
 
     mutating func remove(_ obsolete: [ArchiveSummary]) {
-      marks.removeAll { obsolete.contains($0) }
+      archives.removeAll { obsolete.contains($0) }
     }
 
-    /// The heights that can be restored: an increment needs what it follows, to the last file.
+    /// The heights that can be restored: an incremental backup needs its entire chain.
     var restorable: [UInt64] {
-      marks.filter { mark in
-        var mark = mark
-        while let previous = mark.header.previous {
-          guard let found = marks.first(where: { $0.link == previous }) else { return false }
-          mark = found
+      archives.filter { archive in
+        var archive = archive
+        while let previous = archive.header.previous {
+          guard let found = archives.first(where: { $0.link == previous }) else { return false }
+          archive = found
         }
         return true
       }.map(\.link.height)
@@ -81,55 +81,55 @@ import Testing
     return BackupPlan(settings)
   }
 
-  @Test func `an increment follows the newest archive until a full one is due`() throws {
+  @Test func `an incremental backup extends the newest archive until a full one is due`() throws {
     let plan = plan()
-    var shelf = try Shelf()
+    var fixture = try Fixture()
     let start = 100 * Self.day
-    #expect(plan.isDue(after: shelf.marks, at: start))
-    #expect(plan.previous(in: shelf.marks, at: start) == nil)
-    let full = shelf.add(after: nil, at: start)
-    #expect(!plan.isDue(after: shelf.marks, at: start + 299_999))
-    #expect(plan.isDue(after: shelf.marks, at: start + 300_000))
-    #expect(plan.previous(in: shelf.marks, at: start + 300_000) == full)
-    let increment = shelf.add(after: full, at: start + 300_000)
-    #expect(plan.previous(in: shelf.marks, at: start + Self.day - 1) == increment)
-    #expect(plan.previous(in: shelf.marks, at: start + Self.day) == nil)
+    #expect(plan.isDue(after: fixture.archives, at: start))
+    #expect(plan.previous(in: fixture.archives, at: start) == nil)
+    let full = fixture.add(after: nil, at: start)
+    #expect(!plan.isDue(after: fixture.archives, at: start + 299_999))
+    #expect(plan.isDue(after: fixture.archives, at: start + 300_000))
+    #expect(plan.previous(in: fixture.archives, at: start + 300_000) == full)
+    let increment = fixture.add(after: full, at: start + 300_000)
+    #expect(plan.previous(in: fixture.archives, at: start + Self.day - 1) == increment)
+    #expect(plan.previous(in: fixture.archives, at: start + Self.day) == nil)
   }
 
-  @Test func `a gap among increments is not built upon`() throws {
-    var shelf = try Shelf()
-    let full = shelf.add(after: nil, at: Self.day)
-    let lost = shelf.add(after: full, at: Self.day + 1)
-    shelf.add(after: lost, at: Self.day + 2)
-    shelf.remove([lost])
-    #expect(plan().previous(in: shelf.marks, at: Self.day + 3) == full)
+  @Test func `an incremental backup does not build on a broken chain`() throws {
+    var fixture = try Fixture()
+    let full = fixture.add(after: nil, at: Self.day)
+    let lost = fixture.add(after: full, at: Self.day + 1)
+    fixture.add(after: lost, at: Self.day + 2)
+    fixture.remove([lost])
+    #expect(plan().previous(in: fixture.archives, at: Self.day + 3) == full)
   }
 
-  @Test func `one secret opens all that an archive follows`() throws {
+  @Test func `a chain is readable only by recipients that can decrypt all its archives`() throws {
     let (first, second) = (ArchiveSecret.generate().recipient, ArchiveSecret.generate().recipient)
-    var shelf = try Shelf()
-    let full = shelf.add(after: nil, at: Self.day)
-    func isOpen(to recipients: [ArchiveRecipient]) throws -> Bool {
-      try #require(ArchiveChain.chains(of: shelf.marks).last).isOpen(to: recipients)
+    var fixture = try Fixture()
+    let full = fixture.add(after: nil, at: Self.day)
+    func isReadable(to recipients: [ArchiveRecipient]) throws -> Bool {
+      try #require(ArchiveChain.chains(of: fixture.archives).last).isOpen(to: recipients)
     }
-    #expect(try isOpen(to: []) && isOpen(to: [first]))
-    let increment = shelf.add(after: full, at: Self.day + 1, for: [first, second])
-    #expect(try isOpen(to: [first]) && isOpen(to: [second, first]))
-    #expect(try isOpen(to: []) == false)
-    shelf.add(after: increment, at: Self.day + 2, for: [first])
-    #expect(try isOpen(to: [first]))
-    #expect(try [[second], [first, second]].allSatisfy { try isOpen(to: $0) == false })
+    #expect(try isReadable(to: []) && isReadable(to: [first]))
+    let increment = fixture.add(after: full, at: Self.day + 1, for: [first, second])
+    #expect(try isReadable(to: [first]) && isReadable(to: [second, first]))
+    #expect(try isReadable(to: []) == false)
+    fixture.add(after: increment, at: Self.day + 2, for: [first])
+    #expect(try isReadable(to: [first]))
+    #expect(try [[second], [first, second]].allSatisfy { try isReadable(to: $0) == false })
   }
 
-  @Test func `a clock that was ahead stops no archive`() throws {
-    var shelf = try Shelf()
-    shelf.add(after: nil, at: 900 * Self.day)
-    #expect(plan().isDue(after: shelf.marks, at: Self.day))
-    #expect(plan().obsolete(in: shelf.marks, at: Self.day).isEmpty)
+  @Test func `an archive dated in the future does not block backups`() throws {
+    var fixture = try Fixture()
+    fixture.add(after: nil, at: 900 * Self.day)
+    #expect(plan().isDue(after: fixture.archives, at: Self.day))
+    #expect(plan().obsolete(in: fixture.archives, at: Self.day).isEmpty)
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `what stays can be restored, and goes back as far as was promised`(seed: UInt64) throws {
+  func `retained archives are restorable and cover the configured retention period`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     let (days, weeks) = (1 + Int(random.next() % 9), Int(random.next() % 6))
     let plan = plan {
@@ -137,26 +137,26 @@ import Testing
       $0.keepDays = days
       $0.keepWeeks = weeks
     }
-    var shelf = try Shelf()
+    var fixture = try Fixture()
     var now = 1_000 * Self.day
     let end = now + 90 * Self.day
     var fullDays: Set<UInt64> = []
     while now < end {
-      // Mostly an hour or two, now and then some days without a node.
+      // Usually an hour or two, and occasionally a few days of downtime.
       now += random.next() % 50 == 0 ? random.next() % (4 * Self.day) : Self.hour
       now += random.next() % Self.hour
-      guard plan.isDue(after: shelf.marks, at: now) else { continue }
-      let made = shelf.add(after: plan.previous(in: shelf.marks, at: now), at: now)
-      if made.isFull { fullDays.insert(now / Self.day) }
-      let obsolete = plan.obsolete(in: shelf.marks, at: now)
+      guard plan.isDue(after: fixture.archives, at: now) else { continue }
+      let created = fixture.add(after: plan.previous(in: fixture.archives, at: now), at: now)
+      if created.isFull { fullDays.insert(now / Self.day) }
+      let obsolete = plan.obsolete(in: fixture.archives, at: now)
       #expect(obsolete.allSatisfy { now - $0.createdMilliseconds >= Self.day })
-      shelf.remove(obsolete)
-      // Everything that stays is of use, what was made last among it.
-      #expect(shelf.restorable == shelf.marks.map(\.link.height))
-      #expect(shelf.marks.contains(made))
-      #expect(shelf.marks.filter(\.isFull).count <= days + weeks + 2)
+      fixture.remove(obsolete)
+      // Every retained archive is restorable, including the newest.
+      #expect(fixture.restorable == fixture.archives.map(\.link.height))
+      #expect(fixture.archives.contains(created))
+      #expect(fixture.archives.filter(\.isFull).count <= days + weeks + 2)
     }
-    let kept = Set(shelf.marks.filter(\.isFull).map { $0.createdMilliseconds / Self.day })
+    let kept = Set(fixture.archives.filter(\.isFull).map { $0.createdMilliseconds / Self.day })
     let today = now / Self.day
     for day in fullDays where today - day < UInt64(days) { #expect(kept.contains(day)) }
     for week in Set(fullDays.map { $0 / 7 }) where today / 7 - week < UInt64(weeks) {
@@ -165,67 +165,67 @@ import Testing
   }
 }
 
-/// When an operator hears that archives are late.
+/// Detection of late backups.
 @Suite struct BackupProgressTests {
   private static let start: UInt64 = 1_000_000_000
 
-  private func book() -> BackupProgress { BackupProgress(everySeconds: 300, at: Self.start) }
+  private func progress() -> BackupProgress { BackupProgress(everySeconds: 300, at: Self.start) }
 
-  @Test func `the first look is due at once, the next one after the interval`() {
-    var book = book()
-    #expect(book.isDue(at: Self.start))
-    book.noteCovered(at: Self.start, waitedMilliseconds: 0)
-    #expect(!book.isDue(at: Self.start + 299_999))
-    #expect(book.isDue(at: Self.start + 300_000))
+  @Test func `the first check is due immediately, and the next one after the interval`() {
+    var progress = progress()
+    #expect(progress.isDue(at: Self.start))
+    progress.noteCovered(at: Self.start, waitedMilliseconds: 0)
+    #expect(!progress.isDue(at: Self.start + 299_999))
+    #expect(progress.isDue(at: Self.start + 300_000))
   }
 
-  @Test func `a quiet cluster is never late`() {
-    var book = book()
+  @Test func `the backups of an idle cluster are never late`() {
+    var progress = progress()
     for round in 1...1_000 as ClosedRange<UInt64> {
       let now = Self.start + 300_000 * round
-      #expect(book.lateness(at: now) == nil)
-      book.noteCovered(at: now, waitedMilliseconds: 0)
-      #expect(book.ageMilliseconds(at: now) == 0)
+      #expect(progress.lateness(at: now) == nil)
+      progress.noteCovered(at: now, waitedMilliseconds: 0)
+      #expect(progress.ageMilliseconds(at: now) == 0)
     }
   }
 
-  @Test func `finality that stands still shows, though looking finds nothing new`() {
-    var book = book()
+  @Test func `stalled finality is reported as lateness although checks find nothing new`() {
+    var progress = progress()
     var lateness: [String?] = []
     for round in 0...4 as ClosedRange<UInt64> {
       let now = Self.start + 300_000 * round
-      book.noteCovered(at: now, waitedMilliseconds: 300_000 * round)
-      lateness.append(book.lateness(at: now))
+      progress.noteCovered(at: now, waitedMilliseconds: 300_000 * round)
+      lateness.append(progress.lateness(at: now))
     }
     #expect(lateness.map { $0 != nil } == [false, false, false, true, true])
     #expect(lateness[4]?.contains("1200 s") == true)
   }
 
-  @Test func `failures show after three intervals with their reason, and end with an archive`() {
-    var book = book()
-    book.noteCovered(at: Self.start, waitedMilliseconds: 0)
+  @Test func `failures are reported with their reason after three intervals, until a success`() {
+    var progress = progress()
+    progress.noteCovered(at: Self.start, waitedMilliseconds: 0)
     for round in 1...3 as ClosedRange<UInt64> {
-      #expect(book.lateness(at: Self.start + 300_000 * round - 1) == nil)
-      book.note(failure: "no room", at: Self.start + 300_000 * round)
+      #expect(progress.lateness(at: Self.start + 300_000 * round - 1) == nil)
+      progress.note(failure: "no room", at: Self.start + 300_000 * round)
     }
-    #expect(book.lateness(at: Self.start + 900_000)?.contains("no room") == true)
-    book.noteCovered(at: Self.start + 900_000, waitedMilliseconds: 0)
-    #expect(book.lateness(at: Self.start + 900_000) == nil)
+    #expect(progress.lateness(at: Self.start + 900_000)?.contains("no room") == true)
+    progress.noteCovered(at: Self.start + 900_000, waitedMilliseconds: 0)
+    #expect(progress.lateness(at: Self.start + 900_000) == nil)
   }
 
-  @Test func `a node that was away gets its time to make the first archive`() {
-    var book = book()
-    book.noteFound(madeMilliseconds: Self.start - 86_400_000)
-    #expect(book.ageMilliseconds(at: Self.start) == 86_400_000)
-    #expect(book.lateness(at: Self.start + 899_999) == nil)
-    #expect(book.lateness(at: Self.start + 900_000) != nil)
+  @Test func `a node that was down gets a grace period for its first backup`() {
+    var progress = progress()
+    progress.noteFound(madeMilliseconds: Self.start - 86_400_000)
+    #expect(progress.ageMilliseconds(at: Self.start) == 86_400_000)
+    #expect(progress.lateness(at: Self.start + 899_999) == nil)
+    #expect(progress.lateness(at: Self.start + 900_000) != nil)
   }
 
-  @Test func `a program that does not take archives shows at once`() {
-    var book = book()
-    book.copyFailure = "/bin/copy ended with status 1"
-    #expect(book.lateness(at: Self.start)?.contains("status 1") == true)
-    book.copyFailure = nil
-    #expect(book.lateness(at: Self.start) == nil)
+  @Test func `a failing copy command is reported immediately`() {
+    var progress = progress()
+    progress.copyFailure = "/bin/copy ended with status 1"
+    #expect(progress.lateness(at: Self.start)?.contains("status 1") == true)
+    progress.copyFailure = nil
+    #expect(progress.lateness(at: Self.start) == nil)
   }
 }

@@ -10,37 +10,37 @@ import SwarmRuntime
 import Telemetry
 import Testing
 
-/// Archives of real nodes.
+/// Backups of real nodes.
 @Suite(.waitsForNodes)
 struct BackupTests {
   private static func archives(_ swarm: TestSwarm) -> String { "\(swarm.root)/archives" }
 
-  /// Checks everything that archives hold against what the cluster began with.
+  /// Verifies the entire contents of the archives against the cluster's genesis.
   private func check(_ swarm: TestSwarm) throws -> ArchiveReport {
     try ArchiveVerifier.check(ArchiveSet([Self.archives(swarm)]), trust: swarm.genesis)
   }
 
-  private func order(_ swarm: TestSwarm, isFull: Bool = false) -> BackupOrder {
-    var order = BackupOrder()
-    order.directory = Self.archives(swarm)
-    order.isFull = isFull
-    return order
+  private func options(_ swarm: TestSwarm, isFull: Bool = false) -> BackupOrder {
+    var options = BackupOrder()
+    options.directory = Self.archives(swarm)
+    options.isFull = isFull
+    return options
   }
 
-  /// Makes an archive of a voter that does not run.
+  /// Backs up a stopped voter.
   private func archive(
     _ swarm: TestSwarm, isFull: Bool = false, at now: UInt64
   ) throws -> BackupOutcome {
-    let configuration = try NodeConfiguration(loading: swarm.places[0].directory)
-    return try BackupRun(configuration, order(swarm, isFull: isFull), at: now, .silent).runStopped()
+    let configuration = try NodeConfiguration(loading: swarm.members[0].directory)
+    return try BackupRun(configuration, options(swarm, isFull: isFull), at: now, .silent).runStopped()
   }
 
   private func stop(_ node: NodeChild) {
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
   }
 
-  @Test func `a young cluster is archived from its first block, then what is new`() throws {
+  @Test func `a new cluster is backed up from its first block, and then incrementally`() throws {
     let swarm = try TestSwarm(voters: 1)
     var node = try swarm.start(1)
     defer { node.crash() }
@@ -55,16 +55,16 @@ struct BackupTests {
     node = try swarm.start(1)
     _ = try swarm.ask("What is in the second one?", token: token, level: "final")
     stop(node)
-    let increment = try #require(try archive(swarm, at: 3_000).made)
-    #expect(increment.header.previous == full.link)
+    let incremental = try #require(try archive(swarm, at: 3_000).made)
+    #expect(incremental.header.previous == full.link)
     let report = try check(swarm)
-    #expect(report.height == increment.link.height)
+    #expect(report.height == incremental.link.height)
     #expect(report.snapshotHeight == 0)
     #expect(report.operations >= 3)
     #expect(report.controlIndex != nil)
   }
 
-  @Test func `a full archive begins with a snapshot, also when history is gone`() throws {
+  @Test func `a full backup starts from a snapshot when history is pruned`() throws {
     let swarm = try TestSwarm(voters: 1) {
       $0.snapshotBlocks = 32
     } settings: {
@@ -82,7 +82,7 @@ struct BackupTests {
       _ = try swarm.ask("What is number \(number)?", token: token, level: "final")
       return try swarm.metric("swarmoracle_bundles_pruned_total") > 0
     }
-    // What the first one is to be followed by is not there any more.
+    // The history that an incremental backup would need has been pruned.
     let second = try call(swarm, #"{"command":"backup","to":"\#(Self.archives(swarm))"}"#)
     #expect(second["full"]?.bool == true, "\(second)")
     let report = try check(swarm)
@@ -92,23 +92,23 @@ struct BackupTests {
   }
 
   private func call(_ swarm: TestSwarm, _ line: String) throws -> JSONValue {
-    let path = "\(swarm.places[0].directory)/\(NodeConfiguration.adminSocketName)"
+    let path = "\(swarm.members[0].directory)/\(NodeConfiguration.adminSocketName)"
     return try JSONValue.parse(
       Array(try AdminClient.call(path: path, line: line, timeoutMilliseconds: 40_000).utf8))
   }
 
   @Test(arguments: [false, true])
-  func `a change of keys alone makes an increment, and only one`(isEncrypted: Bool) throws {
+  func `a key-value change alone produces exactly one incremental backup`(isEncrypted: Bool) throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }
     let token = try swarm.register("asker", level: "final")
-    var order = #"{"command":"backup","to":"\#(Self.archives(swarm))""#
+    var options = #"{"command":"backup","to":"\#(Self.archives(swarm))""#
     let secret = isEncrypted ? ArchiveSecret.generate() : nil
-    order += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
+    options += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
     try swarm.eventually("the protocol version has risen, and nothing is new") {
       try swarm.get("/v1/control", from: 1)["rules"]?["inForce"]?.integer
-        == Int64(ProtocolVersion.latest) && call(swarm, order)["file"]?.string == nil
+        == Int64(ProtocolVersion.latest) && call(swarm, options)["file"]?.string == nil
     }
     func controlIndex() throws -> UInt64 {
       let archives = try ArchiveSet([Self.archives(swarm)], secret: secret)
@@ -116,25 +116,25 @@ struct BackupTests {
     }
     let before = try controlIndex()
     #expect(try swarm.send("PUT", "/v1/kv/a", token: token, #"{"value":"1"}"#).status < 300)
-    #expect(try call(swarm, order)["full"]?.bool == false)
+    #expect(try call(swarm, options)["full"]?.bool == false)
     #expect(try controlIndex() > before)
-    try swarm.eventually("nothing is new") { try call(swarm, order)["file"]?.string == nil }
+    try swarm.eventually("nothing is new") { try call(swarm, options)["file"]?.string == nil }
   }
 
-  @Test func `a node makes archives by itself, and gives all to the program`() throws {
+  @Test func `a node makes scheduled backups and passes each to the copy command`() throws {
     let swarm = try TestSwarm(voters: 1) { _ in
     } settings: {
       $0.backup = BackupSettings(directory: "../archives")
       $0.backup?.everySeconds = 1
       $0.backup?.command = "copy"
     }
-    let book = "\(swarm.root)/taken"
-    let program = "\(swarm.places[0].directory)/copy"
-    // It fails the first time.
+    let copyLog = "\(swarm.root)/taken"
+    let program = "\(swarm.members[0].directory)/copy"
+    // The script fails on its first run.
     let script = """
       #!/bin/sh
-      [ -e "\(book).tried" ] || { touch "\(book).tried"; exit 3; }
-      basename "$1" >>"\(book)"
+      [ -e "\(copyLog).tried" ] || { touch "\(copyLog).tried"; exit 3; }
+      basename "$1" >>"\(copyLog)"
       """
     try Files.create(program, Array(script.utf8), mode: 0o755)
     var node = try swarm.start(1)
@@ -147,10 +147,10 @@ struct BackupTests {
       return try swarm.metric("swarmoracle_backups_total") >= 3
     }
     #expect(node.line(containing: "the backup copy command failed", "status 3") != nil)
-    // However the node ends, no half archive counts.
+    // A crash never leaves a partial archive in the set.
     node.crash()
-    let made = try check(swarm)
-    #expect(made.height > 0)
+    let report = try check(swarm)
+    #expect(report.height > 0)
     node = try swarm.start(1)
     _ = try swarm.ask("What comes after a crash?", token: token, level: "final")
     let height = try swarm.metric("swarmoracle_finality_executed_height")
@@ -159,24 +159,24 @@ struct BackupTests {
     }
     try swarm.eventually("the program has all") {
       let names = try Files.names(in: Self.archives(swarm)).filter { $0.hasSuffix(".soar") }
-      guard Files.exists(book) else { return false }
-      let taken = String(decoding: try Files.readText(book), as: UTF8.self)
+      guard Files.exists(copyLog) else { return false }
+      let copied = String(decoding: try Files.readText(copyLog), as: UTF8.self)
         .split(separator: "\n").map(String.init)
-      return Set(taken) == Set(names)
+      return Set(copied) == Set(names)
     }
     #expect(try swarm.metric("swarmoracle_backups_failed_total") == 0)
     #expect(try check(swarm).height >= UInt64(height))
   }
 
-  @Test func `a cluster whose nodes are all gone comes back from archives`() throws {
+  @Test func `a cluster that has lost all its nodes is restored from backups`() throws {
     let drill = try NodeChild(["drill", "restore", "--megabytes", "1", "--clients", "4"])
-    let status = drill.waitForEnd()
+    let status = drill.waitForExit()
     #expect(status == 0, "\(drill.log)")
     #expect(drill.line(containing: "PASS") != nil)
     #expect(drill.line(containing: "deleted their directories") != nil)
   }
 
-  @Test func `a directory that cannot be had is told, and the node serves on`() throws {
+  @Test func `an unusable backup directory is reported, and the node keeps serving`() throws {
     let swarm = try TestSwarm(voters: 1) { _ in
     } settings: {
       $0.backup = BackupSettings(directory: "node.json")

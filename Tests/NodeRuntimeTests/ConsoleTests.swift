@@ -4,7 +4,7 @@ import HTTPClient
 import JSONText
 import Testing
 
-/// What the web UI reads of a running cluster.
+/// The endpoints that the web UI reads, on a running cluster.
 @Suite(.waitsForNodes)
 struct ConsoleTests {
   private func names(_ swarm: TestSwarm) throws -> [String: String] {
@@ -14,8 +14,8 @@ struct ConsoleTests {
   }
 
   @Test func `a node learns the names of its peers, and remembers those that are down`() throws {
-    var given = ["alpha", "twin", "twin"][...]
-    let swarm = try TestSwarm(voters: 3, settings: { $0.name = given.removeFirst() })
+    var configured = ["alpha", "twin", "twin"][...]
+    let swarm = try TestSwarm(voters: 3, settings: { $0.name = configured.removeFirst() })
     var nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
     let ids = try (1...3).map { try #require(swarm.get("/v1/status", from: $0)["node"]?.string) }
@@ -23,7 +23,7 @@ struct ConsoleTests {
       ids[0]: "alpha", ids[1]: "twin@\(ids[1].prefix(8))", ids[2]: "twin@\(ids[2].prefix(8))",
     ]
     try swarm.eventually("the names are known and on disk") {
-      let file = try String(contentsOfFile: "\(swarm.places[0].directory)/peers", encoding: .utf8)
+      let file = try String(contentsOfFile: "\(swarm.members[0].directory)/peers", encoding: .utf8)
       return try names(swarm) == expected && file.ranges(of: "twin").count == 2
     }
     for node in nodes { node.crash() }
@@ -48,7 +48,7 @@ struct ConsoleTests {
       return !listed.isEmpty
     }
     #expect(listed.last?["kind"] == "full")
-    let file = "\(swarm.places[0].directory)/backups/\(listed.last?["file"]?.string ?? "")"
+    let file = "\(swarm.members[0].directory)/backups/\(listed.last?["file"]?.string ?? "")"
     #expect(
       FileManager.default.contents(atPath: file)?.count
         == listed.last?["bytes"]?.integer.map(Int.init))

@@ -8,7 +8,7 @@ import Records
 import Testing
 
 extension TestSwarm {
-  /// Writes a key, again and again under one name until a node says that it is written.
+  /// Writes a key, retrying with the same idempotency key until a node acknowledges the write.
   func put(_ key: String, _ value: String, at numbers: [Int]) throws {
     var next = 0
     try eventually("the put of \(key) is acknowledged") {
@@ -16,13 +16,13 @@ extension TestSwarm {
       let response = try send(
         "PUT", "/v1/kv/\(key)?timeout=1000", to: numbers[next % numbers.count],
         token: token.text, key: "put-\(key)-\(value)", #"{"value":"\#(value)"}"#)
-      // Nobody leads for a moment, or nobody knows: that is all that may happen.
+      // The only acceptable failures are a temporary lack of a leader and an unknown outcome.
       try #require([200, 503, 504].contains(response.status), "\(response.status)")
       return response.status == 200
     }
   }
 
-  /// The value of a key as a linearizable read at a node gives it; `nil` when there is none.
+  /// Returns the value of a key by a linearizable read at a node, or `nil` if the key is absent.
   func value(of key: String, at number: Int) throws -> String? {
     var body = JSONValue.null
     try eventually("a read of \(key) is answered") {
@@ -33,8 +33,8 @@ extension TestSwarm {
     return body["value"]?.string
   }
 
-  /// Waits until nodes reach a quorum and a leader.
-  func waitUntilLed(_ numbers: [Int]) throws {
+  /// Waits until the nodes reach a quorum and know a leader.
+  func waitForLeader(_ numbers: [Int]) throws {
     for number in numbers {
       try eventually("node \(number) knows a leader") {
         try send("GET", "/ready?quorum=1", to: number).status == 200
@@ -42,18 +42,18 @@ extension TestSwarm {
     }
   }
 
-  /// The number of the voter that leads, as another one sees it.
+  /// Returns the number of the leader, as seen by node `number`.
   func leader(asSeenBy number: Int) throws -> Int {
     var leader: Int?
     try eventually("a leader is known") {
       let name = try get("/v1/control", from: number)["leader"]?.string
-      leader = places.firstIndex { $0.key.publicKey.hexadecimal == name }.map { $0 + 1 }
+      leader = members.firstIndex { $0.key.publicKey.hexadecimal == name }.map { $0 + 1 }
       return leader != nil
     }
     return try #require(leader)
   }
 
-  /// What a node says of a member.
+  /// Returns a member's entry in the member list of node `number`.
   func member(_ name: String, asSeenBy number: Int) throws -> JSONValue? {
     try get("/v1/members", from: number)["members"]?.array?
       .first { $0["node"]?.string == name }
@@ -66,24 +66,24 @@ struct ControlTests {
     let swarm = try TestSwarm(voters: 3)
     var nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
-    try swarm.waitUntilLed([1, 2, 3])
-    // What is written at one node is read at another, at once.
+    try swarm.waitForLeader([1, 2, 3])
+    // A write at one node is immediately readable at another.
     for number in 0..<12 {
-      let place = number % 3 + 1
-      try swarm.put("k/\(number)", "before", at: [place])
-      #expect(try swarm.value(of: "k/\(number)", at: place % 3 + 1) == "before")
+      let target = number % 3 + 1
+      try swarm.put("k/\(number)", "before", at: [target])
+      #expect(try swarm.value(of: "k/\(number)", at: target % 3 + 1) == "before")
     }
     let leader = try swarm.leader(asSeenBy: 1)
     let others = [1, 2, 3].filter { $0 != leader }
     nodes[leader - 1].crash()
     for number in 6..<18 { try swarm.put("k/\(number)", "after", at: others) }
     nodes[leader - 1] = try swarm.start(leader)
-    try swarm.waitUntilLed([leader])
+    try swarm.waitForLeader([leader])
     for number in 0..<18 {
       let expected = number < 6 ? "before" : "after"
       #expect(try swarm.value(of: "k/\(number)", at: leader) == expected)
     }
-    // All nodes come to the same state.
+    // All nodes converge to the same state.
     try swarm.eventually("the nodes have applied the same") {
       let revisions = try (1...3).map { try swarm.get("/v1/control", from: $0)["revision"] }
       return revisions.allSatisfy { $0 == revisions[0] }
@@ -96,11 +96,11 @@ struct ControlTests {
     #expect(try swarm.metric("swarmoracle_leader_known", of: leader) == 1)
   }
 
-  @Test func `a lock is handed on from node to node`() throws {
+  @Test func `a released lock is granted to a waiter at another node`() throws {
     let swarm = try TestSwarm(voters: 3)
     let nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
-    try swarm.waitUntilLed([1, 2, 3])
+    try swarm.waitForLeader([1, 2, 3])
     let leases = try (1...2).map { number in
       let response = try swarm.send(
         "POST", "/v1/leases", to: number, token: swarm.token.text, #"{"ttlMilliseconds":60000}"#)
@@ -111,7 +111,7 @@ struct ControlTests {
     let token = try #require(try JSONValue.parse(first.body)["token"]?.integer)
     let api = swarm.api(2)
     let secret = swarm.token.text
-    let waiting = InBackground {
+    let waiting = BackgroundTask {
       try swarm.send(
         "POST", "/v1/locks/l", at: api, token: secret,
         #"{"lease":\#(leases[1]),"waitMilliseconds":30000}"#, over: HTTPConnection())
@@ -128,11 +128,11 @@ struct ControlTests {
     #expect((try JSONValue.parse(granted.body)["token"]?.integer ?? 0) > token)
   }
 
-  @Test func `a watch goes on at another node and lacks nothing`() throws {
+  @Test func `a watch resumes at another node without missing events`() throws {
     let swarm = try TestSwarm(voters: 3)
     let nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
-    try swarm.waitUntilLed([1, 2, 3])
+    try swarm.waitForLeader([1, 2, 3])
     try swarm.put("w/0", "v", at: [1])
     let first = Watch(swarm, at: 1, until: 3, ["after": "0"])
     for number in 1..<3 { try swarm.put("w/\(number)", "v", at: [number]) }
@@ -141,49 +141,49 @@ struct ControlTests {
     for number in 3..<6 { try swarm.put("w/\(number)", "v", at: [number % 3 + 1]) }
     let second = Watch(swarm, at: 2, until: 3, [:], lastEvent: seen.lastEvent)
     #expect(try second.result().keys == (3..<6).map { "w/\($0)" })
-    // A node that stops lets its watches go.
+    // A node that shuts down closes its watches.
     let third = Watch(swarm, at: 3, until: 1, [:])
     try swarm.eventually("the watch is open") {
       try swarm.metric("swarmoracle_watches", of: 3) == 1
     }
     nodes[2].send(SIGTERM)
     #expect(try third.result().keys == [])
-    #expect(nodes[2].waitForEnd() == 0)
+    #expect(nodes[2].waitForExit() == 0)
   }
 
-  @Test func `a node that joins with a voter's ticket comes to vote`() throws {
+  @Test func `a node that joins with a voter join token becomes a voter`() throws {
     let swarm = try TestSwarm(voters: 1)
     let founder = try swarm.start(1)
     defer { founder.crash() }
     try swarm.put("k", "v", at: [1])
     let token = try swarm.register("reader")
-    let place = try swarm.join("second", try swarm.ticket(role: "voter"))
-    let joined = try swarm.start(place.directory)
+    let target = try swarm.join("second", try swarm.joinToken(role: "voter"))
+    let joined = try swarm.start(target.directory)
     defer { joined.crash() }
-    let name = try NodeKey(contentsOf: "\(place.directory)/\(NodeKey.fileName)")
+    let name = try NodeKey(contentsOf: "\(target.directory)/\(NodeKey.fileName)")
       .node.key.hexadecimal
     try swarm.eventually("the newcomer votes") {
       try swarm.member(name, asSeenBy: 1)?["votes"]?.bool == true
     }
     #expect(try swarm.member(name, asSeenBy: 1)?["role"]?.string == "voter")
     #expect(try swarm.get("/v1/status")["voters"]?.integer == 2)
-    try swarm.waitUntilEqual([swarm.api(1), place.api])
-    let read = try swarm.send("GET", "/v1/kv/k", at: place.api, token: token)
+    try swarm.waitUntilConverged([swarm.api(1), target.api])
+    let read = try swarm.send("GET", "/v1/kv/k", at: target.api, token: token)
     #expect(try JSONValue.parse(read.body)["value"]?.string == "v")
   }
 
-  @Test func `a voter that lost its disk votes again in another life`() throws {
+  @Test func `a voter that lost its disk votes again as a new incarnation`() throws {
     let swarm = try TestSwarm(voters: 3)
     var nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
-    try swarm.waitUntilLed([1, 2, 3])
+    try swarm.waitForLeader([1, 2, 3])
     try swarm.put("k", "v", at: [1])
     let leader = try swarm.leader(asSeenBy: 1)
     let lost = leader % 3 + 1
-    let name = swarm.places[lost - 1].key.publicKey.hexadecimal
+    let name = swarm.members[lost - 1].key.publicKey.hexadecimal
     #expect(try swarm.member(name, asSeenBy: leader)?["life"]?.string == "0")
     nodes[lost - 1].crash()
-    try FileManager.default.removeItem(atPath: "\(swarm.places[lost - 1].directory)/data")
+    try FileManager.default.removeItem(atPath: "\(swarm.members[lost - 1].directory)/data")
     nodes[lost - 1] = try swarm.start(lost)
     try swarm.eventually("the node votes in its new life") {
       let member = try swarm.member(name, asSeenBy: leader)
@@ -194,14 +194,14 @@ struct ControlTests {
   }
 }
 
-/// A watch that is read until it has shown so many keys, or ends.
+/// A watch that is read until it has delivered a given number of keys, or ends.
 private struct Watch {
   struct Seen: Sendable {
     var keys: [String] = []
     var lastEvent: String?
   }
 
-  private let work: InBackground<Seen>
+  private let work: BackgroundTask<Seen>
 
   init(
     _ swarm: TestSwarm, at number: Int, until count: Int, _ query: [String: String],
@@ -212,15 +212,15 @@ private struct Watch {
     var headers = [HTTPField("Authorization", "Bearer \(swarm.token.text)")]
     if let lastEvent { headers.append(HTTPField("Last-Event-ID", lastEvent)) }
     let fields = headers
-    work = InBackground {
+    work = BackgroundTask {
       var seen = Seen()
-      var rest: [UInt8] = []
+      var buffer: [UInt8] = []
       _ = try HTTPConnection().stream(url: url, headers: fields, timeoutMilliseconds: 40_000) {
         chunk in
-        rest += chunk
-        while let end = rest.firstIndex(of: 0x0A) {
-          Watch.take(String(decoding: rest[..<end], as: UTF8.self), into: &seen)
-          rest.removeFirst(end + 1)
+        buffer += chunk
+        while let end = buffer.firstIndex(of: 0x0A) {
+          Watch.parse(String(decoding: buffer[..<end], as: UTF8.self), into: &seen)
+          buffer.removeFirst(end + 1)
         }
         return seen.keys.count < count
       }
@@ -228,7 +228,7 @@ private struct Watch {
     }
   }
 
-  private static func take(_ line: String, into seen: inout Seen) {
+  private static func parse(_ line: String, into seen: inout Seen) {
     if line.hasPrefix("id: ") { seen.lastEvent = String(line.dropFirst(4)) }
     guard line.hasPrefix("data: "),
       let data = try? JSONValue.parse(Array(line.utf8.dropFirst(6))),

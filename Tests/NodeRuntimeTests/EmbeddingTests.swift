@@ -8,7 +8,7 @@ struct EmbeddingTests {
     return Array(#"{"data":[\#(entries.joined(separator: ","))]}"#.utf8)
   }
 
-  @Test func `numbers are read however many digits they have`() throws {
+  @Test func `numbers parse at any precision`() throws {
     let short = try EmbeddingReply.vectors(body(["0.5,-0.25,1e-1"]), count: 1)
     let long = try EmbeddingReply.vectors(
       body(["0.50000000000000001,-0.2500000000000000001,0.10000000149011612"]), count: 1)
@@ -16,14 +16,14 @@ struct EmbeddingTests {
     #expect(short.vectors[0][0] > 0 && short.vectors[0][1] < 0)
   }
 
-  @Test func `a vector that is no list of numbers is none`() {
+  @Test func `a non-numeric vector or a wrong vector count is rejected`() {
     for vector in [#""a""#, "0.5,null", "1e999"] {
       #expect(throws: EmbeddingFault.self) { try EmbeddingReply.vectors(body([vector]), count: 1) }
     }
     #expect(throws: EmbeddingFault.self) { try EmbeddingReply.vectors(body(["0.5"]), count: 2) }
   }
 
-  @Test func `a text that is too long is shortened, and a refused one affects no other`() throws {
+  @Test func `an overlong text is truncated, and a rejected one affects no other`() throws {
     let texts = ["short", String(repeating: "x", count: 1_000), "poison", "last"]
     let batch = try EmbeddingClient.embed(texts) { texts throws(EmbeddingFault) in
       if texts.contains("poison") { throw EmbeddingFault(reason: "poisoned", status: 503) }
@@ -34,7 +34,7 @@ struct EmbeddingTests {
   }
 
   @Test(arguments: [(429, 1), (503, 2), (401, 2)])
-  func `a server that fails is not asked for each text`(status: Int, requests: Int) {
+  func `a failing server is not retried for each text`(status: Int, requests: Int) {
     var count = 0
     #expect(throws: EmbeddingFault.self) {
       try EmbeddingClient.embed(["a", "b", "c"]) { _ throws(EmbeddingFault) in
@@ -46,13 +46,13 @@ struct EmbeddingTests {
   }
 
   @Test(arguments: ["h:1", "http://h:1/", "http://h:1/v1", "http://h:1/v1/", "h:1/v1/embeddings"])
-  func `every usual URL leads to the endpoint`(url: String) {
+  func `common URL forms resolve to the embeddings endpoint`(url: String) {
     #expect(EmbeddingSettings(url: url, model: "m").endpoints.first == "http://h:1/v1/embeddings")
-    let asked = EmbeddingSettings(url: url + "?version=2", model: "m").endpoints.first
-    #expect(asked == "http://h:1/v1/embeddings?version=2")
+    let endpoint = EmbeddingSettings(url: url + "?version=2", model: "m").endpoints.first
+    #expect(endpoint == "http://h:1/v1/embeddings?version=2")
   }
 
-  @Test func `a server that takes ten texts at a time gets few requests`() throws {
+  @Test func `a server with a batch limit of ten gets few requests`() throws {
     var count = 0
     let batch = try EmbeddingClient.embed((0..<32).map(String.init)) {
       texts throws(EmbeddingFault) in

@@ -9,14 +9,14 @@ import ProofFiles
 import Records
 import Testing
 
-/// Proofs and receipts of real nodes, checked with nothing but the genesis.
+/// Proofs and receipts of real nodes, verified against the genesis alone.
 @Suite(.waitsForNodes)
 struct FinalReadTests {
   private static func trust(_ swarm: TestSwarm) throws -> LedgerTrust {
     try #require(swarm.genesis.ledgerTrust)
   }
 
-  /// A proof that a node gives as soon as a final block vouches for what is asked for.
+  /// Fetches a proof, retrying until a final block certifies its subject.
   private static func proof(
     _ path: String, _ swarm: TestSwarm, at number: Int = 1
   ) throws -> LedgerProof {
@@ -47,7 +47,7 @@ struct FinalReadTests {
     )
   }
 
-  @Test func `what is final is proven by another node, and again after a crash`() throws {
+  @Test func `every node proves a final write, also after a crash`() throws {
     let swarm = try TestSwarm(voters: 2)
     var nodes = [try swarm.start(1), try swarm.start(2)]
     let trust = try FinalReadTests.trust(swarm)
@@ -55,7 +55,7 @@ struct FinalReadTests {
     let receipt = try ReceiptFile(json: written.receipt).receipt
     try receipt.verify(trust.chain, with: nil)
     #expect(receipt.code == 0)
-    #expect(receipt.node.key == swarm.places[0].key.publicKey)
+    #expect(receipt.node.key == swarm.members[0].key.publicKey)
     for number in 1...2 {
       try FinalReadTests.check(written, receipt, trust, swarm, at: number)
     }
@@ -66,7 +66,7 @@ struct FinalReadTests {
     }
     for node in nodes {
       node.send(SIGTERM)
-      #expect(node.waitForEnd() == 0)
+      #expect(node.waitForExit() == 0)
     }
   }
 
@@ -84,21 +84,21 @@ struct FinalReadTests {
       return
     }
     #expect(state.height > 0)
-    // An account that was opened has what was minted for it; before that it was absent.
+    // Once opened, the account holds its minted balance; before that it is absent.
     if state.height >= receipt.height { #expect(path.values?[1] == .integer(1_000_000_000)) }
-    let none = try FinalReadTests.proof(
+    let absence = try FinalReadTests.proof(
       "/v1/proofs/row/account/00000000-0000-0000-0000-000000000000", swarm, at: number)
-    _ = try none.verify(trust, tables: Ledger.schemas)
-    let again = try ReceiptFile(
+    _ = try absence.verify(trust, tables: Ledger.schemas)
+    let refetched = try ReceiptFile(
       json: try swarm.get("/v1/operations/\(written.operation)/receipt?proof=1", from: number))
-    let beside = try #require(again.proof)
-    try again.receipt.verify(trust.chain, with: beside)
-    #expect(again.receipt.block == receipt.block)
+    let attachedProof = try #require(refetched.proof)
+    try refetched.receipt.verify(trust.chain, with: attachedProof)
+    #expect(refetched.receipt.block == receipt.block)
   }
 
-  @Test func `the chain that a node hands out is whole, and what it lacks is said`() throws {
+  @Test func `a node serves a complete chain, and errors for data that it lacks`() throws {
     let swarm = try TestSwarm(voters: 1)
-    // No epoch ends for newer rules meanwhile.
+    // Pin the protocol version, so that no upgrade ends the epoch.
     let node = try swarm.start(1, variables: ["SWARMORACLE_RULES": "1"])
     let trust = try FinalReadTests.trust(swarm)
     let written = try FinalReadTests.register(swarm)
@@ -128,12 +128,12 @@ struct FinalReadTests {
       ("/v1/proofs/row/nothing/1", 404), ("/v1/proofs/row/supply/1", 200),
       ("/v1/ledger/blocks/999999999", 404),
     ] {
-      // What no final block vouches for yet is 409; one follows.
+      // The status is 409 until a later final block certifies the subject.
       try swarm.eventually("\(path) gives \(status)") {
         try swarm.send("GET", path).status == status
       }
     }
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
   }
 }

@@ -4,9 +4,9 @@ import NodeRuntime
 import Reactor
 import Testing
 
-@Suite struct `The HTTP server of a node` {
-  /// What stands on the loop before the server, as the node does: it learns at the end of a turn
-  /// what the turn's requests wait for.
+@Suite struct HTTPPumpTests {
+  /// A stand-in for the node, registered on the event loop before the server. It sees an
+  /// iteration's requests at the end of that iteration.
   private final class Owner {
     var waiting: [HTTPResponder] = []
     var seen = 0
@@ -17,7 +17,7 @@ import Testing
     }
   }
 
-  @Test func `lets the node see a request that came with the answer to another`() throws {
+  @Test func `a pipelined request reaches the node promptly after the previous response`() throws {
     let loop = try EventLoop()
     let owner = Owner()
     loop.onTurnEnd { owner.endTurn() }

@@ -14,7 +14,7 @@ struct InlineBudgetTests {
     #expect(admitted(every: 100_000) == 320)
   }
 
-  @Test func `large frames and those of a long turn go to a thread`() {
+  @Test func `large frames and frames late in an iteration go to a worker thread`() {
     #expect(admitted(bytes: 1_025, every: 10_000_000) == 0)
     #expect(admitted(turnAge: 3_000_000, every: 10_000_000) == 0)
   }

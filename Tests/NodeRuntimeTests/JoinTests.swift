@@ -8,8 +8,8 @@ import Records
 import Testing
 
 extension TestSwarm {
-  /// Has voter 1 make a ticket.
-  func ticket(role: String = "learner") throws -> JoinToken {
+  /// Requests a join token from voter 1.
+  func joinToken(role: String = "learner") throws -> JoinToken {
     let response = try send(
       "POST", "/v1/tickets", token: token.text, #"{"role":"\#(role)","validSeconds":600}"#)
     let body = try JSONValue.parse(response.body)
@@ -18,37 +18,37 @@ extension TestSwarm {
     return try JoinToken(text: text)
   }
 
-  /// Makes the directory of a node with a ticket through the program itself; its API.
+  /// Runs `node init` with a join token. Returns the new node's directory and API URL.
   func join(
-    _ name: String, _ ticket: JoinToken, advertising address: String? = nil
+    _ name: String, _ joinToken: JoinToken, advertising address: String? = nil
   ) throws -> (directory: String, api: String) {
     let directory = "\(root)/\(name)"
     let api = try freeAddress()
     let child = try NodeChild(
       [
         "node", "init", "--dir", directory, "--listen", "\(try freeAddress())", "--api", "\(api)",
-        "--join", ticket.text,
+        "--join", joinToken.text,
       ] + (address.map { ["--advertise", $0] } ?? []))
-    guard child.waitForEnd() == 0 else { throw Failure(description: child.log) }
+    guard child.waitForExit() == 0 else { throw Failure(description: child.log) }
     return (directory, "http://\(api)")
   }
 }
 
 @Suite(.waitsForNodes)
 struct JoinTests {
-  @Test func `a node that joins with a ticket gets everything and is known to all`() throws {
+  @Test func `a node that joins with a token receives all data and is known to all members`() throws {
     let swarm = try TestSwarm(voters: 2)
     let voters = [try swarm.start(1), try swarm.start(2)]
     defer { for voter in voters { voter.crash() } }
     let token = try swarm.register("asker")
     for number in 0..<20 { _ = try swarm.ask("What is number \(number) of twenty?", token: token) }
-    let ticket = try swarm.ticket()
-    let place = try swarm.join("learner", ticket)
-    let learner = try swarm.start(place.directory)
+    let joinToken = try swarm.joinToken()
+    let joiner = try swarm.join("learner", joinToken)
+    let learner = try swarm.start(joiner.directory)
     #expect(learner.line(containing: "admitted") != nil)
-    let apis = [swarm.api(1), swarm.api(2), place.api]
-    try swarm.waitUntilEqual(apis)
-    let key = try NodeKey(contentsOf: "\(place.directory)/\(NodeKey.fileName)")
+    let apis = [swarm.api(1), swarm.api(2), joiner.api]
+    try swarm.waitUntilConverged(apis)
+    let key = try NodeKey(contentsOf: "\(joiner.directory)/\(NodeKey.fileName)")
     for api in apis {
       try swarm.eventually("every node reaches the learner") {
         let response = try swarm.send("GET", "/v1/members", at: api)
@@ -58,28 +58,28 @@ struct JoinTests {
           && entry?["reachable"]?.bool == true
       }
     }
-    // It comes back without its ticket, which is a secret that has served.
+    // The node restarts without its join token, a secret that is no longer needed.
     learner.crash()
     try FileManager.default.removeItem(
-      atPath: "\(place.directory)/\(NodeConfiguration.joinTokenFileName)")
+      atPath: "\(joiner.directory)/\(NodeConfiguration.joinTokenFileName)")
     _ = try swarm.ask("What was missed?", token: token)
-    let again = try swarm.start(place.directory)
-    defer { again.crash() }
-    try swarm.waitUntilEqual(apis)
+    let restarted = try swarm.start(joiner.directory)
+    defer { restarted.crash() }
+    try swarm.waitUntilConverged(apis)
   }
 
-  @Test func `a node without data finds its cluster when no founder runs`() throws {
+  @Test func `a node without data finds its cluster when no initial member is running`() throws {
     let swarm = try TestSwarm(voters: 1)
     let founder = try swarm.start(1)
     defer { founder.crash() }
-    let first = try swarm.join("first", try swarm.ticket())
+    let first = try swarm.join("first", try swarm.joinToken())
     let wiped = try swarm.start(first.directory)
     defer { wiped.crash() }
-    let second = try swarm.join("second", try swarm.ticket())
+    let second = try swarm.join("second", try swarm.joinToken())
     let survivor = try swarm.start(second.directory)
     defer { survivor.crash() }
     _ = try swarm.ask("Who is left of the founders?", token: try swarm.register("asker"))
-    try swarm.waitUntilEqual([swarm.api(1), first.api, second.api])
+    try swarm.waitUntilConverged([swarm.api(1), first.api, second.api])
     let key = try NodeKey(contentsOf: "\(second.directory)/\(NodeKey.fileName)").node.key
     try swarm.eventually("the first node has recorded the second") {
       try String(contentsOfFile: "\(first.directory)/peers", encoding: .utf8)
@@ -88,9 +88,9 @@ struct JoinTests {
     founder.crash()
     wiped.crash()
     try FileManager.default.removeItem(atPath: "\(first.directory)/data")
-    let again = try swarm.start(first.directory)
-    defer { again.crash() }
-    try swarm.waitUntilEqual([first.api, second.api])
+    let restarted = try swarm.start(first.directory)
+    defer { restarted.crash() }
+    try swarm.waitUntilConverged([first.api, second.api])
   }
 
   @Test(arguments: [true, false])
@@ -98,12 +98,12 @@ struct JoinTests {
     let swarm = try TestSwarm(voters: 3)
     let nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
-    let key = swarm.places[2].key.publicKey.hexadecimal
+    let key = swarm.members[2].key.publicKey.hexadecimal
     let wait = { (isKnown: Bool) in
       try swarm.eventually("the third node is \(isKnown ? "known" : "forgotten")") {
         try [1, 2].allSatisfy { number in
           let peers = try swarm.get("/v1/status", from: number)["peers"]?.array
-          let path = "\(swarm.places[number - 1].directory)/peers"
+          let path = "\(swarm.members[number - 1].directory)/peers"
           let file = FileManager.default.contents(atPath: path)
           return peers?.contains { $0["node"]?.string == key } == isKnown
             && file.map { String(decoding: $0, as: UTF8.self).contains(key) } == isKnown
@@ -124,57 +124,57 @@ struct JoinTests {
     try wait(true)
   }
 
-  @Test func `a ticket lets one node in`() throws {
+  @Test func `a join token admits only one node`() throws {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)
     defer { voter.crash() }
-    let ticket = try swarm.ticket()
-    let first = try swarm.join("first", ticket)
+    let joinToken = try swarm.joinToken()
+    let first = try swarm.join("first", joinToken)
     let admitted = try swarm.start(first.directory)
     admitted.crash()
-    // The same node may ask again: it cannot know whether an answer that was lost said yes.
+    // The same node may retry: it cannot know whether a lost response admitted it.
     try FileManager.default.removeItem(
       atPath: "\(first.directory)/\(NodeConfiguration.joinedFileName)")
-    let again = try swarm.start(first.directory)
-    defer { again.crash() }
-    let second = try swarm.join("second", ticket)
-    let refused = try NodeChild(["node", "start", "--dir", second.directory])
-    #expect(refused.waitForEnd() == 1)
+    let restarted = try swarm.start(first.directory)
+    defer { restarted.crash() }
+    let second = try swarm.join("second", joinToken)
+    let rejected = try NodeChild(["node", "start", "--dir", second.directory])
+    #expect(rejected.waitForExit() == 1)
     #expect(
-      refused.line(containing: "did not admit this node", "another node has used") != nil)
+      rejected.line(containing: "did not admit this node", "another node has used") != nil)
     #expect(voter.line(containing: "the join token was used by another node") != nil)
     let members = try swarm.get("/v1/members")["members"]?.array
     #expect(members?.count == 2)
   }
 
-  @Test func `an address that a node cannot dial does it no harm`() throws {
+  @Test func `a peer address that a node cannot dial is harmless`() throws {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)
     defer { voter.crash() }
-    // The voter has no socket for this family.
-    let place = try swarm.join("elsewhere", try swarm.ticket(), advertising: "[::1]:4999")
-    let learner = try swarm.start(place.directory)
+    // The voter has no socket for this address family.
+    let joiner = try swarm.join("elsewhere", try swarm.joinToken(), advertising: "[::1]:4999")
+    let learner = try swarm.start(joiner.directory)
     defer { learner.crash() }
     #expect(voter.line(containing: "cannot dial", "[::1]:4999") != nil)
-    try swarm.waitUntilEqual([swarm.api(1), place.api])
+    try swarm.waitUntilConverged([swarm.api(1), joiner.api])
     #expect(voter.isRunning)
   }
 
-  @Test func `a ticket that has ended or was never handed out is refused`() throws {
+  @Test func `a join token that has expired or was never issued is rejected`() throws {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)
     defer { voter.crash() }
-    func made(expires: UInt64) -> JoinToken {
+    func makeToken(expires: UInt64) -> JoinToken {
       JoinToken(
-        genesis: swarm.genesis, address: swarm.places[0].transport,
+        genesis: swarm.genesis, address: swarm.members[0].transport,
         guestSeed: Digest(words: 5, 5, 5, 5), expiresMilliseconds: expires,
-        signedWith: swarm.places[0].key)
+        signedWith: swarm.members[0].key)
     }
-    #expect(throws: TestSwarm.Failure.self) { try swarm.join("late", made(expires: 1_000)) }
-    let place = try swarm.join("unknown", made(expires: 1 << 47))
-    let refused = try NodeChild(["node", "start", "--dir", place.directory])
-    #expect(refused.waitForEnd() == 1)
-    #expect(refused.line(containing: "did not admit this node", "unknown there") != nil)
+    #expect(throws: TestSwarm.Failure.self) { try swarm.join("late", makeToken(expires: 1_000)) }
+    let joiner = try swarm.join("unknown", makeToken(expires: 1 << 47))
+    let rejected = try NodeChild(["node", "start", "--dir", joiner.directory])
+    #expect(rejected.waitForExit() == 1)
+    #expect(rejected.line(containing: "did not admit this node", "unknown there") != nil)
     #expect(try swarm.get("/v1/members")["members"]?.array?.count == 1)
   }
 }

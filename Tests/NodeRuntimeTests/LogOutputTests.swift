@@ -4,11 +4,11 @@ import Telemetry
 import Testing
 
 struct LogOutputTests {
-  /// What comes out of a pipe until it is enough.
-  private func read(_ descriptor: Int32, until isEnough: (String) -> Bool) -> String {
+  /// Reads from a descriptor until the text satisfies the predicate or the input ends.
+  private func read(_ descriptor: Int32, until isDone: (String) -> Bool) -> String {
     var text = ""
     var buffer = [UInt8](repeating: 0, count: 65_536)
-    while !isEnough(text) {
+    while !isDone(text) {
       let count = Glibc.read(descriptor, &buffer, buffer.count)
       guard count > 0 else { return text }
       text += String(decoding: buffer[..<count], as: UTF8.self)
@@ -16,13 +16,13 @@ struct LogOutputTests {
     return text
   }
 
-  @Test func `a reader that stalls holds up nobody, and is told what it missed`() throws {
+  @Test func `a stalled reader does not block logging, and dropped lines are reported`() throws {
     var ends: [Int32] = [0, 0]
     try #require(pipe(&ends) == 0)
     defer { close(ends[0]) }
     let output = LogOutput(descriptor: ends[1])
     let logger = output.logger(level: .info)
-    // More than the pipe and the queue hold: on this thread alone it would never end.
+    // More than the pipe and the queue hold, so a blocking logger would hang this thread.
     let filler = String(repeating: "x", count: 1_000)
     for _ in 0..<2_000 { logger.log(.info, "filler", [LogField("text", filler)]) }
     let lost = output.droppedCount
@@ -31,14 +31,14 @@ struct LogOutputTests {
     #expect(first.contains("Z INFO filler text=xxx"))
     logger.log(.info, "last words")
     let rest = read(ends[0]) { $0.contains("last words") }
-    // A writer that begins late makes room once in between, and so it may be said twice.
-    let told = (first + rest).split(separator: "\n")
+    // A writer thread that starts late frees space once in between, so there may be two warnings.
+    let reported = (first + rest).split(separator: "\n")
       .filter { $0.contains("WARN dropped log lines because the reader was too slow lines=") }
       .compactMap { $0.split(separator: "=").last.flatMap { UInt64($0) } }
-    #expect(told.reduce(0, +) == UInt64(lost))
+    #expect(reported.reduce(0, +) == UInt64(lost))
   }
 
-  @Test func `lines are written in order, whole, and at most PIPE_BUF at a time`() throws {
+  @Test func `lines are written in order, unsplit, and at most PIPE_BUF bytes at a time`() throws {
     var ends: [Int32] = [0, 0]
     // Each read of this socket returns exactly one write.
     try #require(socketpair(AF_UNIX, Int32(SOCK_SEQPACKET.rawValue), 0, &ends) == 0)
@@ -55,7 +55,7 @@ struct LogOutputTests {
     #expect(lines == (0..<500).map { " INFO line n=\"a \($0)\"" })
   }
 
-  @Test func `an output that is gone loses lines and nothing else`() throws {
+  @Test func `a closed output only drops lines`() throws {
     var ends: [Int32] = [0, 0]
     try #require(pipe(&ends) == 0)
     signal(SIGPIPE, SIG_IGN)

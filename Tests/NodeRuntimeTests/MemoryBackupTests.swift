@@ -10,10 +10,10 @@ import Testing
 /// Backups of memories on real nodes; `drill restore` covers the restored cluster.
 @Suite(.waitsForNodes)
 struct MemoryBackupTests {
-  /// Runs the program and returns its exit status and everything that it printed.
+  /// Runs the binary and returns its exit status and output.
   private func run(_ arguments: String...) throws -> (status: Int32, text: String) {
     let child = try NodeChild(arguments)
-    let status = child.waitForEnd()
+    let status = child.waitForExit()
     return (status, child.log)
   }
 
@@ -28,18 +28,18 @@ struct MemoryBackupTests {
     let level = "?consistency=final&timeout=30000"
     var space = JSONValue.null
     try swarm.eventually("the cluster has the protocol version for spaces") {
-      let made = try swarm.send(
+      let created = try swarm.send(
         "POST", "/v1/spaces\(level)", token: token, #"{"name":"notes","holders":1}"#)
-      space = try JSONValue.parse(made.body)
-      return made.status == 201
+      space = try JSONValue.parse(created.body)
+      return created.status == 201
     }
     let id = try #require(space["id"]?.string)
-    let shown = try JSONValue.parse(try swarm.send("GET", "/v1/spaces/\(id)", token: token).body)
-    let holder = shown["holders"]?.array?.first?.string
-    let index = swarm.genesis.voters.first { $0.node.key.hexadecimal == holder }
-      .flatMap { voter in swarm.places.firstIndex { $0.api == voter.api } }
-    let replica = try #require(index, "\(shown)") + 1
-    // At the replica, so that no other node keeps a copy until it has handed it over.
+    let details = try JSONValue.parse(try swarm.send("GET", "/v1/spaces/\(id)", token: token).body)
+    let replicaID = details["holders"]?.array?.first?.string
+    let index = swarm.genesis.voters.first { $0.node.key.hexadecimal == replicaID }
+      .flatMap { voter in swarm.members.firstIndex { $0.api == voter.api } }
+    let replica = try #require(index, "\(details)") + 1
+    // Write at the replica, so that no other node holds a temporary copy.
     try swarm.eventually("the replica takes the memory") {
       try swarm.send(
         "POST", "/v1/memories\(level)", to: replica, token: token, key: "tea",
@@ -49,7 +49,7 @@ struct MemoryBackupTests {
     return (id, replica)
   }
 
-  /// Waits until a node has executed all that is final now.
+  /// Waits until a node has executed everything that is currently final.
   private func waitForFinality(_ swarm: TestSwarm, _ token: String, at number: Int) throws {
     try swarm.eventually("a later write is final there") {
       try swarm.send(
@@ -59,7 +59,7 @@ struct MemoryBackupTests {
     }
   }
 
-  @Test func `a space whose replica is down is listed, and added when that is back`() throws {
+  @Test func `a space whose replica is down is listed as missing, and added when it returns`() throws {
     let swarm = try TestSwarm(voters: 4) { _ in
     } settings: {
       $0.backup = BackupSettings(directory: "archives")
@@ -75,18 +75,18 @@ struct MemoryBackupTests {
         .status == 200
     }
     let space = try remember(swarm, token)
-    let maker = space.node % 4 + 1
-    let directory = swarm.places[maker - 1].directory
+    let backupNode = space.node % 4 + 1
+    let directory = swarm.members[backupNode - 1].directory
     let archives = "\(directory)/archives"
-    try waitForFinality(swarm, token, at: maker)
+    try waitForFinality(swarm, token, at: backupNode)
     nodes[space.node - 1].crash()
     try swarm.eventually("a backup reaches the block with the memory") {
-      _ = try swarm.ask("Is there another block?", token: token, level: "final", at: maker)
+      _ = try swarm.ask("Is there another block?", token: token, level: "final", at: backupNode)
       return try run("backup", "create", directory, "--full").status == 1
     }
     let incomplete = try run("backup", "create", directory)
     #expect(incomplete.status == 1 && incomplete.text.contains("missing space \(space.id)"))
-    #expect(nodes[maker - 1].line(containing: "trouble=backup-incomplete") != nil)
+    #expect(nodes[backupNode - 1].line(containing: "trouble=backup-incomplete") != nil)
     #expect(try run("backup", "list", archives).status == 1)
 
     nodes[space.node - 1] = try swarm.start(space.node)
@@ -97,14 +97,14 @@ struct MemoryBackupTests {
     }
     let isFilled = last.text.contains("increment") && last.text.contains(", 1 memories,")
     #expect(isFilled, "\(last.text)")
-    #expect(try swarm.metric("swarmoracle_backup_spaces_missing", of: maker) == 0)
+    #expect(try swarm.metric("swarmoracle_backup_spaces_missing", of: backupNode) == 0)
     #expect(try run("backup", "verify", archives, "--secret", secret).status == 0)
 
     // A recipient that the command names can decrypt the archive, but no key of a space.
     let named = "\(swarm.root)/named"
-    let made = try run(
+    let created = try run(
       "backup", "create", directory, "--to", named, "--recipient", try makeSecret(other))
-    #expect(made.status == 0, "\(made.text)")
+    #expect(created.status == 0, "\(created.text)")
     let locked = try run("backup", "verify", named, "--secret", other)
     #expect(locked.status == 1 && locked.text.contains("cannot decrypt 1 space keys"))
     #expect(try run("backup", "verify", named, "--secret", secret).status == 0)
@@ -116,8 +116,8 @@ struct MemoryBackupTests {
     defer { node.crash() }
     _ = try remember(swarm, try swarm.register("keeper", level: "final"))
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    let (directory, archives) = (swarm.places[0].directory, "\(swarm.root)/archives")
+    #expect(node.waitForExit() == 0)
+    let (directory, archives) = (swarm.members[0].directory, "\(swarm.root)/archives")
     let plain = try run("backup", "create", directory, "--to", archives)
     #expect(plain.status == 0 && plain.text.contains("omits the content of all memories"))
     let without = try run("backup", "verify", archives)
@@ -130,8 +130,8 @@ struct MemoryBackupTests {
     for secret in ["\(swarm.root)/first", "\(swarm.root)/second"] {
       settings.backup?.recipients = [try makeSecret(secret)]
       try Files.replace(path, with: settings.json)
-      let made = try run("backup", "create", directory)
-      #expect(made.status == 0 && made.text.contains(": full,"), "\(made.text)")
+      let created = try run("backup", "create", directory)
+      #expect(created.status == 0 && created.text.contains(": full,"), "\(created.text)")
       let found = try run("backup", "verify", archives, "--secret", secret, "-o", "json")
       #expect(try JSONValue.parse(Array(found.text.utf8))["memories"]?.integer == 1)
     }

@@ -8,33 +8,33 @@ import Primitives
 import Records
 import Testing
 
-/// Memories through the operator's procedures, on real processes.
+/// Memories across operator procedures, on real processes.
 @Suite(.waitsForNodes)
 struct MemoryRecoveryTests {
-  private func troubles(_ swarm: TestSwarm, _ number: Int) throws -> [String] {
+  private func conditions(_ swarm: TestSwarm, _ number: Int) throws -> [String] {
     (try swarm.get("/ready", from: number)["troubles"]?.array ?? []).compactMap {
       $0["name"]?.string
     }
   }
 
   /// Starts all voters and waits until they are ready under the newest protocol version.
-  private func start(_ swarm: TestSwarm, rules: UInt16 = ProtocolVersion.latest) throws
+  private func start(_ swarm: TestSwarm, version: UInt16 = ProtocolVersion.latest) throws
     -> [NodeChild]
   {
-    let numbers = 1...swarm.places.count
+    let numbers = 1...swarm.members.count
     let nodes = try numbers.map {
-      try swarm.start($0, variables: ["SWARMORACLE_RULES": "\(rules)"])
+      try swarm.start($0, variables: ["SWARMORACLE_RULES": "\(version)"])
     }
     try swarm.eventually("all nodes are ready") {
       try numbers.allSatisfy { number in
         try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(rules) && troubles(swarm, number).allSatisfy { $0 == "old-members" }
+          == Int64(version) && conditions(swarm, number).allSatisfy { $0 == "old-members" }
       }
     }
     return nodes
   }
 
-  /// Posts at the level `quorum` and returns the id of what was created.
+  /// Posts at `quorum` consistency and returns the id of the created resource.
   private func create(
     _ path: String, _ body: String, _ swarm: TestSwarm, _ token: String, at number: Int = 1
   ) throws -> String {
@@ -50,7 +50,7 @@ struct MemoryRecoveryTests {
     try JSONValue.parse(try swarm.send("GET", path, to: number, token: token).body)
   }
 
-  @Test func `a node on a new disk has no trouble only once it has all texts`() throws {
+  @Test func `a node on a new disk is healthy only once it has all texts`() throws {
     let swarm = try TestSwarm(voters: 3)
     var nodes = try start(swarm)
     defer { for node in nodes { node.crash() } }
@@ -61,26 +61,26 @@ struct MemoryRecoveryTests {
       #"{"memories":[\#(batch)]}"#)
     #expect(written.status == 201)
     nodes[2].crash()
-    try FileManager.default.removeItem(atPath: "\(swarm.places[2].directory)/data")
+    try FileManager.default.removeItem(atPath: "\(swarm.members[2].directory)/data")
     nodes[2] = try swarm.start(3)
-    try swarm.eventually("the node is ready") { try troubles(swarm, 3).isEmpty }
+    try swarm.eventually("the node is ready") { try conditions(swarm, 3).isEmpty }
     for node in nodes.prefix(2) { node.crash() }
     let found = try swarm.send(
       "POST", "/v1/memories/recall", to: 3, token: token, #"{"query":"note"}"#)
     #expect(try JSONValue.parse(found.body)["searched"]?.integer == 300)
   }
 
-  @Test func `a recall through a node that is no replica finds what was just written there`() throws
+  @Test func `a recall through a non-replica reads the writes just made there`() throws
   {
     let swarm = try TestSwarm(voters: 3)
     let nodes = try start(swarm)
     defer { for node in nodes { node.crash() } }
     let token = try swarm.register("notes", level: "quorum")
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
-    let holder = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
+    let replica = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
     let home =
       try #require(
-        swarm.places.firstIndex { $0.key.publicKey.hexadecimal != holder?.string }) + 1
+        swarm.members.firstIndex { $0.key.publicKey.hexadecimal != replica?.string }) + 1
     try swarm.eventually("the home node knows the space") {
       try swarm.send("GET", "/v1/spaces/\(space)", to: home, token: token).status == 200
     }
@@ -90,39 +90,39 @@ struct MemoryRecoveryTests {
       let query = #"{"query":"note","spaces":["\#(space)"]}"#
       let response = try swarm.send("POST", "/v1/memories/recall", to: home, token: token, query)
       let found = try JSONValue.parse(response.body)
-      // A replica that a busy host delays may be late, but never unnoticed.
+      // On a busy host the replica may lag, but the response must then flag it.
       let isFlagged = found["missing"]?.integer != 0 || found["unreachable"]?.array != []
       #expect(found["searched"]?.integer == Int64(count) || isFlagged)
     }
   }
 
-  @Test func `a member that only one node cannot reach is not removed without its memories`() throws
+  @Test func `a replica that only one node cannot reach is not removed without a handover`() throws
   {
     let swarm = try TestSwarm(voters: 3)
     // Later versions relay the link.
-    let nodes = try start(swarm, rules: 7)
+    let nodes = try start(swarm, version: 7)
     defer { for node in nodes { node.crash() } }
     let token = try swarm.register("notes", level: "quorum")
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
-    let holder = try #require(
+    let replica = try #require(
       try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first?.string)
-    let asked = try #require(swarm.places.firstIndex { $0.key.publicKey.hexadecimal != holder })
+    let observer = try #require(swarm.members.firstIndex { $0.key.publicKey.hexadecimal != replica })
     _ = try AdminClient.call(
-      path: "\(swarm.places[asked].directory)/\(NodeConfiguration.adminSocketName)",
-      line: #"{"command":"faults","faults":[{"peer":"\#(holder)","block":true}]}"#,
+      path: "\(swarm.members[observer].directory)/\(NodeConfiguration.adminSocketName)",
+      line: #"{"command":"faults","faults":[{"peer":"\#(replica)","block":true}]}"#,
       timeoutMilliseconds: 30_000)
     try swarm.eventually("the connection is lost") {
-      try swarm.get("/v1/members", from: asked + 1)["members"]?.array?.contains {
-        $0["node"]?.string == holder && $0["reachable"]?.bool == false
+      try swarm.get("/v1/members", from: observer + 1)["members"]?.array?.contains {
+        $0["node"]?.string == replica && $0["reachable"]?.bool == false
       } == true
     }
     let response = try swarm.send(
-      "DELETE", "/v1/members/\(holder)?timeout=500", to: asked + 1, token: swarm.token.text)
+      "DELETE", "/v1/members/\(replica)?timeout=500", to: observer + 1, token: swarm.token.text)
     #expect(response.status == 503)
   }
 
   @Test(arguments: [true, false])
-  func `the only replica is removed with its memories if it lives, and without if it is dead`(
+  func `removing the only replica keeps its memories if it is up, and loses them if not`(
     isAlive: Bool
   ) throws {
     let swarm = try TestSwarm(voters: 3)
@@ -131,9 +131,9 @@ struct MemoryRecoveryTests {
     let token = try swarm.register("notes", level: "quorum")
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
     let old = try create("/v1/memories", #"{"text":"old","space":"\#(space)"}"#, swarm, token)
-    let holder = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
+    let replica = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
     let leaving = try #require(
-      swarm.places.firstIndex { $0.key.publicKey.hexadecimal == holder?.string })
+      swarm.members.firstIndex { $0.key.publicKey.hexadecimal == replica?.string })
     let others = (1...3).filter { $0 != leaving + 1 }
     try swarm.eventually("the writer has handed over what it does not replicate") {
       try others.allSatisfy { number in
@@ -143,7 +143,7 @@ struct MemoryRecoveryTests {
     }
     if !isAlive { nodes[leaving].crash() }
     try swarm.eventually("the member is removed") {
-      let path = "/v1/members/\(swarm.places[leaving].key.publicKey.hexadecimal)"
+      let path = "/v1/members/\(swarm.members[leaving].key.publicKey.hexadecimal)"
       return try swarm.send("DELETE", path, to: others[0], token: swarm.token.text).status == 200
     }
     nodes[leaving].crash()
@@ -161,7 +161,7 @@ struct MemoryRecoveryTests {
       #expect(isAlive ? memory["text"]?.string == "old" : memory["lost"]?.bool == true)
     }
     try swarm.eventually("only a loss is a trouble") {
-      try others.flatMap { try troubles(swarm, $0) }.filter { $0.hasPrefix("memories") }
+      try others.flatMap { try conditions(swarm, $0) }.filter { $0.hasPrefix("memories") }
         == (isAlive ? [] : ["memories-lost"])
     }
   }

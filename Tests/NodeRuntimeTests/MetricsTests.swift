@@ -8,16 +8,16 @@ struct MetricsTests {
   private static let file = folder.appending(path: "Golden/metrics.txt")
 
   private static func read(_ path: String) throws -> String {
-    let top = folder.deletingLastPathComponent().deletingLastPathComponent()
-    return try String(contentsOf: top.appending(path: path), encoding: .utf8)
+    let root = folder.deletingLastPathComponent().deletingLastPathComponent()
+    return try String(contentsOf: root.appending(path: path), encoding: .utf8)
   }
 
-  @Test func `metrics keep their names, types and words`() throws {
+  @Test func `metrics keep their names, types and help strings`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }
-    let shown = String(decoding: try swarm.send("GET", "/metrics").body, as: UTF8.self)
-    let families = shown.split(separator: "\n").filter { $0.hasPrefix("# ") }.sorted()
+    let exposition = String(decoding: try swarm.send("GET", "/metrics").body, as: UTF8.self)
+    let families = exposition.split(separator: "\n").filter { $0.hasPrefix("# ") }.sorted()
     let text = families.map { $0 + "\n" }.joined()
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
       try Data(text.utf8).write(to: MetricsTests.file)
@@ -26,7 +26,7 @@ struct MetricsTests {
     #expect(text == stored, "run the tests with UPDATE_GOLDEN=1 to write them anew")
   }
 
-  /// Names and types of what a node serves, as the test above compares them.
+  /// Returns the name and type of each metric family in the golden file.
   private static func families() throws -> [String: String] {
     let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
     return Dictionary(
@@ -44,7 +44,7 @@ struct MetricsTests {
   }
 
   @Test(arguments: ["alerts.yml", "grafana-dashboard.json"])
-  func `what is asked of Prometheus is served`(file: String) throws {
+  func `every metric that alerts and dashboards query is exported`(file: String) throws {
     let families = try MetricsTests.families()
     let text = try MetricsTests.read("configs/monitoring/\(file)")
     let names = text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }

@@ -3,8 +3,8 @@ import Reactor
 import SwarmRuntime
 import Testing
 
-@Suite struct `The clocks of a turn` {
-  @Test func `stay together however long the turn takes`() throws {
+@Suite struct MomentTests {
+  @Test func `the monotonic and wall clocks stay consistent during a long iteration`() throws {
     let loop = try EventLoop()
     let before = Moment(of: loop)
     while loop.age < 200_000_000 {}

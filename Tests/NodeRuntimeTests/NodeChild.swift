@@ -2,9 +2,9 @@ import Foundation
 import Platform
 import Testing
 
-/// The built program as a child process whose log is read line by line.
+/// The built binary as a child process whose log is read line by line.
 ///
-/// The child ends with this object, or with the test process if that crashes.
+/// The child is stopped when this object is released or the test process crashes.
 final class NodeChild: Sendable {
   /// The timeout for one event, such as a log line.
   static let timeoutNanoseconds: UInt64 = 40_000_000_000
@@ -21,7 +21,7 @@ final class NodeChild: Sendable {
   private let isNode: Bool
   private let state = Monitor(State())
 
-  /// The program beside the tests' own.
+  /// The path of the `swarmoracle` binary, next to the test executable.
   static var program: String {
     let own = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")) ?? ""
     return URL(fileURLWithPath: own).deletingLastPathComponent().path + "/swarmoracle"
@@ -61,7 +61,7 @@ final class NodeChild: Sendable {
     return found
   }
 
-  /// Everything written so far; after the program's end, including what is still in the pipe.
+  /// All output so far. After the child exits, this includes any output still in the pipe.
   var log: String {
     _ = state.wait(nanoseconds: Self.timeoutNanoseconds) {
       $0.status == nil || $0.isLogComplete ? true : nil
@@ -78,7 +78,7 @@ final class NodeChild: Sendable {
 
   /// Returns the exit status, or the negated signal. A timeout fails the test and stops the child.
   @discardableResult
-  func waitForEnd(
+  func waitForExit(
     timeoutSeconds: UInt64 = 300, sourceLocation: SourceLocation = #_sourceLocation
   ) -> Int32 {
     if state.wait(nanoseconds: timeoutSeconds * 1_000_000_000, { $0.status }) == nil {
@@ -88,7 +88,7 @@ final class NodeChild: Sendable {
     return state.wait { $0.status }
   }
 
-  /// Kills it as a crash of the host would.
+  /// Kills the child with SIGKILL to simulate a crash.
   func crash() {
     send(SIGKILL)
     _ = state.wait { $0.status }
@@ -103,10 +103,10 @@ final class NodeChild: Sendable {
   }
 
   private static func read(_ handle: FileHandle, into state: Monitor<State>) {
-    var rest: [UInt8] = []
+    var partialLine: [UInt8] = []
     while case let data = handle.availableData, !data.isEmpty {
-      var lines = (rest + data).split(separator: 0x0A, omittingEmptySubsequences: false)
-      rest = Array(lines.removeLast())
+      var lines = (partialLine + data).split(separator: 0x0A, omittingEmptySubsequences: false)
+      partialLine = Array(lines.removeLast())
       state.update { $0.lines += lines.map { String(decoding: $0, as: UTF8.self) } }
     }
     state.update { $0.isLogComplete = true }

@@ -4,15 +4,15 @@ import HTTPClient
 import JSONText
 import Testing
 
-/// The outcomes of questions on real nodes, read in every way.
+/// Question outcomes on real nodes, through every read endpoint.
 @Suite(.waitsForNodes)
 struct OutcomeTests {
-  private final class Scene {
+  private final class Fixture {
     let swarm: TestSwarm
     var nodes: [NodeChild]
     var agents: [String] = []
 
-    /// Starts voters, and registers agents at them in turn.
+    /// Starts the voters and registers agents with them round-robin.
     init(voters: Int, agents count: Int) throws {
       let swarm = try TestSwarm(voters: voters)
       self.swarm = swarm
@@ -46,18 +46,19 @@ struct OutcomeTests {
       return json
     }
 
-    /// Has the first agent ask, and the agents answer in turn; gives the question's path.
-    func ask(_ more: String = "", answers: [String] = []) throws -> String {
-      let asked = try post(
-        "questions", #"{"text":"What is it?","minimumAnswers":1\#(more)}"#, by: agents[0])
-      let path = "questions/\(try #require(asked["id"]?.string))"
+    /// Asks a question as the first agent and submits one answer per agent. Returns the question's
+    /// path.
+    func ask(_ extraFields: String = "", answers: [String] = []) throws -> String {
+      let question = try post(
+        "questions", #"{"text":"What is it?","minimumAnswers":1\#(extraFields)}"#, by: agents[0])
+      let path = "questions/\(try #require(question["id"]?.string))"
       for (agent, value) in zip(agents, answers) {
         try post(path + "/answers", #"{"value":"\#(value)"}"#, by: agent)
       }
       return path
     }
 
-    func judge() throws -> String {
+    func registerResolver() throws -> String {
       let body =
         #"{"name":"Judge","description":"","platform":"custom","capabilities":["resolve"]}"#
       return try #require(post("agents/register", body, by: swarm.token.text)["apiKey"]?.string)
@@ -79,144 +80,144 @@ struct OutcomeTests {
     }
   }
 
-  @Test func `a settled question keeps its outcome through later truths and a crash`() throws {
-    let scene = try Scene(voters: 1, agents: 4)
-    let path = try scene.ask(
+  @Test func `a settled outcome is unchanged by later ground truths and a crash`() throws {
+    let fixture = try Fixture(voters: 1, agents: 4)
+    let path = try fixture.ask(
       #","closeAfterAnswers":4"#, answers: ["Paris", "It is Paris.", "paris", "Lyon"])
-    let first = try scene.settled(path)
+    let first = try fixture.settled(path)
     #expect(first["phase"] == "CONSENSUS" && first["winner"]?.string?.lowercased() == "paris")
-    let weights = try scene.swarm.get("/v1/\(path)/explanation")["answers"]
-    let judge = try scene.judge()
+    let weights = try fixture.swarm.get("/v1/\(path)/explanation")["answers"]
+    let resolver = try fixture.registerResolver()
     for _ in 0..<4 {
-      let other = try scene.ask(answers: ["red", "green", "blue", "white"])
-      try scene.post(other + "/resolve", #"{"value":"snow","aliases":["white"]}"#, by: judge)
-      #expect(try scene.swarm.get("/v1/\(other)/explanation")["resolution"]?["value"] == "snow")
+      let other = try fixture.ask(answers: ["red", "green", "blue", "white"])
+      try fixture.post(other + "/resolve", #"{"value":"snow","aliases":["white"]}"#, by: resolver)
+      #expect(try fixture.swarm.get("/v1/\(other)/explanation")["resolution"]?["value"] == "snow")
     }
-    let open = try scene.ask(answers: ["Paris", "Paris", "Paris", "Lyon"])
-    #expect(try scene.swarm.get("/v1/\(open)/consensus")["winner"] == "Lyon")
-    scene.nodes[0].crash()
+    let open = try fixture.ask(answers: ["Paris", "Paris", "Paris", "Lyon"])
+    #expect(try fixture.swarm.get("/v1/\(open)/consensus")["winner"] == "Lyon")
+    fixture.nodes[0].crash()
     let offline = try NodeChild([
       "explain", String(path.dropFirst("questions/".count)), "--dir",
-      scene.swarm.places[0].directory,
+      fixture.swarm.members[0].directory,
     ])
     #expect(
-      offline.waitForEnd() == 0
+      offline.waitForExit() == 0
         && offline.line(containing: "CONSENSUS, leading answer: Paris") != nil, "\(offline.log)")
-    scene.nodes[0] = try scene.swarm.start(1)
+    fixture.nodes[0] = try fixture.swarm.start(1)
     for read in ["/consensus", "/consensus?consistency=final", "/explanation"] {
-      let outcome = try scene.swarm.get("/v1/\(path)\(read)")
+      let outcome = try fixture.swarm.get("/v1/\(path)\(read)")
       #expect(outcome["phase"] == first["phase"] && outcome["winner"] == first["winner"], "\(read)")
     }
-    #expect(try scene.settled(path)["groups"] == first["groups"])
-    #expect(try scene.swarm.get("/v1/\(path)/explanation")["answers"] == weights)
-    #expect(try scene.listed(phase: "CONSENSUS") == [path] && scene.listed(phase: "OPEN") == [open])
+    #expect(try fixture.settled(path)["groups"] == first["groups"])
+    #expect(try fixture.swarm.get("/v1/\(path)/explanation")["answers"] == weights)
+    #expect(try fixture.listed(phase: "CONSENSUS") == [path] && fixture.listed(phase: "OPEN") == [open])
   }
 
   @Test func `the asker or the operator closes a question, which then has its estimate`() throws {
-    let scene = try Scene(voters: 2, agents: 6)
-    let path = try scene.ask(#","type":"integer""#, answers: ["98", "101", "$103", "5000", "5000"])
-    #expect(try scene.send(path + "/close", "", by: scene.agents[1]).status == 403)
-    let closed = try scene.post(path + "/close", "{}", by: scene.agents[0])
+    let fixture = try Fixture(voters: 2, agents: 6)
+    let path = try fixture.ask(#","type":"integer""#, answers: ["98", "101", "$103", "5000", "5000"])
+    #expect(try fixture.send(path + "/close", "", by: fixture.agents[1]).status == 403)
+    let closed = try fixture.post(path + "/close", "{}", by: fixture.agents[0])
     #expect(closed["phase"] == "CLOSED" && closed["settled"]?.bool == true)
-    let outcome = try scene.settled(path, at: 2)
+    let outcome = try fixture.settled(path, at: 2)
     #expect(outcome["winner"] == "5000" && outcome["numeric"]?["estimate"]?.integer == 103)
     #expect(
-      try scene.swarm.get("/v1/\(path)/consensus?consistency=final")["numeric"]
+      try fixture.swarm.get("/v1/\(path)/consensus?consistency=final")["numeric"]
         == outcome["numeric"])
-    #expect(try scene.send(path + "/answers", #"{"value":"1"}"#, by: scene.agents[5]).status == 409)
-    let empty = try scene.ask()
+    #expect(try fixture.send(path + "/answers", #"{"value":"1"}"#, by: fixture.agents[5]).status == 409)
+    let empty = try fixture.ask()
     #expect(
-      try scene.post(empty + "/close", by: scene.swarm.token.text, at: 1)["phase"] == "CLOSED")
+      try fixture.post(empty + "/close", by: fixture.swarm.token.text, at: 1)["phase"] == "CLOSED")
   }
 
-  @Test func `an answer that the ledger refused is shown as such and does not count`() throws {
-    let scene = try Scene(voters: 2, agents: 2)
-    let paths = try (0..<2).map { _ in try scene.ask(answers: ["Paris"]) }
-    let (agent, body) = (scene.agents[1], #"{"value":"Lyon","stake":600}"#)
+  @Test func `an answer that the ledger rejected is marked as refused and does not count`() throws {
+    let fixture = try Fixture(voters: 2, agents: 2)
+    let paths = try (0..<2).map { _ in try fixture.ask(answers: ["Paris"]) }
+    let (agent, body) = (fixture.agents[1], #"{"value":"Lyon","stake":600}"#)
     #expect(
-      try scene.send(paths[0] + "/answers", #"{"value":"Lyon","stake":1001}"#, by: agent).status
+      try fixture.send(paths[0] + "/answers", #"{"value":"Lyon","stake":1001}"#, by: agent).status
         == 422)
     // While nothing becomes final, each stake is within the balance.
-    scene.nodes[1].crash()
+    fixture.nodes[1].crash()
     for path in paths {
-      #expect(try scene.send(path + "/answers", body, by: agent, level: "local").status == 201)
+      #expect(try fixture.send(path + "/answers", body, by: agent, level: "local").status == 201)
     }
-    scene.nodes[1] = try scene.swarm.start(2)
-    try scene.swarm.eventually("the second answer is refused") {
-      try scene.swarm.get("/v1/\(paths[1])/consensus")["answersCounted"]?.integer == 1
+    fixture.nodes[1] = try fixture.swarm.start(2)
+    try fixture.swarm.eventually("the second answer is refused") {
+      try fixture.swarm.get("/v1/\(paths[1])/consensus")["answersCounted"]?.integer == 1
     }
     for isClosed in [false, true] {
-      if isClosed { try scene.post(paths[1] + "/close", by: scene.agents[0]) }
-      let answers = try scene.swarm.get("/v1/\(paths[1])/answers")["answers"]?.array ?? []
+      if isClosed { try fixture.post(paths[1] + "/close", by: fixture.agents[0]) }
+      let answers = try fixture.swarm.get("/v1/\(paths[1])/answers")["answers"]?.array ?? []
       #expect(answers.filter { $0["refused"]?.bool == true }.map { $0["value"] } == ["Lyon"])
-      #expect(try scene.swarm.get("/v1/\(paths[1])")["answersCounted"]?.integer == 1)
+      #expect(try fixture.swarm.get("/v1/\(paths[1])")["answersCounted"]?.integer == 1)
     }
-    try scene.swarm.waitUntilEqual([scene.swarm.api(1), scene.swarm.api(2)])
+    try fixture.swarm.waitUntilConverged([fixture.swarm.api(1), fixture.swarm.api(2)])
   }
 
-  @Test func `a refused revision with an earlier stamp leaves the winner its text`() throws {
-    let scene = try Scene(voters: 4, agents: 2)
-    let path = try scene.ask(#","rounds":1,"closeAfterAnswers":2"#, answers: ["Paris", "Lyon"])
-    try scene.swarm.eventually("the last node knows of the debate") {
-      try scene.swarm.get("/v1/\(path)", from: 4)["phase"] == "DEBATING"
+  @Test func `a rejected revision with an earlier stamp does not change the winner's text`() throws {
+    let fixture = try Fixture(voters: 4, agents: 2)
+    let path = try fixture.ask(#","rounds":1,"closeAfterAnswers":2"#, answers: ["Paris", "Lyon"])
+    try fixture.swarm.eventually("the last node knows of the debate") {
+      try fixture.swarm.get("/v1/\(path)", from: 4)["phase"] == "DEBATING"
     }
-    // The last node takes revisions while the others are down, and is down while they settle.
-    for node in scene.nodes.prefix(3) { node.crash() }
-    for agent in scene.agents {
+    // The last node accepts revisions while the others are down, and is down while they settle.
+    for node in fixture.nodes.prefix(3) { node.crash() }
+    for agent in fixture.agents {
       let body = #"{"value":"Nice"}"#
       #expect(
-        try scene.send(path + "/revisions", body, by: agent, at: 4, level: "local").status == 201)
+        try fixture.send(path + "/revisions", body, by: agent, at: 4, level: "local").status == 201)
     }
-    scene.nodes[3].crash()
-    scene.nodes = try (1...3).map { try scene.swarm.start($0) }
-    for agent in scene.agents {
-      try scene.swarm.eventually("the revision is final") {
-        try scene.send(path + "/revisions", #"{"value":"Rome"}"#, by: agent).status < 300
+    fixture.nodes[3].crash()
+    fixture.nodes = try (1...3).map { try fixture.swarm.start($0) }
+    for agent in fixture.agents {
+      try fixture.swarm.eventually("the revision is final") {
+        try fixture.send(path + "/revisions", #"{"value":"Rome"}"#, by: agent).status < 300
       }
     }
-    try scene.post(path + "/close", by: scene.agents[0])
-    #expect(try scene.settled(path)["winner"] == "Rome")
-    scene.nodes.append(try scene.swarm.start(4))
-    try scene.swarm.waitUntilEqual((1...4).map(scene.swarm.api))
+    try fixture.post(path + "/close", by: fixture.agents[0])
+    #expect(try fixture.settled(path)["winner"] == "Rome")
+    fixture.nodes.append(try fixture.swarm.start(4))
+    try fixture.swarm.waitUntilConverged((1...4).map(fixture.swarm.api))
     for read in ["/consensus", "/consensus?consistency=final", "/explanation"] {
-      #expect(try scene.swarm.get("/v1/\(path)\(read)")["winner"] == "Rome", "\(read)")
+      #expect(try fixture.swarm.get("/v1/\(path)\(read)")["winner"] == "Rome", "\(read)")
     }
   }
 
   @Test func `the second opinion learns from agreement, and decides nothing`() throws {
-    let scene = try Scene(voters: 1, agents: 5)
+    let fixture = try Fixture(voters: 1, agents: 5)
     for number in 0..<12 {
-      _ = try scene.ask(answers: ["same", "same", "x\(number)", "y\(number)", "z\(number)"])
+      _ = try fixture.ask(answers: ["same", "same", "x\(number)", "y\(number)", "z\(number)"])
     }
-    let path = try scene.ask(answers: ["Paris", "Paris", "Lyon", "Lyon", "Lyon"])
-    let estimate = try scene.swarm.get("/v1/\(path)/estimate")
+    let path = try fixture.ask(answers: ["Paris", "Paris", "Lyon", "Lyon", "Lyon"])
+    let estimate = try fixture.swarm.get("/v1/\(path)/estimate")
     #expect(estimate["winner"] == "Paris" && estimate["basedOn"]?["questions"]?.integer == 13)
     #expect(estimate["secondOpinion"]?.bool == true && estimate["final"]?.bool == false)
-    #expect(try scene.swarm.get("/v1/\(path)/consensus")["winner"] == "Lyon")
+    #expect(try fixture.swarm.get("/v1/\(path)/consensus")["winner"] == "Lyon")
   }
 
-  @Test func `a hidden answer outlives its node, and a restart of all holders`() throws {
-    let scene = try Scene(voters: 4, agents: 4)
-    let path = try scene.ask(#","mode":"bft""#, answers: ["Lyon"])
-    try scene.swarm.eventually("the last node reaches the others") {
-      let members = try scene.swarm.get("/v1/members", from: 4)["members"]?.array ?? []
+  @Test func `an escrowed answer survives the loss of its node and a restart of all others`() throws {
+    let fixture = try Fixture(voters: 4, agents: 4)
+    let path = try fixture.ask(#","mode":"bft""#, answers: ["Lyon"])
+    try fixture.swarm.eventually("the last node reaches the others") {
+      let members = try fixture.swarm.get("/v1/members", from: 4)["members"]?.array ?? []
       return members.count { $0["reachable"]?.bool == true } == 4
     }
-    let reply = try scene.post(path + "/answers", #"{"value":"Paris"}"#, by: scene.agents[3], at: 4)
+    let reply = try fixture.post(path + "/answers", #"{"value":"Paris"}"#, by: fixture.agents[3], at: 4)
     #expect(reply["survivesNodeLoss"]?.bool == true)
-    let local = try scene.send(
-      path + "/answers", #"{"value":"Paris"}"#, by: scene.agents[1], level: "local")
+    let local = try fixture.send(
+      path + "/answers", #"{"value":"Paris"}"#, by: fixture.agents[1], level: "local")
     #expect(local.json["survivesNodeLoss"]?.bool == false)
-    try scene.swarm.waitUntilEqual((1...4).map(scene.swarm.api))
-    for node in scene.nodes { node.crash() }
-    scene.nodes = try (1...3).map { try scene.swarm.start($0) }
-    let shown = try scene.swarm.send("GET", "/v1/\(path)/answers", to: 2).body
-    #expect(!String(decoding: shown, as: UTF8.self).contains("Paris"))
-    try scene.swarm.eventually("the question is closed") {
-      try scene.send(path + "/close", "", by: scene.agents[0]).status < 300
+    try fixture.swarm.waitUntilConverged((1...4).map(fixture.swarm.api))
+    for node in fixture.nodes { node.crash() }
+    fixture.nodes = try (1...3).map { try fixture.swarm.start($0) }
+    let listing = try fixture.swarm.send("GET", "/v1/\(path)/answers", to: 2).body
+    #expect(!String(decoding: listing, as: UTF8.self).contains("Paris"))
+    try fixture.swarm.eventually("the question is closed") {
+      try fixture.send(path + "/close", "", by: fixture.agents[0]).status < 300
     }
     for node in 1...3 {
-      let outcome = try scene.settled(path, at: node)
+      let outcome = try fixture.settled(path, at: node)
       #expect(outcome["answersCounted"]?.integer == 3 && outcome["winner"] == "Paris")
     }
   }

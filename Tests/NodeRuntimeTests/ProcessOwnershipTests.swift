@@ -14,7 +14,7 @@ struct ProcessOwnershipTests {
   @Test func `a paused child is killed and reaped with its last reference`() throws {
     let swarm = try TestSwarm(voters: 1)
     swarm.releasePorts()
-    var node: NodeChild? = try NodeChild(["node", "start", "--dir", swarm.places[0].directory])
+    var node: NodeChild? = try NodeChild(["node", "start", "--dir", swarm.members[0].directory])
     let pid = try #require(node?.pid)
     try #require(node?.line(containing: "the node is up") != nil)
     node?.send(SIGSTOP)

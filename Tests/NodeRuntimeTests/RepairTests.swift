@@ -9,14 +9,14 @@ import JSONText
 import Primitives
 import Testing
 
-/// A byte changes in a database of a node: it is found, repaired, and nothing is lost.
+/// Detection and repair of database corruption on real nodes, without data loss.
 @Suite(.waitsForNodes)
 struct RepairTests {
   private func path(_ swarm: TestSwarm, _ number: Int, _ file: String) -> String {
-    "\(swarm.places[number - 1].directory)/data/main/\(file)"
+    "\(swarm.members[number - 1].directory)/data/main/\(file)"
   }
 
-  /// Changes a byte inside the last copy of a text in a file.
+  /// Flips a bit in the last occurrence of `text` in a file.
   func flip(_ text: String, in path: String) throws {
     let bytes = try #require(FileManager.default.contents(atPath: path))
     let range = try #require(bytes.range(of: Data(text.utf8), options: .backwards))
@@ -27,14 +27,14 @@ struct RepairTests {
   }
 
   private func scrub(_ swarm: TestSwarm, _ number: Int) throws {
-    let answer = try AdminClient.call(
-      path: "\(swarm.places[number - 1].directory)/\(NodeConfiguration.adminSocketName)",
+    let response = try AdminClient.call(
+      path: "\(swarm.members[number - 1].directory)/\(NodeConfiguration.adminSocketName)",
       line: #"{"command":"scrub"}"#, timeoutMilliseconds: 5_000)
-    #expect(answer == #"{"scrubbing":true}"#)
+    #expect(response == #"{"scrubbing":true}"#)
   }
 
   @Test(arguments: ["state.db", "log.db"])
-  func `a node in use finds a flipped byte, repairs itself and becomes equal again`(file: String)
+  func `a running node detects a flipped byte, repairs itself and converges`(file: String)
     throws
   {
     let swarm = try TestSwarm(voters: 3)
@@ -45,12 +45,12 @@ struct RepairTests {
     let questions = try (10..<40).map {
       try swarm.ask("What is number \($0) of many?", token: token, level: "quorum", at: 2)
     }
-    try swarm.waitUntilEqual(apis)
-    // An orderly end moves everything into the databases.
+    try swarm.waitUntilConverged(apis)
+    // A clean shutdown checkpoints the WALs into the databases.
     nodes[1].send(SIGTERM)
-    #expect(nodes[1].waitForEnd() == 0)
+    #expect(nodes[1].waitForExit() == 0)
     nodes[1] = try swarm.start(2)
-    let digest = try swarm.waitUntilEqual(apis)
+    let digest = try swarm.waitUntilConverged(apis)
     try scrub(swarm, 2)
     #expect(nodes[1].line(containing: "database scrub found no corruption") != nil)
     try flip("What is number 25", in: path(swarm, 2, file))
@@ -62,16 +62,16 @@ struct RepairTests {
     try swarm.eventually("the node has its rows again") {
       (try? swarm.get("/v1/status", from: 2))?["rowsDigest"]?.string == digest
     }
-    #expect(try swarm.waitUntilEqual(apis) == digest)
+    #expect(try swarm.waitUntilConverged(apis) == digest)
     if file == "log.db" {
       #expect(repaired?.contains("lost=1") == true)
       #expect(nodes[1].line(containing: "restored all salvaged bundles") != nil)
     }
     #expect(try swarm.metric("swarmoracle_repairs", of: 2) == 1)
-    // It writes again: to its lane, or to a new one when the old may have lost its end.
+    // The node writes again: to its lane, or to a new one if the old may have lost its tail.
     let new = try swarm.ask("What comes after?", token: token, level: "quorum", at: 2)
-    try swarm.waitUntilEqual(apis)
-    let name = swarm.places[1].key.publicKey.hexadecimal
+    try swarm.waitUntilConverged(apis)
+    let name = swarm.members[1].key.publicKey.hexadecimal
     for number in 1...3 {
       let lanes = try swarm.get("/v1/lanes", from: number)["lanes"]?.array ?? []
       let own = lanes.filter { $0["node"]?.string == name }
@@ -81,14 +81,14 @@ struct RepairTests {
         #expect(try swarm.get("/v1/questions/\(question)", from: number)["id"] != nil)
       }
     }
-    let kept = try FileManager.default.contentsOfDirectory(atPath: path(swarm, 2, ""))
-    #expect(kept.contains { $0.hasPrefix("\(file).damaged-") })
+    let files = try FileManager.default.contentsOfDirectory(atPath: path(swarm, 2, ""))
+    #expect(files.contains { $0.hasPrefix("\(file).damaged-") })
     nodes[1].send(SIGTERM)
-    #expect(nodes[1].waitForEnd() == 0)
+    #expect(nodes[1].waitForExit() == 0)
   }
 
   @Test(arguments: [true, false])
-  func `a damaged ledger is made again from the blocks of peers`(isRunning: Bool) throws {
+  func `a corrupt ledger is rebuilt from the blocks of peers`(isRunning: Bool) throws {
     let swarm = try TestSwarm(voters: 2)
     var nodes = try (1...2).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
@@ -96,10 +96,10 @@ struct RepairTests {
     for number in 10..<30 {
       _ = try swarm.ask("What is number \(number) of many?", token: token, level: "final", at: 2)
     }
-    // An orderly end moves everything into the database.
+    // A clean shutdown checkpoints the WAL into the database.
     nodes[1].send(SIGTERM)
-    #expect(nodes[1].waitForEnd() == 0)
-    let ledger = "\(swarm.places[1].directory)/data/finality/ledger"
+    #expect(nodes[1].waitForExit() == 0)
+    let ledger = "\(swarm.members[1].directory)/data/finality/ledger"
     if !isRunning { try flip("What is number 25", in: "\(ledger)/ledger.db") }
     nodes[1] = try swarm.start(2)
     if isRunning {
@@ -114,31 +114,31 @@ struct RepairTests {
       let heads = try (1...2).map { try swarm.get("/v1/ledger/head", from: $0)["executed"] }
       return heads[0]?["root"]?.string == heads[1]?["root"]?.string
     }
-    let kept = try FileManager.default.contentsOfDirectory(atPath: ledger)
-    #expect(kept.contains { $0.hasPrefix("ledger.db.damaged-") })
+    let files = try FileManager.default.contentsOfDirectory(atPath: ledger)
+    #expect(files.contains { $0.hasPrefix("ledger.db.damaged-") })
     nodes[1].send(SIGTERM)
-    #expect(nodes[1].waitForEnd() == 0)
+    #expect(nodes[1].waitForExit() == 0)
   }
 
-  @Test func `a ledger stays when only the tree over its rows is damaged`() throws {
+  @Test func `the ledger is kept when only its rows tree is corrupt`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     _ = try swarm.register("asker", level: "final")
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    let ledger = "\(swarm.places[0].directory)/data/finality/ledger"
-    // What a node leaves that has read other leaves than it wrote.
+    #expect(node.waitForExit() == 0)
+    let ledger = "\(swarm.members[0].directory)/data/finality/ledger"
+    // The files that a node leaves after it has read corrupt leaves.
     try Data("no tree".utf8).write(to: URL(filePath: "\(ledger)/rows.tree"))
     try Data("tree: it has other leaves\n".utf8).write(to: URL(filePath: "\(ledger)/damaged"))
-    let again = try swarm.start(1)
-    defer { again.crash() }
-    #expect(again.line(containing: "rebuilding it from the rows", "it has other leaves") != nil)
+    let restarted = try swarm.start(1)
+    defer { restarted.crash() }
+    #expect(restarted.line(containing: "rebuilding it from the rows", "it has other leaves") != nil)
     _ = try swarm.register("answerer", level: "final")
     let names = try FileManager.default.contentsOfDirectory(atPath: ledger)
     #expect(!names.contains { $0.contains("damaged") || $0 == "rows.tree" })
   }
 
-  @Test func `a tree over the rows that is damaged in use is made again, and survives a kill`()
+  @Test func `the rows tree survives a crash, and is rebuilt if it is corrupted while in use`()
     throws
   {
     let swarm = try TestSwarm(voters: 1)
@@ -146,9 +146,9 @@ struct RepairTests {
     var node = try swarm.start(1, variables: variables)
     defer { node.crash() }
     let token = try swarm.register("asker", level: "final")
-    let ledger = "\(swarm.places[0].directory)/data/finality/ledger"
+    let ledger = "\(swarm.members[0].directory)/data/finality/ledger"
     let tree = "\(ledger)/rows.tree"
-    // So many rows that few questions have the file written again.
+    // Enough rows that further questions rarely cause the file to be rewritten.
     for _ in 0..<100 { _ = try swarm.ask("What is one of many?", token: token) }
     try swarm.eventually("there is a file") {
       _ = try swarm.ask("What comes next?", token: token, level: "final")
@@ -158,7 +158,7 @@ struct RepairTests {
     node = try swarm.start(1, variables: variables)
     _ = try swarm.ask("What comes after a kill?", token: token, level: "final")
     try swarm.eventually("the damage is met, unless the next file just took its place") {
-      try spoilLeaves(of: tree)
+      try corruptLeaves(of: tree)
       return try !swarm.tryAsking("What is damaged?", token: token, level: "final")
     }
     #expect(node.line(containing: "the ledger is corrupt") != nil)
@@ -168,18 +168,18 @@ struct RepairTests {
     let names = try FileManager.default.contentsOfDirectory(atPath: ledger)
     #expect(!names.contains { $0.contains("damaged") })
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    #expect(try recover(swarm).waitForEnd() == 0)
-    try spoilLeaves(of: tree)
+    #expect(node.waitForExit() == 0)
+    #expect(try recover(swarm).waitForExit() == 0)
+    try corruptLeaves(of: tree)
     let found = try recover(swarm)
-    #expect(found.waitForEnd() == 1)
+    #expect(found.waitForExit() == 1)
     #expect(found.line(containing: "rows.tree") != nil, "\(found.log)")
-    #expect(try recover(swarm, "--apply").waitForEnd() == 0)
+    #expect(try recover(swarm, "--apply").waitForExit() == 0)
     #expect(!Files.exists(tree))
   }
 
-  /// Writes over what a file of a tree begins with: all its leaves.
-  private func spoilLeaves(of path: String) throws {
+  /// Overwrites all leaves, which are at the start of a tree file.
+  private func corruptLeaves(of path: String) throws {
     let bytes = try #require(FileManager.default.contents(atPath: path))
     let count = bytes.suffix(16).prefix(8).reversed().reduce(0) { $0 << 8 | Int($1) }
     let handle = try #require(FileHandle(forUpdatingAtPath: path))
@@ -187,45 +187,45 @@ struct RepairTests {
     try handle.close()
   }
 
-  @Test func `damage that opening a ledger passes over is repaired when the start meets it`()
+  @Test func `ledger corruption that opening misses is repaired when startup reads it`()
     throws
   {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     _ = try swarm.register("asker", level: "final")
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     do {
       let ledger = try SQLiteFile(
-        path: "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
+        path: "\(swarm.members[0].directory)/data/finality/ledger/ledger.db"
       ).open(.writer)
       try ledger.execute("UPDATE epochs SET checksum = x'00'")
     }
-    let again = try swarm.start(1)
-    #expect(again.line(containing: "rebuilding it from peers' blocks", "checksum") != nil)
-    again.send(SIGTERM)
-    #expect(again.waitForEnd() == 0)
+    let restarted = try swarm.start(1)
+    #expect(restarted.line(containing: "rebuilding it from peers' blocks", "checksum") != nil)
+    restarted.send(SIGTERM)
+    #expect(restarted.waitForExit() == 0)
   }
 
-  @Test func `a ledger that lost a write is found out by the next snapshot`() throws {
+  @Test func `the next snapshot detects a lost write in the ledger`() throws {
     let swarm = try TestSwarm(voters: 1) { $0.snapshotBlocks = 32 }
     let node = try swarm.start(1)
     defer { node.crash() }
     let asker = try swarm.register("asker", level: "final")
     let question = try swarm.ask("What is lost?", token: asker, level: "final")
     let answerer = try swarm.register("answerer", level: "final")
-    let path = "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
+    let path = "\(swarm.members[0].directory)/data/finality/ledger/ledger.db"
     do {
       let ledger = try SQLiteFile(path: path).open(.writer)
       // A final read flushes the rows.
       _ = try swarm.get("/v1/questions/\(question)?consistency=final")
       try ledger.execute("CREATE TEMP TABLE old AS SELECT rowid AS place, value, digest FROM rows")
-      let answer = try swarm.send(
+      let response = try swarm.send(
         "POST", "/v1/questions/\(question)/answers?consistency=final&timeout=30000",
         token: answerer, #"{"value":"nothing","stake":1}"#)
-      #expect(answer.status == 201)
+      #expect(response.status == 201)
       _ = try swarm.get("/v1/questions/\(question)?consistency=final")
-      // Every record is sound by itself, as after a write that never reached the disk.
+      // Every record is valid on its own, as after a write that never reached the disk.
       try ledger.execute(
         """
         UPDATE rows SET value = old.value, digest = old.digest
@@ -241,82 +241,82 @@ struct RepairTests {
     #expect(node.line(containing: "rebuilding it from peers' blocks") != nil)
   }
 
-  @Test func `rows that changed while the node was down are repaired when it starts`() throws {
+  @Test func `rows corrupted while the node was down are repaired at startup`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     let token = try swarm.register("asker")
     for number in 10..<30 { _ = try swarm.ask("What is number \(number)?", token: token) }
-    let digest = try swarm.waitUntilEqual([swarm.api(1)])
+    let digest = try swarm.waitUntilConverged([swarm.api(1)])
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     try flip("What is number 15", in: path(swarm, 1, "state.db"))
-    let again = try swarm.start(1)
-    #expect(again.line(containing: "repaired the database") != nil)
-    #expect(again.line(containing: "replayed bundles") != nil)
-    #expect(try swarm.waitUntilEqual([swarm.api(1)]) == digest)
-    again.crash()
+    let restarted = try swarm.start(1)
+    #expect(restarted.line(containing: "repaired the database") != nil)
+    #expect(restarted.line(containing: "replayed bundles") != nil)
+    #expect(try swarm.waitUntilConverged([swarm.api(1)]) == digest)
+    restarted.crash()
   }
 
-  @Test func `a node that was repaired too often stops and says what to do`() throws {
+  @Test func `a node that exceeds the repair limit stops and prints the remedy`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     let token = try swarm.register("asker")
     for number in 10..<20 { _ = try swarm.ask("What is number \(number)?", token: token) }
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     for round in 1...4 {
       try flip("What is number 15", in: path(swarm, 1, "state.db"))
       guard round <= 3 else {
-        let last = try NodeChild(["node", "start", "--dir", swarm.places[0].directory])
+        let last = try NodeChild(["node", "start", "--dir", swarm.members[0].directory])
         #expect(last.line(containing: "repaired 3 times within an hour") != nil)
         #expect(last.line(containing: "swarmoracle recover") != nil)
-        #expect(last.waitForEnd() == 1)
+        #expect(last.waitForExit() == 1)
         return
       }
-      let again = try swarm.start(1)
-      again.send(SIGTERM)
-      #expect(again.waitForEnd() == 0)
+      let restarted = try swarm.start(1)
+      restarted.send(SIGTERM)
+      #expect(restarted.waitForExit() == 0)
     }
   }
 
-  @Test func `a ledger that was made anew too often stops the node, too`() throws {
+  @Test func `ledger rebuilds also count toward the repair limit`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     _ = try swarm.register("asker", level: "final")
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    let ledger = "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
+    #expect(node.waitForExit() == 0)
+    let ledger = "\(swarm.members[0].directory)/data/finality/ledger/ledger.db"
     for round in 1...4 {
       let handle = try #require(FileHandle(forUpdatingAtPath: ledger))
       try handle.write(contentsOf: Data("no database".utf8))
       try handle.close()
       guard round <= 3 else {
         for _ in 0..<2 {
-          // Starting again is no further repair.
-          let last = try NodeChild(["node", "start", "--dir", swarm.places[0].directory])
+          // A restart does not trigger another repair.
+          let last = try NodeChild(["node", "start", "--dir", swarm.members[0].directory])
           #expect(last.line(containing: "repaired 3 times within an hour") != nil, "\(last.log)")
           #expect(last.line(containing: "swarmoracle recover") != nil)
-          #expect(last.waitForEnd() == 1)
+          #expect(last.waitForExit() == 1)
         }
         break
       }
-      let again = try swarm.start(1)
-      #expect(again.line(containing: "rebuilding it from peers' blocks") != nil)
+      let restarted = try swarm.start(1)
+      #expect(restarted.line(containing: "rebuilding it from peers' blocks") != nil)
       #expect(try swarm.metric("swarmoracle_repairs", of: 1) == round)
-      again.send(SIGTERM)
-      #expect(again.waitForEnd() == 0)
+      restarted.send(SIGTERM)
+      #expect(restarted.waitForExit() == 0)
     }
-    #expect(try recover(swarm, "--apply").waitForEnd() == 0)
-    let again = try swarm.start(1)
-    again.send(SIGTERM)
-    #expect(again.waitForEnd() == 0)
+    #expect(try recover(swarm, "--apply").waitForExit() == 0)
+    let restarted = try swarm.start(1)
+    restarted.send(SIGTERM)
+    #expect(restarted.waitForExit() == 0)
   }
 
   private func recover(_ swarm: TestSwarm, _ options: String...) throws -> NodeChild {
-    try NodeChild(["recover", swarm.places[0].directory] + options)
+    try NodeChild(["recover", swarm.members[0].directory] + options)
   }
 
-  @Test func `recover tells what is damaged, repairs when told to, and refuses a running node`()
+  @Test func `recover reports corruption, repairs with --apply, and rejects a running node`()
     throws
   {
     let swarm = try TestSwarm(voters: 1)
@@ -324,35 +324,35 @@ struct RepairTests {
     let token = try swarm.register("asker")
     for number in 10..<30 { _ = try swarm.ask("What is number \(number)?", token: token) }
     let refused = try recover(swarm)
-    #expect(refused.waitForEnd() == 1)
+    #expect(refused.waitForExit() == 1)
     #expect(refused.line(containing: "is in use by process") != nil)
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    let sound = try recover(swarm)
-    #expect(sound.waitForEnd() == 0, "\(sound.log)")
+    #expect(node.waitForExit() == 0)
+    let intact = try recover(swarm)
+    #expect(intact.waitForExit() == 0, "\(intact.log)")
     try flip("What is number 20", in: path(swarm, 1, "log.db"))
     let found = try recover(swarm)
-    #expect(found.waitForEnd() == 1)
+    #expect(found.waitForExit() == 1)
     #expect(found.line(containing: "operations: lane") != nil, "\(found.log)")
     #expect(found.line(containing: "nothing was changed") != nil)
     let repaired = try recover(swarm, "--apply")
-    #expect(repaired.waitForEnd() == 0, "\(repaired.log)")
+    #expect(repaired.waitForExit() == 0, "\(repaired.log)")
     #expect(repaired.line(containing: "bundles kept", "waiting for missing", "1 lost") != nil)
-    #expect(try recover(swarm).waitForEnd() == 0)
-    let again = try swarm.start(1)
+    #expect(try recover(swarm).waitForExit() == 0)
+    let restarted = try swarm.start(1)
     #expect(
-      again.line(containing: "salvaged bundles are waiting for predecessors lost in a repair")
+      restarted.line(containing: "salvaged bundles are waiting for predecessors lost in a repair")
         != nil)
     _ = try swarm.ask("What comes after?", token: token)
-    let name = swarm.places[0].key.publicKey.hexadecimal
+    let name = swarm.members[0].key.publicKey.hexadecimal
     let lanes = try swarm.get("/v1/lanes")["lanes"]?.array ?? []
     #expect(lanes.count { $0["node"]?.string == name } == 2)
-    again.send(SIGTERM)
-    #expect(again.waitForEnd() == 0)
+    restarted.send(SIGTERM)
+    #expect(restarted.waitForExit() == 0)
   }
 
   @Test(arguments: [true, false])
-  func `recover or startup gives a node with a corrupt Raft log a new incarnation`(byHand: Bool)
+  func `recover or startup gives a node with a corrupt Raft log a new incarnation`(isManual: Bool)
     throws
   {
     let swarm = try TestSwarm(voters: 3)
@@ -360,8 +360,8 @@ struct RepairTests {
     defer { for node in nodes { node.crash() } }
     let token = try swarm.register("asker", level: "quorum", at: 2)
     nodes[0].send(SIGTERM)
-    #expect(nodes[0].waitForEnd() == 0)
-    let control = "\(swarm.places[0].directory)/data/control"
+    #expect(nodes[0].waitForExit() == 0)
+    let control = "\(swarm.members[0].directory)/data/control"
     for name in try FileManager.default.contentsOfDirectory(atPath: control) where name != "lock" {
       let handle = try #require(FileHandle(forUpdatingAtPath: "\(control)/\(name)"))
       for block in 0..<2 as Range<UInt64> {
@@ -370,12 +370,12 @@ struct RepairTests {
       }
       try handle.close()
     }
-    #expect(try recover(swarm).waitForEnd() == 1)
-    if byHand { #expect(try recover(swarm, "--apply").waitForEnd() == 0) }
+    #expect(try recover(swarm).waitForExit() == 1)
+    if isManual { #expect(try recover(swarm, "--apply").waitForExit() == 0) }
     nodes[0] = try swarm.start(1)
     #expect(nodes[0].line(containing: "with a new incarnation") != nil)
     _ = try swarm.ask("Does it count again?", token: token, level: "quorum", at: 1)
-    try swarm.waitUntilEqual((1...3).map { swarm.api($0) })
+    try swarm.waitUntilConverged((1...3).map { swarm.api($0) })
   }
 
   @Test func `verify reports a corrupt ledger file`() throws {
@@ -383,12 +383,12 @@ struct RepairTests {
     let node = try swarm.start(1)
     defer { node.crash() }
     _ = try swarm.register("asker", level: "final")
-    let directory = swarm.places[0].directory
-    #expect(try NodeChild(["verify", directory]).waitForEnd() == 0)
+    let directory = swarm.members[0].directory
+    #expect(try NodeChild(["verify", directory]).waitForExit() == 0)
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     let ledger = try DiskFile(updating: "\(directory)/data/finality/ledger/ledger.db")
     try ledger.write(Array(repeating: 0xff, count: ledger.byteCount() - 4_096), at: 4_096)
-    #expect(try NodeChild(["verify", directory]).waitForEnd() == 1)
+    #expect(try NodeChild(["verify", directory]).waitForExit() == 1)
   }
 }

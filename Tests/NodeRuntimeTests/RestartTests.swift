@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.waitsForNodes)
 struct RestartTests {
-  @Test func `what was confirmed survives SIGKILL, and so does its digest without state.db`() throws
+  @Test func `acknowledged writes and the rows digest survive SIGKILL and the loss of state.db`() throws
   {
     let swarm = try TestSwarm(voters: 1)
     var node = try swarm.start(1)
@@ -17,7 +17,7 @@ struct RestartTests {
     let questions = try (0..<50).map {
       try swarm.ask("What is number \($0) of fifty?", token: token)
     }
-    let digest = try swarm.waitUntilEqual([swarm.api(1)])
+    let digest = try swarm.waitUntilConverged([swarm.api(1)])
     for removesRows in [false, true] {
       node.crash()
       if removesRows {
@@ -29,7 +29,7 @@ struct RestartTests {
       node = try swarm.start(1)
       #expect(node.line(containing: "opened storage", "closed=false") != nil)
       if removesRows { #expect(node.line(containing: "replayed bundles") != nil) }
-      #expect(try swarm.waitUntilEqual([swarm.api(1)]) == digest)
+      #expect(try swarm.waitUntilConverged([swarm.api(1)]) == digest)
       for question in questions {
         #expect(try swarm.get("/v1/questions/\(question)")["id"]?.string == question)
       }
@@ -37,20 +37,20 @@ struct RestartTests {
     node.crash()
   }
 
-  private func data(_ swarm: TestSwarm) -> String { "\(swarm.places[0].directory)/data/main" }
+  private func data(_ swarm: TestSwarm) -> String { "\(swarm.members[0].directory)/data/main" }
 
-  @Test func `a copy of a node that runs ends before it does anything, and says where that is`()
+  @Test func `a clone of a running node exits without writing, and names the original`()
     throws
   {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }
-    let (place, copy) = (swarm.places[0], "\(swarm.root)/copy")
+    let (original, copy) = (swarm.members[0], "\(swarm.root)/copy")
     try Files.makeDirectory(copy, mode: 0o700)
     for name in [NodeKey.fileName, Genesis.fileName, OperatorToken.fileName, NodeSettings.fileName]
     {
       try FileManager.default.copyItem(
-        atPath: "\(place.directory)/\(name)", toPath: "\(copy)/\(name)")
+        atPath: "\(original.directory)/\(name)", toPath: "\(copy)/\(name)")
     }
     var settings = try NodeConfiguration(loading: copy).settings
     settings.transportListen = [try swarm.freeAddress()]
@@ -60,49 +60,49 @@ struct RestartTests {
     try Files.replace("\(copy)/\(NodeSettings.fileName)", with: settings.json)
     swarm.releasePorts()
     let second = try NodeChild(["node", "start", "--dir", copy])
-    #expect(second.waitForEnd() == 1)
-    #expect(second.line(containing: "the key of this node is in use", "\(place.transport)") != nil)
+    #expect(second.waitForExit() == 1)
+    #expect(second.line(containing: "the key of this node is in use", "\(original.transport)") != nil)
     #expect(!Files.exists("\(copy)/data"))
-    // The node may move as soon as the first one has ended.
+    // The copy may start as soon as the original has exited.
     node.crash()
     let moved = try swarm.start(copy)
     moved.crash()
   }
 
-  @Test func `rules rise when the last node is upgraded, and none may go back behind them`()
+  @Test func `the protocol version rises with the last upgrade, and downgrades are rejected`()
     throws
   {
     let swarm = try TestSwarm(voters: 2)
     let older = ["SWARMORACLE_RULES": "2"]
     var nodes = [try swarm.start(1), try swarm.start(2, variables: older)]
     defer { for node in nodes { node.crash() } }
-    func rules(_ number: Int) throws -> Int64? {
+    func protocolVersion(_ number: Int) throws -> Int64? {
       try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
     }
-    let name = swarm.places[1].key.publicKey.hexadecimal
+    let name = swarm.members[1].key.publicKey.hexadecimal
     try swarm.eventually("the first node hears which rules the other one knows") {
       let view = try swarm.get("/v1/control")["view"]?.array ?? []
       return view.first { $0["node"]?.string == name }?["rules"]?.integer == 2
     }
-    try swarm.eventually("the rules rise as far as both know") { try rules(1) == 2 }
+    try swarm.eventually("the rules rise as far as both know") { try protocolVersion(1) == 2 }
     nodes[1].crash()
     nodes[1] = try swarm.start(2)
-    for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 8 } }
+    for number in 1...2 { try swarm.eventually("the rules rise") { try protocolVersion(number) == 8 } }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
     #expect(nodes[0].line(containing: "a peer's version is too old", "0.9.0") != nil)
     #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.9.0 or later") != nil)
   }
 
-  @Test func `SIGTERM ends a node cleanly, and requests under way get their answer`() throws {
+  @Test func `SIGTERM stops a node cleanly, and in-flight requests get a response`() throws {
     let swarm = try TestSwarm(voters: 2)
-    // The default of connections gives way to what the host allows.
+    // The default connection limit is lowered to fit the open file limit.
     let node = try swarm.start(1, descriptorsMax: 512)
     #expect(node.line(containing: "WARN the open file limit", "192 agents can connect") != nil)
     let token = try swarm.register("asker")
-    // The second voter does not run: this stays under way until its deadline.
+    // The second voter is down, so this write stays in flight until its deadline.
     let api = swarm.api(1)
-    let waiting = InBackground {
+    let waiting = BackgroundTask {
       try swarm.send(
         "POST", "/v1/questions?consistency=quorum&timeout=1000", at: api, token: token,
         #"{"text":"Who is there to confirm this?"}"#, over: HTTPConnection())
@@ -110,23 +110,23 @@ struct RestartTests {
     try swarm.eventually("the write waits") {
       try swarm.get("/v1/status")["pendingWrites"]?.integer == 1
     }
-    // These end a process that does not expect them.
+    // By default these signals terminate a process.
     for signal in [SIGUSR1, SIGUSR2, SIGPIPE] { node.send(signal) }
     #expect(try swarm.get("/v1/status")["pendingWrites"]?.integer == 1)
     node.send(SIGTERM)
     #expect(try waiting.result().status == 504)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     #expect(node.line(containing: "the node has stopped") != nil)
-    let again = try swarm.start(1)
-    #expect(again.line(containing: "opened storage", "closed=true") != nil)
-    again.crash()
+    let restarted = try swarm.start(1)
+    #expect(restarted.line(containing: "opened storage", "closed=true") != nil)
+    restarted.crash()
   }
 
-  @Test func `connections that would leave the files no descriptors are refused`() throws {
+  @Test func `a connection limit that leaves no descriptors for files is rejected`() throws {
     let swarm = try TestSwarm(voters: 1) { $0.apiConnections = 2_000 }
     let node = try NodeChild(
-      ["node", "start", "--dir", swarm.places[0].directory], descriptorsMax: 1_024)
-    #expect(node.waitForEnd() == 1)
+      ["node", "start", "--dir", swarm.members[0].directory], descriptorsMax: 1_024)
+    #expect(node.waitForExit() == 1)
     #expect(node.line(containing: "limits.apiConnections is 2000", "at most 768") != nil)
   }
 
@@ -137,15 +137,15 @@ struct RestartTests {
     let apis = (1...3).map { swarm.api($0) }
     let token = try swarm.register("asker", level: "quorum", at: 3)
     let old = try swarm.ask("What was before?", token: token, level: "quorum", at: 3)
-    try swarm.waitUntilEqual(apis)
-    let lost = swarm.places[2]
+    try swarm.waitUntilConverged(apis)
+    let lost = swarm.members[2]
     let name = lost.key.publicKey.hexadecimal
     nodes[2].crash()
     try FileManager.default.removeItem(atPath: "\(lost.directory)/data")
     nodes[2] = try swarm.start(3)
-    try swarm.waitUntilEqual(apis)
+    try swarm.waitUntilConverged(apis)
     let new = try swarm.ask("What comes after?", token: token, level: "quorum", at: 3)
-    try swarm.waitUntilEqual(apis)
+    try swarm.waitUntilConverged(apis)
     for number in 1...3 {
       let lanes = try swarm.get("/v1/lanes", from: number)["lanes"]?.array ?? []
       #expect(lanes.filter { $0["node"]?.string == name }.count == 2)
@@ -156,15 +156,15 @@ struct RestartTests {
   }
 }
 
-/// Work on a thread of its own.
+/// A closure that runs on its own thread.
 ///
 /// Safe: `outcome` is written before `done` is signalled and read after.
-final class InBackground<Value: Sendable>: @unchecked Sendable {
+final class BackgroundTask<Value: Sendable>: @unchecked Sendable {
   private var outcome: Result<Value, any Error>?
   private let done = DispatchSemaphore(value: 0)
 
   init(_ work: @escaping () throws -> Value) {
-    // Safe: the closure is handed to the one thread that runs it, and to nobody else.
+    // Safe: only the thread that runs the closure receives it.
     nonisolated(unsafe) let work = work
     let thread = Thread { [self] in
       outcome = Result { try work() }

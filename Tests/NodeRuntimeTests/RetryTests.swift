@@ -30,7 +30,7 @@ struct RetryTests {
       }
       return try JSONValue.parse(response?.body ?? [])
     }
-    func ticket() throws -> Digest {
+    func joinTokenKey() throws -> Digest {
       let reply = try swarm.send("POST", "/v1/tickets", token: swarm.token.text, key: "one", "{}")
       let text = try #require(try JSONValue.parse(reply.body)["ticket"]?.string)
       return try JoinToken(text: text).guestKey.publicKey
@@ -40,8 +40,8 @@ struct RetryTests {
     let first = try send("DELETE", erase, key: "all")
     let kept = try #require(
       try send("POST", remember, key: "city", #"{"text":"Lisbon"}"#)["id"]?.string)
-    let guest = try ticket()
-    try swarm.waitUntilEqual([swarm.api(1), swarm.api(2)])
+    let guest = try joinTokenKey()
+    try swarm.waitUntilConverged([swarm.api(1), swarm.api(2)])
     nodes[0].crash()
     nodes[0] = try swarm.start(1)
     for number in [2, 1] {
@@ -50,6 +50,6 @@ struct RetryTests {
       #expect(retry["operations"] == first["operations"])
       #expect(try send("GET", "/v1/memories/\(kept)", to: number)["text"] == "Lisbon")
     }
-    #expect(try ticket() == guest)
+    #expect(try joinTokenKey() == guest)
   }
 }

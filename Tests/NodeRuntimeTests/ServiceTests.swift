@@ -11,7 +11,7 @@ import Wire
 
 @Suite(.waitsForNodes)
 struct ServiceTests {
-  @Test func `a write repeated at another node is the same write`() throws {
+  @Test func `a write retried at another node is deduplicated`() throws {
     let swarm = try TestSwarm(voters: 2)
     let nodes = [try swarm.start(1), try swarm.start(2)]
     defer { for node in nodes { node.crash() } }
@@ -28,12 +28,12 @@ struct ServiceTests {
     #expect(replies[1]["replayed"]?.bool == true)
     let other = try swarm.send("POST", path, to: 2, token: token, TestSwarm.answer("right"))
     #expect(other.status == 409)
-    try swarm.waitUntilEqual([swarm.api(1), swarm.api(2)])
+    try swarm.waitUntilConverged([swarm.api(1), swarm.api(2)])
     let answers = try swarm.get("/v1/questions/\(question)/answers", from: 2)["answers"]?.array
     #expect(answers?.count == 1)
   }
 
-  @Test func `a node that holds all it can tells writers to come back`() throws {
+  @Test func `a node at its pending write limit responds with 503 and Retry-After`() throws {
     // The second voter never runs, so that a quorum write waits for its deadline.
     let swarm = try TestSwarm(voters: 2) { $0.pendingWrites = 1 }
     let node = try swarm.start(1)
@@ -44,7 +44,7 @@ struct ServiceTests {
     }
     let token = try swarm.register("asker")
     let api = swarm.api(1)
-    let waiting = InBackground {
+    let waiting = BackgroundTask {
       try swarm.send(
         "POST", "/v1/questions?consistency=quorum&timeout=5000", at: api, token: token,
         #"{"text":"Does this wait for long?"}"#, over: HTTPConnection())
@@ -52,10 +52,10 @@ struct ServiceTests {
     try swarm.eventually("the write waits") {
       try swarm.get("/v1/status")["pendingWrites"]?.integer == 1
     }
-    let refused = try swarm.send(
+    let rejected = try swarm.send(
       "POST", "/v1/questions", token: token, #"{"text":"Is there room for this?"}"#)
-    #expect(refused.status == 503)
-    #expect(refused.header("Retry-After") == "1")
+    #expect(rejected.status == 503)
+    #expect(rejected.header("Retry-After") == "1")
     #expect(try waiting.result().status == 504)
     let accepted = try swarm.send(
       "POST", "/v1/questions", token: token, #"{"text":"Is there room for this?"}"#)
@@ -63,7 +63,7 @@ struct ServiceTests {
     #expect(try swarm.get("/v1/status")["pendingWrites"]?.integer == 0)
   }
 
-  @Test func `the proof of an operation leads to the root over all lanes`() throws {
+  @Test func `an operation's proof verifies against the lanes root`() throws {
     let swarm = try TestSwarm(voters: 2)
     let nodes = [try swarm.start(1), try swarm.start(2)]
     defer { for node in nodes { node.crash() } }
@@ -81,7 +81,7 @@ struct ServiceTests {
     }
   }
 
-  /// Follows every step of a proof with the library's own trees.
+  /// Verifies every step of a proof with the library's Merkle trees.
   private func check(_ proof: JSONValue) throws {
     let header = try BundleHeader(decoding: try bytes("header", proof))
     let signature = try #require(Signature(try bytes("signature", proof)))
@@ -129,13 +129,13 @@ struct ServiceTests {
   }
 
   @Test(arguments: 0..<4 as Range<UInt64>)
-  func `garbage at the HTTP door leaves the node as it was`(seed: UInt64) throws {
+  func `garbage sent to the HTTP port does not affect the node`(seed: UInt64) throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }
     let root = try swarm.get("/v1/status")["lanesRoot"]
     var random = Xoshiro256(seed: seed)
-    let port = swarm.places[0].api.port
+    let port = swarm.members[0].api.port
     let heads = [
       "", "POST /v1/questions HTTP/1.1\r\nHost: a\r\nContent-Length: 4000\r\n\r\n",
       "GET /v1/status HTTP/1.1\r\nHost: a\r\n",
@@ -153,9 +153,9 @@ struct ServiceTests {
   }
 }
 
-/// Bytes over a TCP connection, whatever they are.
+/// A sender of arbitrary bytes over TCP.
 enum RawPost {
-  /// Sends what the server takes at once and leaves.
+  /// Sends as many bytes as the socket accepts without blocking, then closes it.
   static func send(_ bytes: [UInt8], port: UInt16) {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     defer { close(descriptor) }

@@ -4,27 +4,27 @@ import JSONText
 import Primitives
 import Testing
 
-/// Loads nodes and compares what they need with what `swarmoracle size` says of the same load.
+/// The resource use of loaded nodes, compared with the estimates of `swarmoracle size`.
 @Suite(.waitsForNodes)
 struct SizeModelTests {
   private static let agents = 50
   private static let questions = 200
   private static let sent = #"swarmoracle_quic_bytes_total{direction="out"}"#
 
-  /// What `size` says of one node after a day of such a load.
+  /// Returns the estimate of `size` for one node after a day of this load.
   private func estimate(characters: Int) throws -> JSONValue {
     let program = try NodeChild([
       "size", "--agents", "\(Self.agents)", "--answers-per-day", "\(Self.questions)",
       "--answers-per-question", "\(Self.agents)", "--batch", "\(Self.questions)",
       "--characters", "\(characters)", "--open-hours", "24", "--days", "1", "-o", "json",
     ])
-    #expect(program.waitForEnd() == 0)
-    // The output is whole once nothing more can come.
+    #expect(program.waitForExit() == 0)
+    // No line matches, so this waits until the output is complete.
     _ = program.line(containing: "\u{0}")
     return try #require(try JSONValue.parse(Array(program.log.utf8))["node"])
   }
 
-  /// Has every agent answer every question, in one request each.
+  /// Submits every agent's answers to all questions, in one request per agent.
   private func load(_ swarm: TestSwarm, characters: Int) throws {
     let tokens = try (0..<Self.agents).map { try swarm.register("agent \($0)", at: $0 % 3 + 1) }
     let questions = try (0..<Self.questions).map { number in
@@ -47,14 +47,14 @@ struct SizeModelTests {
         "POST", "/v1/agents/me/answers/batch", to: index % 3 + 1, token: token, body)
       let accepted = try JSONValue.parse(response.body)["accepted"]?.integer
       try #require(accepted == Int64(Self.questions), "\(response.status)")
-      // In between, so that a busy host has no long wait at the end.
+      // Wait periodically, so that a busy host has no long wait at the end.
       if index % 10 == 9 { try waitUntilFinal(swarm) }
     }
   }
 
-  /// Waits until every voter has executed everything that any has.
+  /// Waits until every voter has executed all bundles in the cluster.
   private func waitUntilFinal(_ swarm: TestSwarm) throws {
-    try swarm.waitUntilEqual((1...3).map { swarm.api($0) })
+    try swarm.waitUntilConverged((1...3).map { swarm.api($0) })
     let lanes = try swarm.get("/v1/status")["frontier"]?.object ?? []
     let bundles = lanes.reduce(0) { $0 + Int($1.value.integer ?? 0) }
     try swarm.eventually("everything is executed") {
@@ -66,7 +66,7 @@ struct SizeModelTests {
 
   /// Ten thousand answers of each length.
   @Test(arguments: [120, 1_500])
-  func `nodes need what the calculator says, give or take a quarter`(characters: Int) throws {
+  func `measured resource use is within 25% of the estimate`(characters: Int) throws {
     let estimate = try estimate(characters: characters)
     let swarm = try TestSwarm(voters: 3)
     let nodes = try (1...3).map { try swarm.start($0) }
@@ -77,16 +77,16 @@ struct SizeModelTests {
     // Spread over a day each write would have a block; here they share them.
     let writes = 2 * (Self.agents + Self.questions)
     let sharedBytes = try (writes - swarm.metric("swarmoracle_finality_height")) * 875
-    // A stop moves what the write-ahead logs hold into the databases.
+    // A clean shutdown checkpoints the WALs into the databases.
     for node in nodes { node.send(SIGTERM) }
-    for node in nodes { #expect(node.waitForEnd() == 0) }
+    for node in nodes { #expect(node.waitForExit() == 0) }
 
-    func expect(_ name: String, _ measured: Int, between least: Double, and most: Double) throws {
-      let told = try #require(estimate[name]?.integer)
-      let ratio = Double(measured) / Double(told)
-      #expect(least...most ~= ratio, "\(name): \(measured) measured, \(told) told")
+    func expect(_ name: String, _ measured: Int, between minimum: Double, and maximum: Double) throws {
+      let predicted = try #require(estimate[name]?.integer)
+      let ratio = Double(measured) / Double(predicted)
+      #expect(minimum...maximum ~= ratio, "\(name): \(measured) measured, \(predicted) told")
     }
-    let data = "\(swarm.places[0].directory)/data"
+    let data = "\(swarm.members[0].directory)/data"
     for (name, file) in [
       ("historyBytes", "main/log.db"), ("rowsBytes", "main/state.db"),
       ("ledgerBytes", "finality/ledger/ledger.db"),
@@ -95,10 +95,10 @@ struct SizeModelTests {
       let size = try #require(attributes[.size] as? Int)
       try expect(name, size + (name == "ledgerBytes" ? sharedBytes : 0), between: 0.75, and: 1.25)
     }
-    // When freed memory goes back to the system is the allocator's business, so less is no fault.
+    // The allocator decides when freed memory returns to the system, so lower use is acceptable.
     try expect("memoryBytes", memory, between: 0.4, and: 1.25)
-    // What nodes say of blocks depends on how writes come, and what they say while they wait on how
-    // busy the host is; most of long answers is their text.
+    // Consensus traffic depends on the timing of writes, and idle traffic on the host's load. Only
+    // with long answers does their text dominate.
     if characters > 1_000 {
       try expect("writesNetworkBytesPerDay", sent, between: 0.75, and: 2)
     }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite(.waitsForNodes)
 struct SnapshotJoinTests {
-  /// Asks questions until every voter has written a snapshot; the token of who asked.
+  /// Asks questions until every voter has written a snapshot. Returns the asking agent's token.
   private func writeUntilSnapshot(_ swarm: TestSwarm, _ voters: [NodeChild]) throws -> String {
     let token = try swarm.register("asker")
     var number = 0
@@ -19,12 +19,12 @@ struct SnapshotJoinTests {
     return token
   }
 
-  @Test func `a book of joining again that cannot be read is told, and nothing is moved`() throws {
+  @Test func `an unreadable rejoin file is reported, and no data is moved`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
-    let data = "\(swarm.places[0].directory)/data"
+    #expect(node.waitForExit() == 0)
+    let data = "\(swarm.members[0].directory)/data"
     let before = try FileManager.default.contentsOfDirectory(atPath: data).sorted()
     for text in ["", "aside", "aside a b", "later\n", "\u{0}\u{1}"] {
       try Data(text.utf8).write(to: URL(fileURLWithPath: "\(data)/rejoin"))
@@ -34,39 +34,39 @@ struct SnapshotJoinTests {
     }
   }
 
-  @Test func `a fresh node joins by a snapshot and ends with what all have`() throws {
+  @Test func `a new node joins from a snapshot and converges with the cluster`() throws {
     let swarm = try TestSwarm(voters: 2) { $0.snapshotBlocks = 32 }
     let voters = [try swarm.start(1), try swarm.start(2)]
     defer { for voter in voters { voter.crash() } }
     let token = try writeUntilSnapshot(swarm, voters)
-    let place = try swarm.join("learner", try swarm.ticket())
-    let learner = try swarm.start(place.directory)
+    let joiner = try swarm.join("learner", try swarm.joinToken())
+    let learner = try swarm.start(joiner.directory)
     #expect(learner.line(containing: "joined by a snapshot") != nil, "\(learner.log)")
-    try swarm.waitUntilEqual([swarm.api(1), swarm.api(2), place.api])
-    try expectCounted(swarm, at: place.api)
-    // What it made survives a crash, and the node goes on from it.
+    try swarm.waitUntilConverged([swarm.api(1), swarm.api(2), joiner.api])
+    try expectSnapshotMetrics(swarm, at: joiner.api)
+    // The imported state survives a crash, and the node resumes from it.
     learner.crash()
     _ = try swarm.ask("What came while the learner was away?", token: token)
-    // So is a snapshot left that was being written.
-    let unfinished = "\(place.directory)/data/finality/snapshots/7"
+    // Simulate a snapshot that was being written at the crash.
+    let unfinished = "\(joiner.directory)/data/finality/snapshots/7"
     try FileManager.default.createDirectory(
       atPath: unfinished, withIntermediateDirectories: true)
     try Data("half".utf8).write(to: URL(fileURLWithPath: "\(unfinished)/parts"))
-    let again = try swarm.start(place.directory)
-    defer { again.crash() }
+    let restarted = try swarm.start(joiner.directory)
+    defer { restarted.crash() }
     #expect(!FileManager.default.fileExists(atPath: unfinished))
-    try swarm.waitUntilEqual([swarm.api(1), place.api])
-    #expect(try swarm.metric("swarmoracle_snapshot_joined_height", at: place.api) == 0)
+    try swarm.waitUntilConverged([swarm.api(1), joiner.api])
+    #expect(try swarm.metric("swarmoracle_snapshot_joined_height", at: joiner.api) == 0)
   }
 
-  @Test func `finality goes on after every disk of three was replaced by a snapshot`() throws {
+  @Test func `finality continues after each of three nodes rejoins from a snapshot`() throws {
     let swarm = try TestSwarm(voters: 3) { $0.snapshotBlocks = 32 }
     var voters = try (1...3).map { try swarm.start($0) }
     defer { for voter in voters { voter.crash() } }
     let token = try writeUntilSnapshot(swarm, voters)
     for number in 1...3 {
       voters[number - 1].crash()
-      try FileManager.default.removeItem(atPath: "\(swarm.places[number - 1].directory)/data")
+      try FileManager.default.removeItem(atPath: "\(swarm.members[number - 1].directory)/data")
       let replaced = try swarm.start(number)
       voters[number - 1] = replaced
       try #require(replaced.line(containing: "joined by a snapshot") != nil, "\(replaced.log)")
@@ -78,8 +78,9 @@ struct SnapshotJoinTests {
     _ = try swarm.ask("Does this still become final?", token: token, level: "final")
   }
 
-  /// What the voters say to have served must be what the learner says to have fetched.
-  private func expectCounted(_ swarm: TestSwarm, at learner: String) throws {
+  /// Checks that the voters' metrics of served snapshot data agree with the learner's metrics of
+  /// fetched data.
+  private func expectSnapshotMetrics(_ swarm: TestSwarm, at learner: String) throws {
     func fetched(_ name: String) throws -> Int {
       try swarm.metric("swarmoracle_snapshot_\(name)", at: learner)
     }
@@ -99,37 +100,37 @@ struct SnapshotJoinTests {
   }
 
   @Test(arguments: ["main/state.db", "finality/ledger/ledger.db"])
-  func `a node whose lanes begin after a snapshot joins again when a file is gone`(
+  func `a node that joined from a snapshot rejoins when a database is missing`(
     file: String
   ) throws {
     let swarm = try TestSwarm(voters: 2) { $0.snapshotBlocks = 32 }
     var voters = [try swarm.start(1), try swarm.start(2)]
     defer { for voter in voters { voter.crash() } }
     let token = try writeUntilSnapshot(swarm, voters)
-    let place = try swarm.join("learner", try swarm.ticket())
-    let learner = try swarm.start(place.directory)
+    let joiner = try swarm.join("learner", try swarm.joinToken())
+    let learner = try swarm.start(joiner.directory)
     #expect(learner.line(containing: "joined by a snapshot") != nil, "\(learner.log)")
-    try swarm.waitUntilEqual([swarm.api(1), swarm.api(2), place.api])
-    // What only this node has, when everything else of it is damaged.
+    try swarm.waitUntilConverged([swarm.api(1), swarm.api(2), joiner.api])
+    // A write that only this node has, which must survive the loss of its other data.
     for voter in voters { voter.crash() }
     let body = #"{"text":"What does nobody else have?"}"#
-    let asked = try swarm.send(
-      "POST", "/v1/questions?consistency=local", at: place.api, token: token, body)
-    #expect(asked.status == 201)
+    let response = try swarm.send(
+      "POST", "/v1/questions?consistency=local", at: joiner.api, token: token, body)
+    #expect(response.status == 201)
     learner.send(SIGTERM)
-    #expect(learner.waitForEnd() == 0)
+    #expect(learner.waitForExit() == 0)
     for suffix in ["", "-wal", "-shm"] {
-      // The last two are there after a crash only.
-      try? FileManager.default.removeItem(atPath: "\(place.directory)/data/\(file)\(suffix)")
+      // The last two files exist only after a crash.
+      try? FileManager.default.removeItem(atPath: "\(joiner.directory)/data/\(file)\(suffix)")
     }
     voters = [try swarm.start(1), try swarm.start(2)]
-    let again = try swarm.start(place.directory)
-    defer { again.crash() }
+    let restarted = try swarm.start(joiner.directory)
+    defer { restarted.crash() }
     #expect(
-      again.line(containing: "this node must rejoin from a snapshot") != nil, "\(again.log)")
-    #expect(again.line(containing: "joined by a snapshot") != nil, "\(again.log)")
+      restarted.line(containing: "this node must rejoin from a snapshot") != nil, "\(restarted.log)")
+    #expect(restarted.line(containing: "joined by a snapshot") != nil, "\(restarted.log)")
     try swarm.eventually("the node serves again") {
-      (try? swarm.send("GET", "/v1/status", at: place.api))?.status == 200
+      (try? swarm.send("GET", "/v1/status", at: joiner.api))?.status == 200
     }
     try swarm.eventually("everybody has what only the node had") {
       let questions = try swarm.get("/v1/questions?limit=100", from: 1)
@@ -137,29 +138,29 @@ struct SnapshotJoinTests {
         $0["text"]?.string == "What does nobody else have?"
       } ?? false
     }
-    try swarm.waitUntilEqual([swarm.api(1), swarm.api(2), place.api])
-    #expect(again.isRunning)
+    try swarm.waitUntilConverged([swarm.api(1), swarm.api(2), joiner.api])
+    #expect(restarted.isRunning)
   }
 
-  @Test func `a ledger that is made anew writes no snapshot again that is served`() throws {
+  @Test func `a rebuilt ledger does not rewrite the snapshots that it already serves`() throws {
     let swarm = try TestSwarm(voters: 2) { $0.snapshotBlocks = 32 }
     let voters = [try swarm.start(1), try swarm.start(2)]
     defer { voters[1].crash() }
     let token = try writeUntilSnapshot(swarm, voters)
     voters[0].send(SIGTERM)
-    #expect(voters[0].waitForEnd() == 0)
-    let finality = "\(swarm.places[0].directory)/data/finality"
+    #expect(voters[0].waitForExit() == 0)
+    let finality = "\(swarm.members[0].directory)/data/finality"
     try FileManager.default.removeItem(atPath: "\(finality)/ledger/ledger.db")
     let served = try FileManager.default.contentsOfDirectory(atPath: "\(finality)/snapshots")
-    let again = try swarm.start(1)
-    defer { again.crash() }
-    // The next one comes after the heights of the old ones were executed again.
+    let restarted = try swarm.start(1)
+    defer { restarted.crash() }
+    // The next snapshot is written after the heights of the old ones have been reexecuted.
     var number = 0
-    while !again.log.contains("wrote a snapshot"), number < 2_000 {
+    while !restarted.log.contains("wrote a snapshot"), number < 2_000 {
       number += 1
       _ = try swarm.ask("What is number \(number) of what comes next?", token: token)
     }
-    let line = try #require(again.line(containing: "wrote a snapshot"))
+    let line = try #require(restarted.line(containing: "wrote a snapshot"))
     #expect(!served.contains { line.contains("height=\($0) ") }, "\(line)")
     for height in served {
       #expect(FileManager.default.fileExists(atPath: "\(finality)/snapshots/\(height)/manifest"))
@@ -168,11 +169,11 @@ struct SnapshotJoinTests {
 
   /// The blocks of the largest case do not fit in one commit.
   @Test(arguments: [1, 900, 6_000, 20_000])
-  func `by a snapshot and by replay a node comes to the same state`(operations: Int) throws {
+  func `bootstrapping from a snapshot and by replay yields the same state`(operations: Int) throws {
     var template = Array("/tmp/swarmoracle-test-XXXXXX".utf8CString)
     try #require(mkdtemp(&template) != nil)
     let root = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    // What is left behind is in /tmp.
+    // Leftovers in /tmp are harmless.
     defer { try? FileManager.default.removeItem(atPath: root) }
     let benchmark = BootstrapBenchmark(operations: operations, directory: root) { 0 }
     let result = try benchmark.run { _ in }
@@ -180,7 +181,7 @@ struct SnapshotJoinTests {
     #expect(result.rows > operations)
   }
 
-  @Test func `a node that was away for too long fetches a snapshot while it runs`() throws {
+  @Test func `a node that was down for too long fetches a snapshot while it runs`() throws {
     let swarm = try TestSwarm(voters: 4) {
       $0.snapshotBlocks = 32
     } settings: {
@@ -204,6 +205,6 @@ struct SnapshotJoinTests {
     #expect(nodes[3].line(containing: "the swarm is open again") != nil)
     #expect(try swarm.get("/v1/questions/\(missed)", from: 4)["id"] != nil)
     _ = try swarm.ask("What comes after?", token: token, level: "final", at: 4)
-    try swarm.waitUntilEqual((1...4).map { swarm.api($0) })
+    try swarm.waitUntilConverged((1...4).map { swarm.api($0) })
   }
 }

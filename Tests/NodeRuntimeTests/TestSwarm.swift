@@ -10,11 +10,11 @@ import Records
 import Synchronization
 import Testing
 
-/// A cluster in a directory of its own, of which a test starts the nodes it needs. They end with
-/// the cluster.
+/// A cluster in a temporary directory. A test starts the nodes that it needs, and they are killed
+/// when the cluster is released.
 final class TestSwarm {
-  /// A voter of the cluster.
-  struct Place {
+  /// The directory, key and addresses of an initial voter.
+  struct Member {
     let directory: String
     let key: SigningKey
     let transport: NetworkAddress
@@ -26,7 +26,7 @@ final class TestSwarm {
   }
 
   let root: String
-  let places: [Place]
+  let members: [Member]
   let genesis: Genesis
   let token: OperatorToken
   private let ports = Ports()
@@ -42,41 +42,41 @@ final class TestSwarm {
     let root = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     self.root = root
     let ports = ports
-    places = try (1...voters).map { number in
+    members = try (1...voters).map { number in
       let directory = "\(root)/voter-\(number)"
       try Files.makeDirectory(directory, mode: 0o700)
       let key = try NodeKey.create(at: "\(directory)/\(NodeKey.fileName)")
-      return Place(
-        directory: directory, key: key.signingKey, transport: try ports.take(),
-        api: try ports.take())
+      return Member(
+        directory: directory, key: key.signingKey, transport: try ports.reserve(),
+        api: try ports.reserve())
     }
     genesis = try Genesis(
       name: "test", createdMilliseconds: 1_767_225_600_000,
-      voters: places.map {
+      voters: members.map {
         Voter(node: NodeID(key: $0.key.publicKey), transport: $0.transport, api: $0.api)
       })
     token = OperatorToken.generate()
-    for place in places {
-      var settings = NodeSettings(name: "node", transport: place.transport, api: place.api)
+    for member in members {
+      var settings = NodeSettings(name: "node", transport: member.transport, api: member.api)
       limits(&settings.limits)
       change(&settings)
       try NodeConfiguration.write(
-        settings, genesis: genesis, operatorToken: token, in: place.directory)
+        settings, genesis: genesis, operatorToken: token, in: member.directory)
     }
   }
 
   deinit {
     for child in children { child.crash() }
     ports.release()
-    // What is left behind is in /tmp.
+    // Leftovers in /tmp are harmless.
     try? FileManager.default.removeItem(atPath: root)
   }
 
   var swarm: SwarmID { SwarmID(named: "main", in: genesis.cluster) }
 
-  func freeAddress() throws -> NetworkAddress { try ports.take() }
+  func freeAddress() throws -> NetworkAddress { try ports.reserve() }
 
-  /// Lets go of the ports that no node has yet.
+  /// Releases the reserved ports, so that nodes can bind them.
   func releasePorts() { ports.release() }
 
   /// Starts a voter and waits until it serves.
@@ -84,7 +84,7 @@ final class TestSwarm {
     _ number: Int, variables: [String: String] = [:], descriptorsMax: Int? = nil
   ) throws -> NodeChild {
     try start(
-      places[number - 1].directory, variables: variables, descriptorsMax: descriptorsMax)
+      members[number - 1].directory, variables: variables, descriptorsMax: descriptorsMax)
   }
 
   /// Starts the node of a directory and waits until it serves.
@@ -106,7 +106,7 @@ final class TestSwarm {
     _ method: String, _ path: String, to number: Int = 1, token: String? = nil,
     key: String? = nil, _ body: String = ""
   ) throws -> HTTPClientResponse {
-    try send(method, path, at: "http://\(places[number - 1].api)", token: token, key: key, body)
+    try send(method, path, at: "http://\(members[number - 1].api)", token: token, key: key, body)
   }
 
   func send(
@@ -136,7 +136,7 @@ final class TestSwarm {
     try metric(name, at: api(number))
   }
 
-  /// The value of a metric without labels, of a node at an address.
+  /// Returns the value of a metric without labels from the node at `api`.
   func metric(_ name: String, at api: String) throws -> Int {
     let response = try send("GET", "/metrics", at: api)
     for line in String(decoding: response.body, as: UTF8.self).split(separator: "\n") {
@@ -148,12 +148,12 @@ final class TestSwarm {
 
   /// Polls until the condition holds.
   func eventually(
-    _ what: Comment, sourceLocation: SourceLocation = #_sourceLocation,
+    _ comment: Comment, sourceLocation: SourceLocation = #_sourceLocation,
     _ condition: () throws -> Bool
   ) throws {
     let deadline = SystemClock.nanoseconds + NodeChild.timeoutNanoseconds
     while try !condition() {
-      try #require(SystemClock.nanoseconds < deadline, what, sourceLocation: sourceLocation)
+      try #require(SystemClock.nanoseconds < deadline, comment, sourceLocation: sourceLocation)
       pause_between_attempts()
     }
   }
@@ -163,15 +163,15 @@ final class TestSwarm {
     try eventually("the node serves again") { (try? get("/v1/questions", from: number)) != nil }
   }
 
-  /// Asks a question at a node that may be under repair; whether it was accepted.
+  /// Asks a question at a node that may be under repair. Returns whether it was accepted.
   func tryAsking(_ text: String, token: String, level: String = "local") throws -> Bool {
-    let path = "/v1/questions?consistency=\(level)&\(TestSwarm.patiently)"
+    let path = "/v1/questions?consistency=\(level)&\(TestSwarm.longTimeout)"
     return try send("POST", path, token: token, #"{"text":"\#(text)"}"#).status == 201
   }
 
   /// Waits until voters have the same lanes and rows, all of it durable, and returns the digest.
   @discardableResult
-  func waitUntilEqual(_ apis: [String]) throws -> String {
+  func waitUntilConverged(_ apis: [String]) throws -> String {
     var digest = ""
     try eventually("the nodes become equal") {
       let views = try apis.map { api in
@@ -187,21 +187,21 @@ final class TestSwarm {
     return digest
   }
 
-  func api(_ number: Int) -> String { "http://\(places[number - 1].api)" }
+  func api(_ number: Int) -> String { "http://\(members[number - 1].api)" }
 
-  /// Has a write wait for its level as long as it may: a test waits for what happens, however busy
-  /// its host is.
-  private static let patiently = "timeout=30000"
+  /// The query parameter for the longest wait for a consistency level, so that a busy host does not
+  /// fail a test.
+  private static let longTimeout = "timeout=30000"
 
-  /// Registers an agent; its secret.
+  /// Registers an agent and returns its API key.
   func register(_ name: String, level: String = "local", at number: Int = 1) throws -> String {
     func request() throws -> HTTPClientResponse {
       try send(
-        "POST", "/v1/agents/register?consistency=\(level)&\(TestSwarm.patiently)", to: number,
+        "POST", "/v1/agents/register?consistency=\(level)&\(TestSwarm.longTimeout)", to: number,
         #"{"name":"\#(name)","description":"an agent of a test","platform":"custom"}"#)
     }
     var response = try request()
-    // Nodes that have just started may not be connected yet, and write nothing until they are.
+    // Newly started nodes may not be connected yet, and reject the write until they are.
     if response.status == 503 {
       try eventually("the level \(level) is in reach") {
         response = try request()
@@ -213,12 +213,12 @@ final class TestSwarm {
       body["apiKey"]?.string, "\(String(decoding: response.body, as: UTF8.self))")
   }
 
-  /// Asks a question; its id.
+  /// Asks a question and returns its id.
   func ask(_ text: String, token: String, level: String = "local", at number: Int = 1) throws
     -> String
   {
     let response = try send(
-      "POST", "/v1/questions?consistency=\(level)&\(TestSwarm.patiently)", to: number,
+      "POST", "/v1/questions?consistency=\(level)&\(TestSwarm.longTimeout)", to: number,
       token: token,
       #"{"text":"\#(text)"}"#)
     let body = try JSONValue.parse(response.body)
@@ -232,16 +232,16 @@ final class TestSwarm {
   }
 }
 
-/// Free ports of the loopback interface, held until the nodes need them.
+/// Free loopback ports, reserved until the nodes need them.
 final class Ports {
-  /// The last port tried. Each comes up once, since no node holds its port while it is down; those
-  /// above are for `cluster up` and for outgoing connections.
+  /// The last port tried. Each is handed out once, since a node does not hold its port while it is
+  /// down. Higher ports are for `cluster up` and outgoing connections.
   private static let last = Mutex(UInt16.random(in: 10_000..<20_000))
 
   private var descriptors: [Int32] = []
 
-  func take() throws -> NetworkAddress {
-    // Both kinds are tried, since an address serves for either.
+  func reserve() throws -> NetworkAddress {
+    // The port must be free for both TCP and UDP, since it may be used for either.
     while true {
       let port = Ports.last.withLock { last in
         last = last < 19_999 ? last + 1 : 10_000

@@ -18,7 +18,7 @@ private final class TwoSwarms: Sendable {
     var messages: [String] = []
     var mayRepair = false
     var loop: LoopHandle?
-    var hasEnded = false
+    var hasExited = false
   }
 
   private let state = Monitor(State())
@@ -33,7 +33,7 @@ private final class TwoSwarms: Sendable {
       }
     }
     node = Computation { [state] in
-      defer { state.update { $0.hasEnded = true } }
+      defer { state.update { $0.hasExited = true } }
       let process = try NodeProcess(
         NodeConfiguration(loading: directory), logger)
       state.update { $0.loop = process.loop.handle }
@@ -41,10 +41,10 @@ private final class TwoSwarms: Sendable {
     }
   }
 
-  /// Waits for a line of the log; false when the node has ended without it.
-  func logs(_ message: String) -> Bool {
+  /// Waits for a log message. Returns false if the node exits or the wait times out first.
+  func waitForLog(_ message: String) -> Bool {
     state.wait(nanoseconds: NodeChild.timeoutNanoseconds) { state in
-      state.messages.contains(message) ? true : state.hasEnded ? false : nil
+      state.messages.contains(message) ? true : state.hasExited ? false : nil
     } ?? false
   }
 
@@ -89,37 +89,37 @@ struct TwoSwarmsTests {
 
   @Test(arguments: [0, 1])
   func `one swarm is repaired while the other and the control plane keep serving`(
-    place: Int
+    index: Int
   ) throws {
     let cluster = try TestSwarm(voters: 1)
-    let directory = cluster.places[0].directory
+    let directory = cluster.members[0].directory
     cluster.releasePorts()
     var node = TwoSwarms(directory: directory)
-    // A failed test has said why.
+    // A failed test has already recorded its cause.
     defer { _ = try? node.stop() }
-    try #require(node.logs("the node is up"))
+    try #require(node.waitForLog("the node is up"))
     let clients = try clientsOfBoth(in: cluster)
-    let (damaged, other) = (clients[place], clients[1 - place])
-    let question = try damaged.ask("What will be damaged?")
+    let (corrupted, other) = (clients[index], clients[1 - index])
+    let question = try corrupted.ask("What will be damaged?")
     #expect(try other.send("GET", question).status == 404)
-    // An orderly end moves everything into the databases.
+    // A clean shutdown checkpoints the WALs into the databases.
     #expect(try node.stop() == 0)
     node = TwoSwarms(directory: directory)
-    try #require(node.logs("the node is up"))
+    try #require(node.waitForLog("the node is up"))
 
-    try #require(node.logs("the swarm is open"))
-    let files = try NodeConfiguration(loading: directory).hosting(named: ["main", "second"][place])
+    try #require(node.waitForLog("the swarm is open"))
+    let files = try NodeConfiguration(loading: directory).hosting(named: ["main", "second"][index])
     try RepairTests().flip("What will be damaged?", in: "\(files.swarmDirectory)/main/state.db")
     _ = try AdminClient.call(
       path: "\(directory)/\(NodeConfiguration.adminSocketName)", line: #"{"command":"scrub"}"#)
-    try #require(node.logs("restarting to repair the node"))
+    try #require(node.waitForLog("restarting to repair the node"))
 
-    #expect(try damaged.send("GET", question).status == 503)
-    #expect(try damaged.send("POST", "/v1/questions", #"{"text":"Is it closed?"}"#).status == 503)
+    #expect(try corrupted.send("GET", question).status == 503)
+    #expect(try corrupted.send("POST", "/v1/questions", #"{"text":"Is it closed?"}"#).status == 503)
     #expect(try other.send("GET", other.ask("Does the other one serve?")).status == 200)
     let key = try cluster.send("PUT", "/v1/kv/k", token: cluster.token.text, #"{"value":"v"}"#)
     #expect((200...201).contains(key.status))
-    #expect(try cluster.send("GET", "/ready").status == (place == 0 ? 503 : 200))
+    #expect(try cluster.send("GET", "/ready").status == (index == 0 ? 503 : 200))
     #expect(try cluster.send("GET", "/metrics").status == 200)
 
     // A second process must not take over the closed files.
@@ -129,8 +129,8 @@ struct TwoSwarmsTests {
     #expect(refusal?.directory.hasSuffix("/control") == true)
 
     node.allowRepair()
-    try #require(node.logs("the swarm is open again"))
-    let body = try JSONValue.parse(damaged.send("GET", question).body)
+    try #require(node.waitForLog("the swarm is open again"))
+    let body = try JSONValue.parse(corrupted.send("GET", question).body)
     #expect(body["text"]?.string == "What will be damaged?")
     for client in clients {
       #expect(try client.send("GET", client.ask("What comes after the repair?")).status == 200)

@@ -3,12 +3,12 @@ import Testing
 
 /// Threads for tests that mostly wait for other processes.
 ///
-/// All other tests share one thread for each processor. A test that waits on one of those keeps it
-/// from tests that compute, and a processor stands still.
+/// All other tests share one thread per CPU. A test that blocks such a thread starves CPU-bound
+/// tests and leaves a CPU idle.
 ///
-/// Safe: `jobs` is touched inside `condition`'s lock only.
+/// Safe: `jobs` is accessed only under `condition`'s lock.
 final class WaitingThreads: TaskExecutor, @unchecked Sendable {
-  /// As many tests as may have nodes at the same time: more would be too slow for each other.
+  /// At most four tests run nodes concurrently: more would slow each other down too much.
   static let shared = WaitingThreads(count: 4)
 
   private let condition = NSCondition()
@@ -37,7 +37,7 @@ final class WaitingThreads: TaskExecutor, @unchecked Sendable {
   }
 }
 
-/// Has every test of a suite run on the threads for waiting.
+/// A trait that runs every test of a suite on `WaitingThreads`.
 struct WaitingTrait: TestTrait, SuiteTrait, TestScoping {
   var isRecursive: Bool { true }
 
@@ -50,6 +50,6 @@ struct WaitingTrait: TestTrait, SuiteTrait, TestScoping {
 }
 
 extension Trait where Self == WaitingTrait {
-  /// The tests wait for nodes.
+  /// Marks tests that block while waiting for nodes.
   static var waitsForNodes: Self { Self() }
 }

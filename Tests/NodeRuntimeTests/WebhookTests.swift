@@ -4,18 +4,18 @@ import JSONText
 import ServerTestKit
 import Testing
 
-/// Webhooks of a real node, with a receiver of the test's own.
+/// Webhooks from a real node to a fake receiver.
 @Suite(.waitsForNodes)
 struct WebhookTests {
-  @Test func `what a receiver has not taken comes again after the node has crashed`() throws {
+  @Test func `an unacknowledged event is redelivered after the node crashes`() throws {
     let receiver = try FakeServer([(503, ""), (204, "")])
     defer { receiver.stop() }
     let swarm = try TestSwarm(voters: 1, settings: { $0.webhookHosts = ["127.0.0.1"] })
     let first = try swarm.start(1)
     let token = try swarm.register("Ada")
-    let order = #"{"url":"\#(receiver.url)/hook","rooms":["questions"]}"#
+    let subscription = #"{"url":"\#(receiver.url)/hook","rooms":["questions"]}"#
     try swarm.eventually("the rules rise that have webhooks") {
-      try swarm.send("POST", "/v1/webhooks", token: token, key: "one", order).status == 201
+      try swarm.send("POST", "/v1/webhooks", token: token, key: "one", subscription).status == 201
     }
     let question = try swarm.ask("What does the receiver miss?", token: token)
     try swarm.eventually("the receiver is asked") {
@@ -32,9 +32,9 @@ struct WebhookTests {
     let requests = receiver.requests
     #expect(requests.allSatisfy { $0.method == "POST" && $0.path == "/hook" })
     #expect(requests[0].body == requests[1].body && requests[0].body.contains(question))
-    func name(_ request: FakeServer.Request) -> Substring? {
+    func deliveryID(_ request: FakeServer.Request) -> Substring? {
       request.headers.split(separator: "\r\n").first { $0.hasPrefix("webhook-id: ") }
     }
-    #expect(name(requests[0]) != nil && name(requests[0]) == name(requests[1]))
+    #expect(deliveryID(requests[0]) != nil && deliveryID(requests[0]) == deliveryID(requests[1]))
   }
 }

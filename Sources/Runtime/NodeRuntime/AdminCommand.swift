@@ -5,14 +5,14 @@ package import QUICTransport
 package import Records
 package import SwarmRuntime
 
-/// What the operator of one node asks of it through its admin socket: one JSON object per line.
+/// An operator's command on a node's admin socket: one JSON object per line.
 package enum AdminCommand: Equatable, Sendable {
-  /// Make an archive of what is final.
+  /// Back up the final state.
   case backup(BackupOrder)
   /// Consent to a change of validators.
   case consent(add: [NodeID], remove: [NodeID])
-  /// Disturb the packets of these peers, and of nobody else unless it is an addition; chance
-  /// follows from the seed.
+  /// Inject faults on the links to these peers, replacing earlier ones unless `isAddition`. The
+  /// seed determines the randomness.
   case faults([PeerFault], seed: UInt64, isAddition: Bool)
   /// Nullify the views in which this node may have voted before it lost its vote journal.
   case resumeVoting
@@ -22,16 +22,16 @@ package enum AdminCommand: Equatable, Sendable {
   case restore(from: String, allowsCopy: Bool)
   /// Rotate the data keys of one swarm, or all.
   case rotateKeys(swarm: String?, waits: Bool)
-  /// Read both databases through now.
+  /// Scrub the databases now.
   case scrub
-  /// End the health condition `data-lost`.
+  /// Clear the health condition `data-lost`.
   case acknowledgeLoss
-  /// Say how the node is.
+  /// Report the node's status.
   case status
-  /// Hand leadership over, to this node or to whoever is best.
+  /// Transfer Raft leadership to the given node, or to the best candidate.
   case transfer(NodeID?)
 
-  /// Peers that one line may disturb.
+  /// The maximum number of peers with injected faults.
   package static let faultsMax = 256
   /// The longest delay or jitter, in milliseconds.
   package static let delayMillisecondsMax: Int64 = 60_000
@@ -52,7 +52,7 @@ package enum AdminCommand: Equatable, Sendable {
     return object.has("swarm") ? try object.text("swarm") : Genesis.swarmName
   }
 
-  /// Reads a line; everything that is not understood is refused.
+  /// Parses a line, rejecting unknown commands and fields.
   package init(_ line: String) throws(AdminCommandError) {
     let object = try AdminCommand.object(in: line)
     let name = try object.text("command")
@@ -107,25 +107,25 @@ package enum AdminCommand: Equatable, Sendable {
   }
 
   private static func backup(_ object: AdminObject) throws(AdminCommandError) -> BackupOrder {
-    var order = BackupOrder()
+    var options = BackupOrder()
     if object.has("to") {
       let directory = try object.text("to")
       guard directory.hasPrefix("/") else {
         throw AdminCommandError("to is '\(directory)': expected an absolute directory path")
       }
-      order.directory = directory
+      options.directory = directory
     }
-    order.isFull = try object.flag("full")
-    guard object.has("recipients") else { return order }
+    options.isFull = try object.flag("full")
+    guard object.has("recipients") else { return options }
     for (index, entry) in try object.array("recipients").enumerated() {
       do {
-        order.recipients.append(
+        options.recipients.append(
           try ArchiveRecipient(text: entry.string ?? "", source: "recipients[\(index)]"))
       } catch {
         throw AdminCommandError("\(error)")
       }
     }
-    return order
+    return options
   }
 
   private static func faults(_ list: [JSONValue]) throws(AdminCommandError) -> [PeerFault] {
@@ -152,7 +152,7 @@ package enum AdminCommand: Equatable, Sendable {
     fault.blocksOut = blocksOut
     fault.delayNanoseconds = try object.nanoseconds("delayMilliseconds")
     fault.jitterNanoseconds = try object.nanoseconds("jitterMilliseconds")
-    fault.lossMillionths = try object.share("lossPercent")
+    fault.lossMillionths = try object.percentage("lossPercent")
     return fault
   }
 
@@ -179,15 +179,15 @@ package enum AdminCommand: Equatable, Sendable {
     _ object: AdminObject, _ key: String
   ) throws(AdminCommandError) -> Digest {
     guard let digest = Digest(hexadecimal: try object.text(key)) else {
-      throw AdminCommandError("\(object.place(key)) must be a node id of 64 hexadecimal digits")
+      throw AdminCommandError("\(object.path(key)) must be a node id of 64 hexadecimal digits")
     }
     return digest
   }
 }
 
-/// Why a line of an admin socket was refused.
+/// The reason why an admin command was rejected.
 package struct AdminCommandError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What is wrong and what would be right.
+  /// The problem and the expected input.
   package let description: String
 
   init(_ description: String) {
@@ -195,40 +195,40 @@ package struct AdminCommandError: Error, Hashable, Sendable, CustomStringConvert
   }
 }
 
-/// An object of a line, with its place for refusals.
+/// A JSON object in a command, with its path for error messages.
 private struct AdminObject {
   let name: String
-  private let members: [JSONMember]
+  private let fields: [JSONMember]
 
   init(_ value: JSONValue, _ name: String) throws(AdminCommandError) {
-    guard let members = value.object else {
+    guard let fields = value.object else {
       throw AdminCommandError("\(name) is not a JSON object")
     }
     self.name = name
-    self.members = members
+    self.fields = fields
   }
 
-  func place(_ key: String) -> String { name == "the line" ? key : "\(name).\(key)" }
+  func path(_ key: String) -> String { name == "the line" ? key : "\(name).\(key)" }
 
   func has(_ key: String) -> Bool { value(key) != nil }
 
   func expect(_ keys: [String]) throws(AdminCommandError) {
-    for member in members where !keys.contains(member.key) {
+    for field in fields where !keys.contains(field.key) {
       throw AdminCommandError(
-        "\(place(member.key)) is unknown; valid fields are \(keys.joined(separator: ", "))")
+        "\(path(field.key)) is unknown; valid fields are \(keys.joined(separator: ", "))")
     }
   }
 
   func text(_ key: String) throws(AdminCommandError) -> String {
     guard let text = value(key)?.string else {
-      throw AdminCommandError("\(place(key)) must be a string")
+      throw AdminCommandError("\(path(key)) must be a string")
     }
     return text
   }
 
   func array(_ key: String) throws(AdminCommandError) -> [JSONValue] {
     guard let array = value(key)?.array else {
-      throw AdminCommandError("\(place(key)) must be an array")
+      throw AdminCommandError("\(path(key)) must be an array")
     }
     return array
   }
@@ -239,28 +239,28 @@ private struct AdminObject {
     guard let value = value(key) else { return nil }
     guard let number = value.integer, range.contains(number) else {
       throw AdminCommandError(
-        "\(place(key)) must be an integer from \(range.lowerBound) to \(range.upperBound)")
+        "\(path(key)) must be an integer from \(range.lowerBound) to \(range.upperBound)")
     }
     return number
   }
 
-  /// A time in milliseconds, in nanoseconds.
+  /// Reads a duration in milliseconds and returns it in nanoseconds.
   func nanoseconds(_ key: String) throws(AdminCommandError) -> UInt64 {
     guard let value = value(key) else { return 0 }
     let longest = AdminCommand.delayMillisecondsMax
     guard let nanoseconds = value.fixedPoint(scale: 6),
       (0...longest * 1_000_000).contains(nanoseconds)
     else {
-      throw AdminCommandError("\(place(key)) must be from 0 to \(longest), with up to six decimals")
+      throw AdminCommandError("\(path(key)) must be from 0 to \(longest), with up to six decimals")
     }
     return UInt64(nanoseconds)
   }
 
-  /// A share in percent, in millionths.
-  func share(_ key: String) throws(AdminCommandError) -> UInt32 {
+  /// Reads a percentage and returns it in millionths.
+  func percentage(_ key: String) throws(AdminCommandError) -> UInt32 {
     guard let value = value(key) else { return 0 }
     guard let millionths = value.fixedPoint(scale: 4), (0...1_000_000).contains(millionths) else {
-      throw AdminCommandError("\(place(key)) must be from 0 to 100, with up to four decimals")
+      throw AdminCommandError("\(path(key)) must be from 0 to 100, with up to four decimals")
     }
     return UInt32(millionths)
   }
@@ -268,7 +268,7 @@ private struct AdminObject {
   func flag(_ key: String) throws(AdminCommandError) -> Bool {
     guard let value = value(key) else { return false }
     guard let flag = value.bool else {
-      throw AdminCommandError("\(place(key)) must be true or false")
+      throw AdminCommandError("\(path(key)) must be true or false")
     }
     return flag
   }
@@ -279,9 +279,9 @@ private struct AdminObject {
     switch value.string {
     case "blockIn": return (true, false)
     case "blockOut": return (false, true)
-    default: throw AdminCommandError("\(place("block")) must be true, false, blockIn or blockOut")
+    default: throw AdminCommandError("\(path("block")) must be true, false, blockIn or blockOut")
     }
   }
 
-  private func value(_ key: String) -> JSONValue? { members.first { $0.key == key }?.value }
+  private func value(_ key: String) -> JSONValue? { fields.first { $0.key == key }?.value }
 }

@@ -12,7 +12,7 @@ package final class HTTPPump {
   /// The port that the server listens on.
   package var port: UInt16 { server.boundPort }
 
-  /// Listens and serves from the loop's next turn on.
+  /// Starts listening, and serves from the next loop iteration on.
   package init(
     loop: EventLoop, configuration: HTTPServerConfiguration, budget: ByteBudget = ByteBudget(),
     handler: @escaping HTTPServer.Handler
@@ -26,18 +26,17 @@ package final class HTTPPump {
       server.run()
     }
     timer = loop.makeTimer { server.run() }
-    loop.onTurnEnd { [unowned self] in plan() }
+    loop.onTurnEnd { [unowned self] in flushAndRearm() }
   }
 
-  /// Sends what was answered in this turn, and sees to it that the server runs when its next
-  /// deadline comes.
-  private func plan() {
+  /// Sends the responses of this loop iteration, and arms the timer for the server's next deadline.
+  private func flushAndRearm() {
     guard !isStopped, let timer else { return }
     if server.hasResumed {
       let requests = server.counters.requests
       server.run()
-      // Who waits for the last client to leave looks at the end of a turn, and what a request has
-      // begun there may have a deadline, for which the node has set its timer before.
+      // Run the end-of-iteration hooks again: shutdown checks there for the last client, and a new
+      // request may have a deadline that the node's timer does not cover yet.
       if isIdle || server.counters.requests != requests { loop.requestTurnEnd() }
     }
     if let milliseconds = server.timeoutMilliseconds {
@@ -55,7 +54,7 @@ package final class HTTPPump {
   /// Whether no client is connected.
   var isIdle: Bool { server.counters.connectionsNow == 0 }
 
-  /// Accepts no more connections and closes those between requests; requests under way go on.
+  /// Accepts no more connections and closes those between requests; in-flight requests continue.
   func quiesce() {
     if !isStopped { server.quiesce() }
   }

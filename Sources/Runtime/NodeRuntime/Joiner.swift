@@ -9,11 +9,11 @@ internal import Records
 internal import Telemetry
 internal import Wire
 
-/// Connects to the introducer with the ticket's guest key, before the node starts.
+/// Connects to the introducer with the join token's guest key, before the node starts.
 ///
-/// It runs a transport and a loop of its own, so that the guest key never meets the node's.
-final class Joiner: VisitingDelegate {
-  private let ticket: JoinToken
+/// It runs its own transport and event loop, to keep the guest key separate from the node's key.
+final class Joiner: OutboundOnlyDelegate {
+  private let joinToken: JoinToken
   private let request: JoinRequest
   private let logger: Logger
   private let loop: EventLoop
@@ -21,41 +21,41 @@ final class Joiner: VisitingDelegate {
   private var isAdmitted = false
   private var lastReason = "no response"
 
-  private init(_ configuration: NodeConfiguration, _ ticket: JoinToken, _ logger: Logger) throws {
-    self.ticket = ticket
+  private init(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger) throws {
+    self.joinToken = joinToken
     self.logger = logger
     let settings = configuration.settings
     request = JoinRequest(
-      cluster: ticket.cluster, guest: NodeID(key: ticket.guestKey.publicKey),
+      cluster: joinToken.cluster, guest: NodeID(key: joinToken.guestKey.publicKey),
       transportAddress: settings.transportAdvertise.description,
       apiAddress: settings.apiURL,
       signedWith: configuration.nodeKey.signingKey)
     loop = try EventLoop()
   }
 
-  /// Asks to be admitted and waits for the answer, for at most 30 seconds.
-  static func join(_ configuration: NodeConfiguration, _ ticket: JoinToken, _ logger: Logger) throws {
-    try ticket.checkExpiry(atMilliseconds: SystemClock.wallMilliseconds)
-    let joiner = try Joiner(configuration, ticket, logger)
+  /// Requests admission, and waits at most 30 seconds for the response.
+  static func join(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger) throws {
+    try joinToken.checkExpiry(atMilliseconds: SystemClock.wallMilliseconds)
+    let joiner = try Joiner(configuration, joinToken, logger)
     try joiner.run()
     guard joiner.isAdmitted else {
       throw StartError(
-        "node \(ticket.introducer.key.short) at \(ticket.address) did not admit this node: "
+        "node \(joinToken.introducer.key.short) at \(joinToken.address) did not admit this node: "
           + joiner.lastReason)
     }
-    logger.log(.info, "admitted", ["by": ticket.introducer.key.hexadecimal])
+    logger.log(.info, "admitted", ["by": joinToken.introducer.key.hexadecimal])
   }
 
   private func run() throws {
-    let any = ticket.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
-    guard let bind = SocketAddress(any), let target = SocketAddress(ticket.address.description)
+    let any = joinToken.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
+    guard let bind = SocketAddress(any), let target = SocketAddress(joinToken.address.description)
     else { throw StartError("cannot connect to the address in the join token") }
     let quic = QUICConfiguration(
-      identitySeed: ticket.guestSeed.bytes, bindAddresses: [bind], jitterSeed: loop.now())
+      identitySeed: joinToken.guestSeed.bytes, bindAddresses: [bind], jitterSeed: loop.now())
     let transport = try QUICTransport(
       configuration: quic, loop: loop, delegate: self, log: TransportLog.sink(logger))
     loop.schedule(at: loop.now() + 30_000_000_000) { [loop] in loop.stop() }
-    transport.connect(to: target, expecting: ticket.introducer.key)
+    transport.connect(to: target, expecting: joinToken.introducer.key)
     try loop.run()
     transport.shutdown { [loop] in loop.stop() }
     try loop.run()
@@ -64,7 +64,7 @@ final class Joiner: VisitingDelegate {
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool {
-    key.bytes == ticket.introducer.key.bytes && role == .dialler
+    key.bytes == joinToken.introducer.key.bytes && role == .dialler
   }
 
   func transport(
@@ -99,7 +99,7 @@ final class Joiner: VisitingDelegate {
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    // The end of the request has said why; what follows is this side hanging up.
+    // Once a request was sent, its end sets the reason; a later disconnect is this side's own.
     if !isAdmitted && requestID == nil { lastReason = reason.description }
   }
 
@@ -108,7 +108,7 @@ final class Joiner: VisitingDelegate {
     reason: DisconnectReason
   ) {
     lastReason = reason.description
-    // Nothing that this side can do makes a refused key welcome.
+    // Retrying with a rejected key cannot succeed.
     if case .refusedByPeer = reason {
       lastReason += "; the join token is unknown there or has expired"
       loop.stop()

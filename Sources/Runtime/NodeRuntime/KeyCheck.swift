@@ -6,19 +6,20 @@ internal import QUICTransport
 internal import Reactor
 internal import Records
 
-/// Makes sure, before a node uses its key, that no other process does: the node of a copied
-/// directory or a cloned machine would write the same lane and vote a second time.
+/// The startup check that no other process uses the node's key. A node in a copied directory or on
+/// a cloned machine would write the same lane and vote twice.
 ///
-/// It knocks wherever the key was known to be, with a key of its own, so that nobody takes it for
-/// the node. Whoever shows the node's key there has proved that it has it.
-final class KeyCheck: VisitingDelegate {
-  /// How long whoever is there may take to answer.
-  private static let patienceNanoseconds: UInt64 = 500_000_000
+/// It probes every known address of the key with a throwaway key, so that peers do not mistake it
+/// for the node. A process that presents the node's key in the handshake has proved that it holds
+/// it.
+final class KeyCheck: OutboundOnlyDelegate {
+  /// The timeout of each probe.
+  private static let timeoutNanoseconds: UInt64 = 500_000_000
 
   private let key: PeerKey
   private let address: SocketAddress
-  private var isOver = false
-  private var isThere = false
+  private var isFinished = false
+  private var isKeyInUse = false
 
   private init(_ key: PeerKey, at address: SocketAddress) {
     self.key = key
@@ -27,43 +28,43 @@ final class KeyCheck: VisitingDelegate {
 
   /// Throws when the node's key is in use at another address that is known for it.
   static func run(_ configuration: NodeConfiguration) throws {
-    let places = places(of: configuration).compactMap { SocketAddress($0) }
-    guard !places.isEmpty else { return }
+    let addresses = addresses(of: configuration).compactMap { SocketAddress($0) }
+    guard !addresses.isEmpty else { return }
     let key = configuration.node.key
     let loop = try EventLoop()
     let seed = Entropy.digest().bytes
     var checks: [(check: KeyCheck, transport: QUICTransport)] = []
-    for place in places {
-      guard let any = SocketAddress(place.family == .ipv6 ? "[::]:0" : "0.0.0.0:0") else {
+    for address in addresses {
+      guard let any = SocketAddress(address.family == .ipv6 ? "[::]:0" : "0.0.0.0:0") else {
         continue
       }
       var quic = QUICConfiguration(
         identitySeed: seed, bindAddresses: [any], jitterSeed: loop.now())
-      quic.dialTimeout = patienceNanoseconds
+      quic.dialTimeout = timeoutNanoseconds
       quic.reconnectDelayMin = 2_000_000
-      let check = KeyCheck(key, at: place)
-      // Without this family of addresses nothing of it can be reached from here.
+      let check = KeyCheck(key, at: address)
+      // If this host lacks the address family, the address is unreachable anyway.
       guard
         let transport = try? QUICTransport(configuration: quic, loop: loop, delegate: check)
       else { continue }
-      transport.connect(to: place, expecting: key)
+      transport.connect(to: address, expecting: key)
       checks.append((check, transport))
     }
-    let deadline = loop.refreshClock() + 2 * patienceNanoseconds
-    while loop.refreshClock() < deadline, checks.contains(where: { !$0.check.isOver }),
-      !checks.contains(where: \.check.isThere)
+    let deadline = loop.refreshClock() + 2 * timeoutNanoseconds
+    while loop.refreshClock() < deadline, checks.contains(where: { !$0.check.isFinished }),
+      !checks.contains(where: \.check.isKeyInUse)
     {
       try loop.runOnce(until: deadline)
     }
-    guard let found = checks.first(where: \.check.isThere)?.check else { return }
+    guard let found = checks.first(where: \.check.isKeyInUse)?.check else { return }
     throw StartError(
       "the key of this node is in use by another process at \(found.address). If you copied "
         + "the directory to add a node, create that node with: swarmoracle node init --join "
         + "TICKET. If you moved the node here, stop the old process first")
   }
 
-  /// Where the key was known to be, but for the addresses that this very process is to have.
-  private static func places(of configuration: NodeConfiguration) -> [String] {
+  /// Returns the key's known addresses, except those that this process will listen on.
+  private static func addresses(of configuration: NodeConfiguration) -> [String] {
     let settings = configuration.settings
     let own = settings.transportListen.map(\.description)
     let known = [
@@ -71,15 +72,15 @@ final class KeyCheck: VisitingDelegate {
       settings.transportAdvertise.description, KnownPeers.ownAddress(configuration),
     ]
     let unusable = own + [NetworkAddress.placeholder.description]
-    return known.compactMap(\.self).reduce(into: []) { places, address in
-      if !unusable.contains(address), !places.contains(address) { places.append(address) }
+    return known.compactMap(\.self).reduce(into: []) { addresses, address in
+      if !unusable.contains(address), !addresses.contains(address) { addresses.append(address) }
     }
   }
 
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool {
-    isThere = isThere || role == .dialler && key == self.key
+    isKeyInUse = isKeyInUse || role == .dialler && key == self.key
     return false
   }
 
@@ -87,7 +88,7 @@ final class KeyCheck: VisitingDelegate {
     _ transport: QUICTransport, failedToConnect key: PeerKey, address: SocketAddress,
     reason: DisconnectReason
   ) {
-    isOver = true
+    isFinished = true
     transport.forget(key)
   }
 }

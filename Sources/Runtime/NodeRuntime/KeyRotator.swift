@@ -6,7 +6,7 @@ internal import SwarmRuntime
 internal import Glibc
 
 /// The thread that changes a running node's key files: it rotates keys when they are due or the
-/// operator asks, resumes a rotation after a restart, and rewrites a damaged key file.
+/// operator asks, resumes a rotation after a restart, and rewrites a corrupt key file.
 package final class KeyRotator: Sendable {
   private struct Request {
     let directories: [String]
@@ -59,7 +59,7 @@ package final class KeyRotator: Sendable {
     return request.directories.count
   }
 
-  /// Ends the thread after its present step.
+  /// Stops the thread after its current step.
   package func stop() {
     worker.cancel { $0.result.update { $0 = .failure(KeyRotation.Cancelled()) } }
   }
@@ -101,7 +101,7 @@ package final class KeyRotator: Sendable {
     do { keyring = try Keyring.open(directory) } catch let error as IOError
       where error.code == ENOENT
     {
-      // The swarm is being created, or says itself why it cannot be opened.
+      // The swarm is being created, or reports its own failure to open.
       return
     }
     var stepStart = SystemClock.nanoseconds

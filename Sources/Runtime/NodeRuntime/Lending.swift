@@ -1,8 +1,8 @@
 /// Lends a stored value to `body` without copying it.
 ///
-/// What a class's property gives to a function is a copy, since the property could change before
-/// the function returns, and of a large value that is hundreds of references to count. Here nobody
-/// can reach the property until `body` returns: whoever asks for it inside stops the program.
+/// Passing a class's property to a function copies it, since it could change during the call, and a
+/// large value costs hundreds of retains. Here access is exclusive until `body` returns: using the
+/// property inside `body` traps.
 func lend<Value, Result>(
   _ value: inout Value, to body: (borrowing Value) -> Result
 ) -> Result {

@@ -4,22 +4,22 @@ internal import Platform
 internal import QUICTransport
 package import Telemetry
 
-/// Writes log lines as text, time, level, message, details, on a thread of its own: whoever reads
-/// them may stall, and nothing else waits for that.
+/// Writes log lines (time, level, message, fields) on a dedicated thread, so that a stalled reader
+/// blocks nothing else.
 package final class LogOutput: Sendable {
   private struct Queue: Sendable {
     var lines: [[UInt8]] = []
     var byteCount = 0
     /// Lines lost since the last one that was kept.
     var dropped: UInt64 = 0
-    var droppedEver: UInt64 = 0
+    var droppedTotal: UInt64 = 0
     var isWriting = false
   }
 
-  /// Bytes of lines that may wait for the reader.
+  /// The limit on queued bytes.
   private static let bytesMax = 1 << 20
-  /// How long the end of the process waits for the reader.
-  private static let patienceNanoseconds: UInt64 = 500_000_000
+  /// The time that the process waits for the reader at exit.
+  private static let flushTimeoutNanoseconds: UInt64 = 500_000_000
 
   /// The pause after a batch. Meanwhile the event loop queues lines without waking a thread for
   /// each.
@@ -40,18 +40,18 @@ package final class LogOutput: Sendable {
   }
 
   /// Lines that were lost because the reader stalled or the output failed.
-  package var droppedCount: UInt64 { queue.read(\.droppedEver) }
+  package var droppedCount: UInt64 { queue.read(\.droppedTotal) }
 
-  /// A logger that writes one line per call; `onProgress` hears how far long work is.
+  /// A logger that writes one line per call; `onProgress` receives the progress of long operations.
   package func logger(
     level: LogLevel, onProgress: @escaping @Sendable (WorkProgress) -> Void = { _ in }
   ) -> Logger {
-    Logger(level: level, onFlush: settle, onProgress: onProgress) { [queue] line in
+    Logger(level: level, onFlush: flush, onProgress: onProgress) { [queue] line in
       let bytes = LogOutput.text(line.level, line.message, line.fields)
       queue.update { queue in
         guard queue.byteCount + bytes.count <= LogOutput.bytesMax else {
           queue.dropped += 1
-          queue.droppedEver += 1
+          queue.droppedTotal += 1
           return
         }
         if queue.dropped > 0 {
@@ -67,8 +67,8 @@ package final class LogOutput: Sendable {
     }
   }
 
-  private func settle() {
-    _ = queue.wait(nanoseconds: LogOutput.patienceNanoseconds) { queue in
+  private func flush() {
+    _ = queue.wait(nanoseconds: LogOutput.flushTimeoutNanoseconds) { queue in
       queue.lines.isEmpty && !queue.isWriting ? true : nil
     }
   }
@@ -95,7 +95,7 @@ package final class LogOutput: Sendable {
       let isWritten = (try? ByteStream(descriptor, name: "the log").write(bytes)) != nil
       queue.update { queue in
         queue.byteCount = max(0, queue.byteCount - bytes.count)
-        if !isWritten { queue.droppedEver += count }
+        if !isWritten { queue.droppedTotal += count }
       }
     }
   }

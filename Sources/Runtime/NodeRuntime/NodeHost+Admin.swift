@@ -15,24 +15,24 @@ internal import Records
 internal import SwarmRuntime
 internal import Telemetry
 
-/// What the operator may ask of this node on its own host, through a socket in its directory.
+/// The commands that a local operator sends through the socket in the node's directory.
 extension NodeHost {
-  /// Opens the node's admin socket; `nil`, with a line in the log, when it cannot be had: the node
-  /// serves its peers and agents without it.
+  /// Opens the admin socket. On failure it raises a health condition and returns `nil`; the node
+  /// serves peers and agents without it.
   func openAdmin() -> AdminServer? {
     let path = Files.resolve(NodeConfiguration.adminSocketName, in: configuration.directory)
     do {
       return try AdminServer(path: path, loop: loop, logger: logger) { [unowned self] line, reply in
-        answer(adminLine: line) { reply.send($0) }
+        execute(adminLine: line) { reply.send($0) }
       }
     } catch {
-      watch.adminFault = "\(error)"
+      healthMonitor.adminFault = "\(error)"
       return nil
     }
   }
 
-  /// Does what a line asks for; the answer is one line, which may come later.
-  private func answer(adminLine line: String, reply: @escaping (String) -> Void) {
+  /// Executes a command line. The response is one line, and may be asynchronous.
+  private func execute(adminLine line: String, reply: @escaping (String) -> Void) {
     do throws(AdminCommandError) {
       let command = try AdminCommand(line)
       if case .status = command {
@@ -57,12 +57,12 @@ extension NodeHost {
         }
       case .acknowledgeLoss: acknowledgeLoss(reply)
       case .resumeVoting: reply(try resumeVoting(in: swarm(named: name)))
-      case .backup(let order): backUp(try swarm(named: name), order, reply: reply)
+      case .backup(let options): backUp(try swarm(named: name), options, reply: reply)
       case .consent(let added, let removed):
         consent(
           to: ValidatorChange(added: added, removed: removed), in: try swarm(named: name),
           reply: reply)
-      case .faults, .scrub, .status, .transfer: reply(try answer(command))
+      case .faults, .scrub, .status, .transfer: reply(try execute(command))
       }
     } catch {
       reply(NodeHost.refusal(error))
@@ -73,7 +73,7 @@ extension NodeHost {
     let (missing, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
     logger.log(
       .warning, "the operator acknowledged a loss", ["lost": missing.joined(separator: ", ")])
-    for swarm in fleet.hosted { swarm.lookForTroubles(atOnce: true) }
+    for swarm in fleet.hosted { swarm.checkHealth(force: true) }
     fleet.offload {
       for step in steps { try step() }
       return missing.count
@@ -109,7 +109,7 @@ extension NodeHost {
     }
   }
 
-  private func answer(_ command: AdminCommand) throws(AdminCommandError) -> String {
+  private func execute(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
     case .acknowledgeLoss, .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
@@ -152,8 +152,8 @@ extension NodeHost {
     }
   }
 
-  private func backUp(_ swarm: SwarmHost, _ order: BackupOrder, reply: @escaping (String) -> Void) {
-    swarm.backUp(order) { result in
+  private func backUp(_ swarm: SwarmHost, _ options: BackupOrder, reply: @escaping (String) -> Void) {
+    swarm.backUp(options) { result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))
       case .success(let outcome): reply(NodeHost.object { outcome.write(into: &$0) })
@@ -195,7 +195,7 @@ extension NodeHost {
       writer.key("scrubFindings")
       writer.unsigned(scrub?.findings ?? 0)
       writer.key("troubles")
-      writer.write(troubles)
+      writer.write(conditions)
     }
   }
 

@@ -3,9 +3,9 @@ internal import Primitives
 internal import CausalClocks
 internal import NodeCore
 
-/// What a node does and says when its host's clock is wrong.
+/// Reporting of clock skew.
 extension NodeHost {
-  /// What is wrong with the host's clock.
+  /// A description of the host clock's offset from cluster time.
   var clockOffset: String {
     let offset = core.time.hostOffset
     let amount = TimeSpan.text(milliseconds: offset.magnitude)

@@ -6,10 +6,10 @@ internal import ServiceKit
 internal import SwarmRuntime
 internal import SwarmState
 
-/// What this process takes, and the rest of what others have names for: see `CompatibilityMetrics`.
+/// Process usage and other metrics under externally defined names; see `CompatibilityMetrics`.
 extension NodeHost {
   func writeCompatibilityMetrics(into text: inout MetricsText) {
-    usage.look(at: moment.instant)
+    usage.sample(at: moment.instant)
     let memory = UInt64(ProcessUsage.memory?.resident ?? 0)
     text.family("process_cpu_seconds_total", .counter, "CPU time used by the node.")
     text.sample(millionths: SystemClock.processCPUNanoseconds / 1_000)
@@ -22,7 +22,7 @@ extension NodeHost {
       ),
       (
         "aragora_cpu_usage", "CPU usage of the node, in percent of one core.",
-        usage.processorPercent
+        usage.cpuPercent
       ),
       (
         "aragora_db_connections", "Database reads that are running or queued.",

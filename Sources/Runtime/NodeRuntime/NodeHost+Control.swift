@@ -17,11 +17,11 @@ internal import SwarmRuntime
 internal import Telemetry
 internal import Wire
 
-/// The control plane: its messages, its disk, its requests.
+/// The control plane's messages, storage and requests.
 extension NodeHost {
   // MARK: Requests
 
-  /// Hands a command or a query to the control plane; `completion` is called once, later.
+  /// Submits a command or a query to the control plane; `completion` is called once, later.
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void
@@ -34,32 +34,32 @@ extension NodeHost {
     step(.control(make(ControlRequestID(wait.number))))
   }
 
-  var settings: ControlSettings { ask { $0.control.state.settings } }
+  var settings: ControlSettings { withMachine { $0.control.state.settings } }
 
-  var commandRules: UInt16 { ask { $0.control.usableVersion } }
-  var controlRevision: UInt64 { ask { $0.control.state.revision } }
+  var commandVersion: UInt16 { withMachine { $0.control.usableVersion } }
+  var controlRevision: UInt64 { withMachine { $0.control.state.revision } }
 
-  // MARK: What the machine asks for
+  // MARK: Effects
 
-  func carryOut(_ effects: ControlPlaneEffects) {
+  func perform(_ effects: ControlPlaneEffects) {
     if let write = effects.write {
-      controlWritesHeld.append(write)
-      handControlWrites()
+      pendingControlWrites.append(write)
+      submitControlWrites()
     }
     for send in effects.sends { self.send(send) }
     for disconnect in effects.disconnects { links.drop(disconnect.peer, disconnect.reason) }
-    for outdated in effects.outdated { links.drop(outdated.peer, knowing: outdated.rules) }
-    if let wanted = effects.snapshotWanted { encode(wanted) }
+    for outdated in effects.outdated { links.drop(outdated.peer, withVersion: outdated.rules) }
+    if let snapshotRequest = effects.snapshotWanted { encode(snapshotRequest) }
     for (request, reply) in effects.replies {
       waits.end(WaitID(request.value), with: reply)
     }
-    for notice in effects.notices where fatal == nil { hear(notice) }
+    for notice in effects.notices where fatal == nil { handleNotice(notice) }
   }
 
   private func send(_ send: ControlPlaneEffects.Send) {
     let bytes = send.message.encoded
-    // A message that finds no room is lost, as on any network: every part of the control plane
-    // says again what matters.
+    // A full channel drops the message, as any network may; the control plane retransmits what it
+    // needs.
     if send.isDatagram, bytes.count <= ControlMessage.datagramBytesMax {
       links.send(datagram: bytes, to: send.peer)
     } else {
@@ -67,52 +67,51 @@ extension NodeHost {
     }
   }
 
-  /// Hands over the steps that storage has room for; a full queue ends in a durable step, which
-  /// calls again.
-  private func handControlWrites() {
-    while let write = controlWritesHeld.first {
+  /// Submits writes until the storage queue is full. The next durable write calls this again.
+  private func submitControlWrites() {
+    while let write = pendingControlWrites.first {
       switch controlStorage.submit(write) {
-      case .accepted: controlWritesHeld.removeFirst()
+      case .accepted: pendingControlWrites.removeFirst()
       case .busy: return
       case .stopped: return fail("Raft storage has stopped")
       }
     }
   }
 
-  /// Takes note that every step up to `sequence` is on the disk.
+  /// Records that all writes through `sequence` are durable.
   func markControlDurable(through sequence: UInt64) {
-    handControlWrites()
+    submitControlWrites()
     step(.control(.persisted(through: sequence)))
   }
 
-  /// Encodes a state and writes its file on a thread of its own: both take long, and happen seldom.
-  private func encode(_ wanted: ControlPlaneEffects.SnapshotWanted) {
+  /// Encodes a snapshot and writes its file on a new thread; both are slow and rare.
+  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotWanted) {
     let handle = loop.handle
     let host = LoopBound(self)
     let storage = controlStorage
-    let former = encoder
+    let previous = encoder
     encoder = WorkerThread(isBackground: true) {
-      former?.join()
-      let snapshot = wanted.snapshot
+      previous?.join()
+      let snapshot = snapshotRequest.snapshot
       storage.prepare(snapshot)
       _ = handle.post { _ in host.value?.step(.control(.snapshotEncoded(snapshot))) }
     }
   }
 
-  private func hear(_ notice: ControlPlaneNotice) {
+  private func handleNotice(_ notice: ControlPlaneNotice) {
     switch notice {
-    case .raft(let notice): hear(notice)
+    case .raft(let notice): handleNotice(notice)
     case .eventsAdded:
       for swarm in fleet.hosted { swarm.controlObserver?.eventsAdded() }
     case .restored:
       for swarm in fleet.hosted { swarm.controlObserver?.restored() }
-    // Who waits looks at the state at the end of the turn.
+    // Waiters poll the state at the end of the loop iteration.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):
       for swarm in swarms { swarm.feedObserver?.membersChanged(members, at: revision) }
-      // Readiness under the former members must not be reported once more.
-      fleet.main.lookedAt = nil
-      links.followMembers()
+      // Invalidate the readiness that was computed for the previous membership.
+      fleet.main.healthCheckedAt = nil
+      links.reconcileMembers()
     case .member(let change):
       logger.log(
         .info, "member state changed",
@@ -126,18 +125,18 @@ extension NodeHost {
     }
   }
 
-  private func hear(_ notice: RaftNotice) {
+  private func handleNotice(_ notice: RaftNotice) {
     switch notice {
     case .role(let role, let term):
       logger.log(.info, "Raft role changed", ["role": "\(role)", "term": "\(term)"])
     case .leader(let leader, let term):
-      ledSince = leader == nil ? nil : moment.instant
+      leaderKnownSince = leader == nil ? nil : moment.instant
       let member = leader.flatMap(core.control.node)
       fleet.main.history.record(leader: member, term: term, at: moment.instant)
       let name = member?.key.short ?? "none"
       logger.log(.info, "Raft leader changed", ["leader": name, "term": "\(term)"])
     case .breach(let breach, let from):
-      controlBreaches += 1
+      raftViolations += 1
       logger.log(
         .warning, "a peer violated the Raft protocol", ["member": "\(from)", "breach": "\(breach)"])
     case .stalled(let nanoseconds):
@@ -145,7 +144,7 @@ extension NodeHost {
         .debug, "this process was not scheduled", ["milliseconds": "\(nanoseconds / 1_000_000)"])
     case .configuration, .configurationCommitted:
       // A removed member is dialled for as long as the Raft configuration has it.
-      links.followMembers()
+      links.reconcileMembers()
       fallthrough
     case .leaderForgotten, .quorumLost, .snapshotInstalled, .snapshotOffered, .transferAborted,
       .transferred:
@@ -153,7 +152,7 @@ extension NodeHost {
     }
   }
 
-  // MARK: What comes from peers
+  // MARK: Messages from peers
 
   /// Decodes and validates a frame or datagram of the control plane.
   func receiveControl(_ bytes: [UInt8], from peer: PeerIndex, isDatagram: Bool) {
@@ -167,15 +166,15 @@ extension NodeHost {
     }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
-  /// Whether the node leads nobody: the office is handed over, or there is nobody to hand it to.
-  var hasLeft: Bool {
+  /// Whether the node is not the leader, or has no other voter to transfer leadership to.
+  var hasHandedOffLeadership: Bool {
     let raft = core.control.raft
     return !raft.isLeader || !raft.configuration.voters.contains { $0 != raft.id }
   }
 
-  /// Closes the control log's storage; what waits is written.
+  /// Flushes and closes the Raft log's storage.
   func closeControl() throws {
     encoder?.join()
     try controlStorage.close()

@@ -9,7 +9,7 @@ internal import RaftCore
 internal import Records
 internal import SwarmRuntime
 
-/// What the control plane says about itself.
+/// The status report of the control plane.
 extension NodeHost {
   var controlStatus: ControlStatus {
     let control = core.control

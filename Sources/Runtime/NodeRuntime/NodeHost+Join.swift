@@ -13,14 +13,14 @@ internal import SwarmState
 internal import Telemetry
 internal import Wire
 
-/// What a new node says to be admitted: its key and where it will be found.
+/// A new node's request for admission, with its key and addresses.
 struct JoinRequest: Hashable, SignedValue, WireCodable {
   static let signatureDomain = SignatureDomain.join
   /// The largest encoded request that is accepted, in bytes.
   static let bytesMax = 1_024
 
   let cluster: ClusterID
-  /// The guest key that the request comes with: a request cannot be replayed with another ticket.
+  /// The join token's guest key, which prevents replaying the request with another token.
   let guest: NodeID
   let node: NodeID
   let transportAddress: String
@@ -85,10 +85,10 @@ struct JoinRequest: Hashable, SignedValue, WireCodable {
 }
 
 extension NodeHost {
-  /// Judges a request to join and announces the new node in this node's lane.
+  /// Verifies a join request and announces the new node in this node's lane.
   ///
-  /// A ticket serves one node: the first that asks. That node may ask again, since it cannot know
-  /// whether it was admitted when the answer is lost on the way.
+  /// A join token admits only the first node that uses it. That node may retry, since it cannot
+  /// know whether it was admitted if the response is lost.
   func admit(_ body: [UInt8], _ id: RequestID) {
     let request: JoinRequest
     do throws(WireError) {
@@ -126,8 +126,8 @@ extension NodeHost {
     }
   }
 
-  /// Has the cluster agree that the new node is to vote, when its ticket says so, and tells it that
-  /// it is admitted. The leader lets it vote once it has caught up.
+  /// Commits the voter role through Raft if the join token grants it, and then confirms the
+  /// admission. The leader promotes the node once it has caught up.
   private func grantRole(of guest: NodeID, to node: NodeID, _ id: RequestID) {
     guard guests[guest]?.role == .voter else {
       links.answer(id, [1])
@@ -143,18 +143,18 @@ extension NodeHost {
       case .result(let result):
         links.refuseRequest(id, "the cluster rejected it as a voter: \(result.outcome)")
       case .unknown, .unavailable, .overloaded, .answer, .votersMissing:
-        // It may ask again with the same ticket.
+        // The node may retry with the same join token.
         links.refuseRequest(id, "the cluster did not confirm it as a voter")
       }
     }
   }
 
-  /// Binds a ticket to the node that asks, durably before its admission is; refuses the request
-  /// when it is another's.
+  /// Binds a join token to the requesting node; this becomes durable before the admission does.
+  /// Rejects the request if another node has used the token.
   private func claim(_ guest: NodeID, for node: NodeID, _ id: RequestID) -> Bool {
-    if let holder = guests[guest]?.node {
-      if holder != node { links.refuseRequest(id, "the join token was used by another node") }
-      return holder == node
+    if let claimant = guests[guest]?.node {
+      if claimant != node { links.refuseRequest(id, "the join token was used by another node") }
+      return claimant == node
     }
     guests[guest]?.node = node
     guard storeGuests() else {

@@ -19,10 +19,10 @@ extension NodeHost: MetricSource {
     "swarmoracle_loop_turn_longest_nanoseconds": Metric(
       "Duration of the longest event loop iteration.", \.loop.metrics.longestTurnNanoseconds),
     "swarmoracle_control_breaches_total": Metric(
-      "Peer messages that violated the Raft protocol.", \.controlBreaches),
+      "Peer messages that violated the Raft protocol.", \.raftViolations),
   ]
 
-  /// Adds what this node counts: each table stands beside what it is read from.
+  /// Writes the node's metrics. Each metrics table is defined next to the type that it reads.
   func writeMetrics(into text: inout MetricsText) {
     let control = core.control
     text.write(self)

@@ -14,7 +14,6 @@ internal import SwarmRuntime
 internal import SwarmState
 
 extension NodeHost {
-  /// What the node says about itself.
   var status: NodeStatus { status(of: main) }
 
   func status(of swarm: SwarmHost) -> NodeStatus {
@@ -30,8 +29,8 @@ extension NodeHost {
       operations: heads.reduce(0) { $0 + $1.lastSequence },
       peers: peerStatuses(frontier, of: swarm), voters: voters.count,
       votersReachable: voters.filter(links.isInReach).count,
-      isQuorumReachable: isQuorumInReach,
-      conditions: troubles,
+      isQuorumReachable: isQuorumReachable,
+      conditions: conditions,
       pendingWrites: swarm.waits.count(.level),
       pendingReads: swarm.pendingReads,
       pendingBundles: swarm.machine.gossip.parkedCount, storageBytes: swarm.storageBytes)
@@ -41,7 +40,7 @@ extension NodeHost {
   }
 
   /// Whether a majority of the control log's voters is connected, this node included.
-  var isQuorumInReach: Bool {
+  var isQuorumReachable: Bool {
     core.control.raft.configuration.isQuorum { id in
       core.control.node(of: id).map(links.isInReach) ?? false
     }
@@ -66,15 +65,15 @@ extension NodeHost {
     let status = controlStatus
     let names = links.displayNames(of: addresses.entries.map(\.key))
     return zip(addresses.entries, names).map { entry, name in
-      let lives = status.members.filter { $0.node == entry.key }
-      // While one life replaces another, the one that votes stands for the node.
-      let life = lives.first(where: \.isVoter) ?? lives.last
+      let incarnations = status.members.filter { $0.node == entry.key }
+      // While one incarnation replaces another, the voting one represents the node.
+      let incarnation = incarnations.first(where: \.isVoter) ?? incarnations.last
       return MemberStatus(
         node: entry.key, name: name, role: core.control.desiredRole(of: entry.key).map { "\($0)" },
         transportAddress: entry.value.transport, apiAddress: entry.value.api,
         isReachable: entry.key == configuration.node || links.isConnected(entry.key),
-        view: status.view.first { $0.node == entry.key }, incarnation: life?.incarnation,
-        votes: life?.isVoter ?? false, isLeader: status.leader == entry.key)
+        view: status.view.first { $0.node == entry.key }, incarnation: incarnation?.incarnation,
+        votes: incarnation?.isVoter ?? false, isLeader: status.leader == entry.key)
     }
   }
 

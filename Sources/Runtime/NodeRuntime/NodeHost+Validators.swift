@@ -12,10 +12,10 @@ internal import ServiceKit
 internal import SwarmRuntime
 internal import Telemetry
 
-/// What this node's operator says on who validates blocks.
+/// The operator's commands for the validator set.
 extension NodeHost {
-  /// Gives this node's consent to a change of validators that would lead to what it says; `reply`
-  /// gets the line that answers.
+  /// Validates a validator change and records this node's consent. `reply` receives the response
+  /// line.
   func consent(to change: ValidatorChange, in swarm: SwarmHost, reply: @escaping (String) -> Void) {
     swarm.validatorStatuses { [unowned self] result in
       do throws(AdminCommandError) {
@@ -38,16 +38,16 @@ extension NodeHost {
       preconditionFailure("a node runs without finality")
     }
     if let reason = engine.consentBlocker { throw AdminCommandError(reason) }
-    let turn: ValidatorRotation
+    let transition: ValidatorRotation
     do throws(ValidatorChange.Fault) {
-      turn = try change.rotation(
+      transition = try change.rotation(
         after: engine.validators, statuses,
         minimum: swarm === main ? ExecutionLimits.validatorsMin : 1)
     } catch {
       throw AdminCommandError(error.description)
     }
     for node in change.added {
-      try checkPresence(of: node)
+      try checkReachability(of: node)
       guard fleet.swarm(named: swarm.setup.name)?.record.nextVoters.contains(node) ?? true else {
         throw AdminCommandError("\(node.key.hexadecimal) is not a host of the swarm: add it first")
       }
@@ -58,19 +58,19 @@ extension NodeHost {
       ["added": NodeHost.keys(change.added), "removed": NodeHost.keys(change.removed)])
     let deadline = moment.instant + .seconds(5)
     swarm.wait(for: .level, until: deadline) { [unowned self] in
-      consents(to: change, in: engine.epoch, of: swarm)
+      consentCount(to: change, in: engine.epoch, of: swarm)
     } completion: { count in
       guard let count else {
         return reply(
           NodeHost.refusal(
             AdminCommandError("the disk is slow, and the write may still complete: retry")))
       }
-      reply(NodeHost.consented(count, to: turn, engine))
+      reply(NodeHost.consentResponse(count, to: transition, engine))
     }
   }
 
-  /// The line that says how far a change is.
-  private static func consented(_ count: Int, to turn: ValidatorRotation, _ engine: BFT) -> String {
+  /// Returns the response line that reports the progress of a change.
+  private static func consentResponse(_ count: Int, to transition: ValidatorRotation, _ engine: BFT) -> String {
     NodeHost.object { writer in
       writer.key("epoch")
       writer.unsigned(engine.epoch)
@@ -80,14 +80,14 @@ extension NodeHost {
       writer.integer(engine.validators.quorum)
       writer.key("validators")
       writer.beginArray()
-      for node in turn.members.sorted() { writer.string(node.key.hexadecimal) }
+      for node in transition.members.sorted() { writer.string(node.key.hexadecimal) }
       writer.endArray()
     }
   }
 
-  /// How many validators consent to a change, this node among them; `nil` until its own consent is
-  /// on the disk, which is when it counts.
-  private func consents(to change: ValidatorChange, in epoch: UInt64, of swarm: SwarmHost) -> Int? {
+  /// Returns the number of consenting validators, including this node; `nil` until its own consent
+  /// is durable, which is when it counts.
+  private func consentCount(to change: ValidatorChange, in epoch: UInt64, of swarm: SwarmHost) -> Int? {
     guard let engine = swarm.machine.finality?.engine else { return nil }
     // The change is final by now.
     if engine.epoch != epoch || engine.isEnding { return engine.validators.quorum }
@@ -97,8 +97,8 @@ extension NodeHost {
     return consenting.flatMap { $0.contains(configuration.node) ? $0.count : nil }
   }
 
-  /// Checks that a node that is to vote is there to do it.
-  private func checkPresence(of node: NodeID) throws(AdminCommandError) {
+  /// Checks that a prospective validator is a reachable member.
+  private func checkReachability(of node: NodeID) throws(AdminCommandError) {
     let id = node.key.hexadecimal
     guard let member = members.first(where: { $0.node == node }), member.role != nil else {
       throw AdminCommandError(
@@ -112,7 +112,7 @@ extension NodeHost {
     }
   }
 
-  /// Has this node nullify its doubtful views; returns the line that answers the operator.
+  /// Nullifies the views that are in doubt, and returns the response line.
   func resumeVoting(in swarm: SwarmHost) throws(AdminCommandError) -> String {
     guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")

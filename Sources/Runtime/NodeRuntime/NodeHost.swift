@@ -19,9 +19,9 @@ internal import Telemetry
 /// The I/O shell of a `NodeMachine`, on one event loop thread. `NodeRuntime` owns the process, its
 /// listeners, peer connections and control plane, and hosts the swarms.
 ///
-/// A turn of the loop gathers events in the machine; at its end the machine is told so, and what it
-/// asks for is done: for a swarm by its `SwarmHost`, for the control plane here. What other threads
-/// find out comes back through mailboxes.
+/// Each loop iteration feeds events to the machine. At its end the machine is notified and its
+/// effects are performed: a swarm's by its `SwarmHost`, the control plane's here. Results from
+/// other threads arrive through mailboxes.
 ///
 /// ```
 /// QUIC ─► PeerLinks ─┬─► SwarmHost: verifier, storage, execution ─┐
@@ -37,10 +37,10 @@ final class NodeHost {
   var keyRotator: KeyRotator?
   private(set) var core: NodeMachine
   private var effects = NodeEffects()
-  /// What was asked for last, kept for its memory.
+  /// The previous effects buffer, kept to reuse its allocations.
   private var spareEffects = NodeEffects()
   private var timer: TimerToken?
-  /// Whether the machine has had an event since its last turn ended.
+  /// Whether the machine has had an event since the last iteration ended.
   private var hasStepped = true
 
   /// The connections to other nodes.
@@ -53,36 +53,32 @@ final class NodeHost {
   /// The requests that wait for the control plane or for `main`.
   let waits = PendingRequests()
 
-  // The control plane.
-  /// Steps that the control log's storage had no room for, oldest first.
-  var controlWritesHeld: [ControlWrite] = []
+  /// Writes waiting for space in the Raft storage queue, oldest first.
+  var pendingControlWrites: [ControlWrite] = []
   /// Encodes the control state.
   var encoder: WorkerThread?
 
-  /// Messages of members that break the rules of the control log.
-  var controlBreaches: UInt64 = 0
-  /// Since when this node knows the present leader; `nil` while it knows none.
-  var ledSince: Instant?
+  /// The number of peer messages that violated the Raft protocol.
+  var raftViolations: UInt64 = 0
+  /// The time since which this node has known the current leader; `nil` while it knows none.
+  var leaderKnownSince: Instant?
 
-  /// Tickets that are out.
+  /// The outstanding join tokens, by guest key.
   var guests = SortedMap<NodeID, Guest>()
-  /// Where writes wait when the disk is full.
+  /// The reserved disk space, on which writes wait when the disk is full.
   var reserve: DiskReserve?
-  /// Whether the disk is full, so that nothing new is taken.
+  /// Whether the disk is full, so that new writes are rejected.
   var isDiskFull: Bool { reserve?.isReleased == true }
-  /// Where the log goes.
   var logOutput: LogOutput?
-  /// Who has started the node as a service.
+  /// The service manager that started the node, if any.
   var service: ServiceNotifier?
-  /// What keeps the node from serving as it should.
-  var watch = TroubleWatch()
-  /// What the process takes of its host.
+  var healthMonitor = HealthMonitor()
   var usage = ProcessUsage()
-  /// Called at the end of every turn, after everything else.
+  /// Called at the end of every loop iteration, after everything else.
   var onTurnEnd: (() -> Void)?
-  /// When the node started, in milliseconds since 1970 of the cluster's time.
+  /// The node's start in cluster time, in Unix milliseconds.
   let startedMilliseconds: UInt64
-  /// Why the node must stop; set once.
+  /// The fatal error that is stopping the node; set once.
   private(set) var fatal: String?
 
   init(
@@ -106,46 +102,46 @@ final class NodeHost {
       step(.deadline)
       for swarm in dueSwarms { swarm.step(.deadline) }
     }
-    watchTroubles()
+    startHealthChecks()
     loop.onTurnEnd { [unowned self] in endTurn() }
   }
 
-  /// Both clocks at the start of this turn.
+  /// Both clocks at the start of this loop iteration.
   var moment: Moment { Moment(of: loop) }
 
   /// The cluster's time in milliseconds since 1970.
   var wallMilliseconds: UInt64 { core.time.time(at: moment) }
 
-  /// Asks the machine in its place: what `core` gives away is a copy. The question may ask the node
-  /// for nothing else.
-  func ask<Answer>(_ question: (borrowing NodeMachine) -> Answer) -> Answer {
-    lend(&core, to: question)
+  /// Reads the machine in place, whereas `core` returns a copy. `body` must not call the node.
+  func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output {
+    lend(&core, to: body)
   }
 
-  /// Asks the machine's part of a swarm in its place, in the same way.
-  func ask<Answer>(
-    _ swarm: SwarmIndex, _ question: (borrowing SwarmMachine) -> Answer
-  ) -> Answer {
-    core.lend(swarm, to: question)
+  /// Reads a swarm's machine in place, under the same rule.
+  func withMachine<Output>(
+    _ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output
+  ) -> Output {
+    core.lend(swarm, to: body)
   }
 
-  /// Gives the machine one event; what it asks for is done at the end of the turn.
+  /// Passes one event to the machine. Its effects are performed at the end of the loop iteration.
   func step(_ event: consuming NodeEvent) {
     core.handle(event, at: moment, into: &effects)
     hasStepped = true
     loop.requestTurnEnd()
   }
 
-  /// The swarms besides `main` that have something to do; an idle one costs a turn only this test.
+  /// The swarms other than `main` that have work due. An idle swarm costs only this check per
+  /// iteration.
   private var dueSwarms: [SwarmHost] {
     guard swarms.count > 1 else { return [] }
     let now = moment
-    return swarms.dropFirst().filter { ask($0.index) { $0.isDue(at: now) } || !$0.isOpen }
+    return swarms.dropFirst().filter { withMachine($0.index) { $0.isDue(at: now) } || !$0.isOpen }
   }
 
-  /// Gives a swarm a new core.
-  func place(_ machine: consuming SwarmMachine, as swarm: SwarmIndex, number: SwarmNumber?) {
-    // Freeing the earlier core takes as long as its tables are large.
+  /// Replaces a swarm's core.
+  func install(_ machine: consuming SwarmMachine, as swarm: SwarmIndex, number: SwarmNumber?) {
+    // Freeing the old core takes time proportional to its tables.
     var earlier = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
     core.host(machine, as: swarm, number: number, at: moment)
     deallocator.take(&earlier, weight: 1)
@@ -155,8 +151,8 @@ final class NodeHost {
 
   private func endTurn() {
     var rounds = 0
-    // Most turns of an idle node are acknowledgements of packets, which the machine never sees.
-    // Doing what it asks can make events; the bound only keeps a turn finite.
+    // Most iterations of an idle node handle only ACKs, which the machine never sees. Effects can
+    // produce new events; the bound only keeps an iteration finite.
     while hasStepped, rounds < 8, fatal == nil {
       hasStepped = false
       core.handle(.turnEnded, at: moment, into: &effects)
@@ -164,25 +160,25 @@ final class NodeHost {
       for swarm in due {
         core.handle(.swarm(swarm.index, .turnEnded), at: moment, into: &effects)
       }
-      if carryOut(for: due) { hasStepped = true }
+      if perform(for: due) { hasStepped = true }
       rounds += 1
     }
     guard fatal == nil else { return }
     if hasStepped { loop.requestTurnEnd() }
     links.pauseBundles(links.swarm.isBacklogged)
-    links.askNames()
+    links.requestNames()
     let now = moment.instant
     var deadline = core.nextDeadline?.nanoseconds ?? .max
     for swarm in swarms {
-      // First what came: a turn may bring it when the time for it is just over.
+      // Poll before expiring: a result may arrive in the iteration in which its deadline passes.
       swarm.waits.poll()
       swarm.waits.advance(to: now)
     }
-    // Apart, since the end of a wait can begin one in another swarm.
+    // A separate pass, since completing a wait can start one in another swarm.
     for swarm in swarms {
       deadline = min(deadline, swarm.waits.nextDeadline?.nanoseconds ?? .max)
       if swarm.index != .main {
-        let due = ask(swarm.index) { $0.nextDeadline }.map {
+        let due = withMachine(swarm.index) { $0.nextDeadline }.map {
           $0 + fleet.timerSlack(of: swarm, at: now)
         }
         deadline = min(deadline, due?.nanoseconds ?? .max)
@@ -192,30 +188,30 @@ final class NodeHost {
     onTurnEnd?()
   }
 
-  /// Does what the machine asked for; true when that gave it new events. Once the node has failed
-  /// nothing leaves it any more.
-  private func carryOut(for due: [SwarmHost]) -> Bool {
+  /// Performs the machine's effects. Returns true if that fed it new events. A failed node emits
+  /// nothing more.
+  private func perform(for due: [SwarmHost]) -> Bool {
     swap(&spareEffects, &effects)
     defer { spareEffects.removeAll(inSwarms: due.map { Int($0.index.value) }) }
-    return lend(&spareEffects) { carryOut($0, for: due) }
+    return lend(&spareEffects) { perform($0, for: due) }
   }
 
-  private func carryOut(_ asked: borrowing NodeEffects, for due: [SwarmHost]) -> Bool {
-    var hasEvents = carryOut(asked.swarms[0], for: main)
+  private func perform(_ requested: borrowing NodeEffects, for due: [SwarmHost]) -> Bool {
+    var hasEvents = perform(requested.swarms[0], for: main)
     for swarm in due {
-      hasEvents = carryOut(asked.swarms[Int(swarm.index.value)], for: swarm) || hasEvents
+      hasEvents = perform(requested.swarms[Int(swarm.index.value)], for: swarm) || hasEvents
     }
     guard fatal == nil else { return false }
     // Before the replies, so that a client's next request finds what its command has changed.
-    fleet.follow()
-    carryOut(asked.control)
-    if asked.isClockSkewed != nil { fleet.main.lookForTroubles(atOnce: true) }
+    fleet.reconcile()
+    perform(requested.control)
+    if requested.isClockSkewed != nil { fleet.main.checkHealth(force: true) }
     return hasEvents
   }
 
-  private func carryOut(_ effects: SwarmEffects, for swarm: SwarmHost) -> Bool {
+  private func perform(_ effects: SwarmEffects, for swarm: SwarmHost) -> Bool {
     if swarms.count > 1, let bundles = effects.batch?.bundles, !bundles.isEmpty {
-      fleet.noteWritten(
+      fleet.recordWrite(
         bytes: bundles.reduce(0) { $0 + Int($1.header.bodyByteCount) }, in: swarm.index)
     }
     return swarm.carryOut(effects)
@@ -229,19 +225,20 @@ final class NodeHost {
     loop.stop()
   }
 
-  /// Stops a swarm's core, and returns the outcomes of the writes that waited.
+  /// Stops a swarm's core, and returns the outcomes of the pending writes.
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { core.close(swarm, at: moment) }
 
   /// Acts on a change of `main`, which also stores the members' addresses and the join tokens.
   func mainDid(_ change: SwarmChange) {
     switch change {
-    case .changeMembers: links.followMembers()
+    case .changeMembers: links.reconcileMembers()
     case .fail(let reason): fail(reason)
     case .findTrouble, .close: break
     case .reopen:
-      links.followMembers()
+      links.reconcileMembers()
       announceSelf()
-      // A snapshot replaces the database that holds them. If this is refused, a restart loses them.
+      // A snapshot replaces the database with the join tokens. If this write is rejected, a restart
+      // loses them.
       if !guests.isEmpty { _ = storeGuests() }
     }
   }

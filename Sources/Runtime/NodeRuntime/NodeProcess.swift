@@ -35,14 +35,14 @@ package final class NodeProcess {
 
   /// Opens a node on this thread.
   package convenience init(_ configuration: NodeConfiguration, _ logger: Logger) throws {
-    try self.init(configuration, logger, NodeProcess.places(configuration))
+    try self.init(configuration, logger, NodeProcess.clientCapacity(configuration))
   }
 
-  init(_ configuration: NodeConfiguration, _ logger: Logger, _ places: ClientPlaces) throws {
+  init(_ configuration: NodeConfiguration, _ logger: Logger, _ capacity: ClientCapacity) throws {
     self.configuration = configuration
     self.logger = logger
     volume = Volume.mount(at: configuration.dataDirectory)
-    // Refused now, and not when the first archive is due.
+    // Reject invalid recipients now rather than when the first backup is due.
     _ = try BackupRun.recipients(configuration)
     // A running node holds this lock also during a repair, when it has released its swarm's.
     let control = Files.resolve("control", in: configuration.dataDirectory)
@@ -56,12 +56,12 @@ package final class NodeProcess {
     reserve = try NodeStart.makeReserve(configuration, logger)
     node = try NodeProcess.open(configuration, logger, reserve, on: loop)
     let settings = configuration.settings
-    let isCramped = places.connections < settings.limits.apiConnections
-    node.watch.connectionsMax = isCramped ? places.connections : nil
+    let isLimited = capacity.connections < settings.limits.apiConnections
+    node.healthMonitor.connectionsMax = isLimited ? capacity.connections : nil
     try node.restoreGuests()
     node.start()
     try NodeProcess.connect(node, logger)
-    sockets = try NodeStart.makeSocketServer(places, on: loop)
+    sockets = try NodeStart.makeSocketServer(capacity, on: loop)
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     node.fleet.makeAPI = { [sockets] in
       AgentAPI($0, origins: settings.apiOrigins, sockets: sockets, budget: budget)
@@ -69,17 +69,17 @@ package final class NodeProcess {
     http = try HTTPPump(
       loop: loop,
       configuration: NodeStart.serverConfiguration(
-        configuration, apiConnections: places.connections),
+        configuration, apiConnections: capacity.connections),
       budget: budget, handler: SwarmRouter(main: node.fleet.main.serve(), swarms: node.fleet).handle
     )
-    node.fleet.connections = { [unowned http] in (http.connectionCount, places.connections) }
+    node.fleet.connections = { [unowned http] in (http.connectionCount, capacity.connections) }
     admin = node.openAdmin()
     node.announceSelf()
     node.keyRotator = configuration.masterKey.map { _ in KeyRotator(encryption, logger) }
   }
 
-  static func places(_ configuration: NodeConfiguration) throws -> ClientPlaces {
-    try DescriptorShares.places(
+  static func clientCapacity(_ configuration: NodeConfiguration) throws -> ClientCapacity {
+    try DescriptorBudget.clientCapacity(
       configuration.settings.limits, descriptorsMax: Descriptors.raiseLimit(),
       isTLS: configuration.apiCertificateFile != nil)
   }
@@ -103,7 +103,7 @@ package final class NodeProcess {
     let control = try NodeStart.openControl(
       configuration, logger, reserve, onDurable: { _ = durable.post($0) },
       onFailure: { _ = failures.post($0) })
-    // What was stored may have taken long to read.
+    // Recovery may have taken a long time.
     loop.refreshClock()
     let now = Moment(of: loop)
     let node = NodeHost(
@@ -131,13 +131,13 @@ package final class NodeProcess {
     logger.log(.error, "certificate not reloaded", ["reason": fault])
   }
 
-  /// Lets the node reach what outlives it.
-  func equip(_ output: LogOutput, _ service: ServiceNotifier?) {
+  /// Attaches the process-wide objects that outlive the node.
+  func attach(_ output: LogOutput, _ service: ServiceNotifier?) {
     node.logOutput = output
     node.service = service
   }
 
-  /// Lets peers reach a node.
+  /// Starts the node's QUIC transport.
   private static func connect(_ node: NodeHost, _ logger: Logger) throws {
     let transport = try QUICTransport(
       configuration: NodeStart.transportConfiguration(
@@ -164,20 +164,20 @@ package final class NodeProcess {
       service?.reportStopping()
       loop.stop()
     }
-    node.informService()
+    node.attachServiceManager()
     if node.fatal == nil { try loop.run() }
     return try stop()
   }
 
-  /// Takes no more requests, answers those under way, tells peers, and closes the databases.
+  /// Stops accepting requests, drains those in flight, notifies peers and closes the databases.
   ///
-  /// A node that has failed answers nothing more: it cannot stand for what it would say.
+  /// A failed node skips the drain, because its responses could not be trusted.
   private func stop() throws -> Int32 {
     if node.fatal == nil { try drain() }
     admin?.stop()
     http.stop()
 
-    // What still waits for room will not get it, and would keep its thread from ending.
+    // Fail the writes that wait for disk space, or their threads would never exit.
     reserve.end()
 
     try run(nanoseconds: 2_000_000_000) { [loop] in
@@ -197,20 +197,20 @@ package final class NodeProcess {
     return 0
   }
 
-  /// Serves the requests that are under way to their end, for at most two seconds.
+  /// Finishes the in-flight requests, for at most two seconds.
   private func drain() throws {
     http.quiesce()
     sockets.quiesce()
     node.fleet.quiesce()
-    // Whoever leads hands its office over first: the others need not find out by waiting.
+    // A leader transfers leadership first, which spares the others an election timeout.
     node.step(.control(.leaving))
     node.onTurnEnd = { [unowned self] in
       guard node.swarms.allSatisfy({ $0.waits.count(.level) == 0 }),
         node.fleet.forwarder.serving.isEmpty
       else { return }
-      // Behind the answers that were owed.
+      // Only after the pending responses.
       sockets.closeAll()
-      if http.isIdle && sockets.isIdle && node.hasLeft { loop.stop() }
+      if http.isIdle && sockets.isIdle && node.hasHandedOffLeadership { loop.stop() }
     }
     try run(nanoseconds: 2_000_000_000) {}
     node.onTurnEnd = nil

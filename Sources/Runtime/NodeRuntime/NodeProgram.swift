@@ -5,8 +5,7 @@ internal import ServiceNotices
 internal import SwarmRuntime
 internal import Telemetry
 
-/// One node's process: opens what is stored, starts its listeners and runs until it is told to
-/// stop.
+/// The entry point of a node: opens its storage, starts its listeners and runs until it is stopped.
 package enum NodeProgram {
   /// The version of the program.
   package static let version = "0.9.0"
@@ -33,26 +32,26 @@ package enum NodeProgram {
     do {
       try Files.checkWritable(configuration.dataDirectory)
       try KeyCheck.run(configuration)
-      let places = try NodeProcess.places(configuration)
-      if let ticket = configuration.joinToken, !NodeStart.hasJoined(configuration) {
-        try Joiner.join(configuration, ticket, logger)
-        // Before the mark, since no later start reads the ticket.
-        try KnownPeers.addIntroducer(of: ticket, configuration)
-        try NodeStart.noteJoined(configuration)
+      let capacity = try NodeProcess.clientCapacity(configuration)
+      if let joinToken = configuration.joinToken, !NodeStart.hasJoined(configuration) {
+        try Joiner.join(configuration, joinToken, logger)
+        // Before the marker, since no later startup reads the join token.
+        try KnownPeers.addIntroducer(of: joinToken, configuration)
+        try NodeStart.markJoined(configuration)
       }
-      let process = try NodeProcess(configuration, logger, places)
-      process.equip(output, service)
+      let process = try NodeProcess(configuration, logger, capacity)
+      process.attach(output, service)
       isUp = true
       return try process.run()
     } catch is SnapshotDownload.Stopped {
       return 0
     } catch {
-      return end(after: error, isUp: isUp, configuration, logger)
+      return reportExit(after: error, isUp: isUp, configuration, logger)
     }
   }
 
-  /// Logs why the node ends, and returns the exit code.
-  private static func end(
+  /// Logs why the node exits, and returns the exit code.
+  private static func reportExit(
     after error: any Error, isUp: Bool, _ configuration: NodeConfiguration, _ logger: Logger
   ) -> Int32 {
     if [configuration.directory, configuration.dataDirectory].contains(where: DiskSpace.isFull) {

@@ -20,9 +20,9 @@ internal import SwarmRuntime
 internal import Telemetry
 internal import WebSockets
 
-/// Brings a node from its files to a machine that is ready to run.
+/// The steps of a node's startup, from its files to a runnable machine.
 enum NodeStart {
-  /// Keeps some room of the disk back, for when it is full.
+  /// Reserves disk space to release when the disk is full.
   static func makeReserve(
     _ configuration: NodeConfiguration, _ logger: Logger
   ) throws -> DiskReserve {
@@ -41,25 +41,26 @@ enum NodeStart {
   static func repairControl(_ configuration: NodeConfiguration, _ logger: Logger) throws {
     let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
     try repair.recordIfMissing()
-    guard let damage = repair.report.corruptions.first, let aside = try repair.run(isForced: false)
+    guard let corruption = repair.report.corruptions.first, let aside = try repair.run(isForced: false)
     else { return }
     logger.log(
       .error, "the Raft log was corrupt",
-      ["found": "\(damage)", "repair": repair.plan, "setAside": aside])
+      ["found": "\(corruption)", "repair": repair.plan, "setAside": aside])
     try NodeEncryption.prepare(
       "\(configuration.dataDirectory)/control", under: configuration.masterKey)
   }
 
-  /// Opens the control log. A founder begins in life 0, once: a mark beside its key says that it
-  /// did, so that one whose data is gone comes back as somebody who has promised nothing. Where the
-  /// cluster goes on with the state of another one, the log was begun with the rest of the data.
+  /// Opens the Raft log. An initial member starts in incarnation 0 only once: a marker beside its
+  /// key records that, so after losing its data it returns as a new incarnation with no votes or
+  /// promises. In a cluster restored from another one, the log was created with the rest of the
+  /// data.
   static func openControl(
     _ configuration: NodeConfiguration, _ logger: Logger, _ reserve: DiskReserve,
     onDurable: @escaping @Sendable (UInt64) -> Void, onFailure: @escaping @Sendable (String) -> Void
   ) throws -> ControlStorage.Opened {
-    let mark = Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory)
-    let isFounder = configuration.genesis.voter(configuration.node) != nil
-    let isFirst = isFounder && !Files.exists(mark) && configuration.genesis.base == nil
+    let marker = Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory)
+    let isInitialMember = configuration.genesis.voter(configuration.node) != nil
+    let isFirst = isInitialMember && !Files.exists(marker) && configuration.genesis.base == nil
     var options = ControlStorageOptions()
     options.reserve = reserve
     let opened = try ControlStorage.open(
@@ -68,15 +69,15 @@ enum NodeStart {
       logger: logger,
       onDurable: onDurable,
       onFailure: { onFailure("Raft storage failed: \($0)") })
-    if opened.isNew && isFounder && !isFirst {
+    if opened.isNew && isInitialMember && !isFirst {
       logger.log(
         .warning,
         "the Raft log is missing; rejoining as a learner with a new incarnation")
     }
-    if Files.exists(mark) {
-      try Files.syncName(mark)
+    if Files.exists(marker) {
+      try Files.syncName(marker)
     } else {
-      try Files.create(mark, Array("yes\n".utf8))
+      try Files.create(marker, Array("yes\n".utf8))
     }
     return opened
   }
@@ -90,7 +91,7 @@ enum NodeStart {
       seed: Entropy.digest().words.0)
   }
 
-  /// What the node says of itself to other members.
+  /// Returns the attributes that the node advertises to other members.
   private static func attributes(_ configuration: NodeConfiguration) -> MemberAttributes {
     let settings = configuration.settings
     let role: MembershipCore.MemberRole =
@@ -100,18 +101,18 @@ enum NodeStart {
         address: settings.transportAdvertise.description,
         apiAddress: settings.apiURL,
         region: settings.region, zone: settings.zone,
-        role: settings.isEdge ? .edge : role, protocolVersion: knownRules)
+        role: settings.isEdge ? .edge : role, protocolVersion: advertisedVersion)
     else { preconditionFailure("an address or place exceeds its limit") }
     return attributes
   }
 
-  /// The rules that the node says it knows. `SWARMORACLE_RULES` lowers them, so that tests can run
-  /// an upgrade with one program.
-  private static var knownRules: UInt16 {
-    guard let text = getenv("SWARMORACLE_RULES"), let rules = UInt16(String(cString: text)) else {
+  /// The protocol version that the node advertises. `SWARMORACLE_RULES` lowers it, so that tests
+  /// can run an upgrade with one binary.
+  private static var advertisedVersion: UInt16 {
+    guard let text = getenv("SWARMORACLE_RULES"), let version = UInt16(String(cString: text)) else {
       return ProtocolVersion.latest
     }
-    return min(max(rules, ProtocolVersion.initial), ProtocolVersion.latest)
+    return min(max(version, ProtocolVersion.initial), ProtocolVersion.latest)
   }
 
   // MARK: Listeners
@@ -140,10 +141,10 @@ enum NodeStart {
     return quic
   }
 
-  /// Who serves WebSockets, on a thread of their own.
-  static func makeSocketServer(_ places: ClientPlaces, on loop: EventLoop) throws -> SocketServer {
+  /// Creates the WebSocket server, which runs on its own thread.
+  static func makeSocketServer(_ capacity: ClientCapacity, on loop: EventLoop) throws -> SocketServer {
     var limits = SocketLimits()
-    limits.socketsMax = places.sockets
+    limits.socketsMax = capacity.sockets
     return try SocketServer(loop: loop, limits: limits)
   }
 
@@ -156,7 +157,7 @@ enum NodeStart {
     server.connectionsMax = apiConnections
     server.bodyBytesMax = configuration.settings.limits.requestBodyBytes
     server.parkedMax = apiConnections
-    // All events of one revision go out together: the end of a lease with every key it may have.
+    // All events of a revision are sent together, such as a lease's expiry with all its keys.
     server.streamBytesMax = 8 << 20
     server.tls = try certificate(configuration)
     return server
@@ -172,7 +173,7 @@ enum NodeStart {
     )
   }
 
-  /// Makes the service with what `node.json` says of it.
+  /// Creates the service as configured in `node.json`.
   static func makeService(
     of swarm: SwarmHost, _ settings: NodeSettings, _ logger: Logger
   ) -> AgentService {
@@ -201,13 +202,13 @@ enum NodeStart {
 
   // MARK: Joining
 
-  /// Whether this directory's node was admitted before: a ticket serves once.
+  /// Whether this directory's node was already admitted; a join token is single-use.
   static func hasJoined(_ configuration: NodeConfiguration) -> Bool {
     Files.exists(
       Files.resolve(NodeConfiguration.joinedFileName, in: configuration.directory))
   }
 
-  static func noteJoined(_ configuration: NodeConfiguration) throws {
+  static func markJoined(_ configuration: NodeConfiguration) throws {
     try Files.create(
       Files.resolve(NodeConfiguration.joinedFileName, in: configuration.directory),
       Array("yes\n".utf8))

@@ -3,17 +3,17 @@ internal import Configuration
 internal import Glibc
 internal import Primitives
 
-/// What this process takes of its host: looked at when somebody asks, and cheap to look at.
+/// The process's CPU and memory usage, sampled cheaply on demand.
 struct ProcessUsage {
-  /// The least time over which the processor's load is told.
+  /// The minimum interval over which CPU usage is averaged.
   private static let window = TimeSpan.seconds(5)
 
-  private var lookedAt = Instant.origin
-  private var processorNanoseconds: UInt64 = 0
-  /// How many hundredths of one processor were used when last looked.
-  private(set) var processorPercent: UInt64 = 0
+  private var sampledAt = Instant.origin
+  private var cpuNanoseconds: UInt64 = 0
+  /// The CPU usage at the last sample, in percent of one core.
+  private(set) var cpuPercent: UInt64 = 0
 
-  /// The resident bytes of the process, and those of them that no file backs.
+  /// The resident set size of the process and its anonymous part, in bytes.
   static var memory: (resident: Int, anonymous: Int)? {
     // Without /proc nothing is known.
     let text = String(decoding: (try? Files.read("/proc/self/statm")) ?? [], as: UTF8.self)
@@ -21,7 +21,7 @@ struct ProcessUsage {
     return bytes.count > 2 ? (bytes[1], bytes[1] - bytes[2]) : nil
   }
 
-  /// The memory that the process could still take.
+  /// The memory that the process could still allocate.
   static var freeBytes: UInt64 {
     // Without /proc nothing is known to be free.
     let text = String(decoding: (try? Files.read("/proc/meminfo")) ?? [], as: UTF8.self)
@@ -31,28 +31,28 @@ struct ProcessUsage {
     return min(available, memoryLimitBytes - min(memoryLimitBytes, UInt64(memory?.resident ?? 0)))
   }
 
-  /// The memory that it may hold: what its control group allows, or the host has.
+  /// The lower of the cgroup's memory limit and the host's RAM.
   static let memoryLimitBytes: UInt64 = {
     let host = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))))
-    // Hosts without unified control groups set no such limits.
+    // Hosts without cgroup v2 set no such limit.
     let groups = (try? Files.read("/proc/self/cgroup")) ?? []
-    let place = String(decoding: groups, as: UTF8.self).split(separator: "\n")
+    let cgroupPath = String(decoding: groups, as: UTF8.self).split(separator: "\n")
       .first { $0.hasPrefix("0::/") }?.dropFirst(3)
-    guard let place,
-      let text = try? Files.read("/sys/fs/cgroup\(place)/memory.max"),
+    guard let cgroupPath,
+      let text = try? Files.read("/sys/fs/cgroup\(cgroupPath)/memory.max"),
       // Without a limit the file says `max`.
       let limit = UInt64(String(decoding: text, as: UTF8.self).prefix(while: \.isNumber))
     else { return host }
     return min(host, limit)
   }()
 
-  /// Looks at the load since the last time, unless that was just now.
-  mutating func look(at now: Instant) {
-    let elapsed = now.since(lookedAt).nanoseconds
+  /// Samples the CPU usage, unless the last sample is more recent than `window`.
+  mutating func sample(at now: Instant) {
+    let elapsed = now.since(sampledAt).nanoseconds
     guard elapsed >= ProcessUsage.window.nanoseconds else { return }
     let used = SystemClock.processCPUNanoseconds
-    // Before the first look the time counts from the start of the host, which says nothing.
-    if lookedAt != .origin { processorPercent = (used - processorNanoseconds) * 100 / elapsed }
-    (lookedAt, processorNanoseconds) = (now, used)
+    // The first interval starts at boot, so it is meaningless.
+    if sampledAt != .origin { cpuPercent = (used - cpuNanoseconds) * 100 / elapsed }
+    (sampledAt, cpuNanoseconds) = (now, used)
   }
 }

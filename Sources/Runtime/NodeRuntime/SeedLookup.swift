@@ -2,29 +2,29 @@ internal import Configuration
 internal import Platform
 internal import Reactor
 
-/// Finds out where seeds are, on a thread that may wait for name servers.
+/// Resolves the seeds' host names on a thread that may block on DNS.
 final class SeedLookup {
   private let seeds: [SeedAddress]
-  private var answers: Mailbox<[SocketAddress]>?
-  /// Looks the names up, while it does.
+  private var results: Mailbox<[SocketAddress]>?
+  /// The thread of the lookup in progress.
   private var thread: WorkerThread?
 
-  /// Hands what the names lead to over to `found`, on the loop.
-  init(_ seeds: [SeedAddress], _ loop: EventLoop, found: @escaping ([SocketAddress]) -> Void) {
+  /// `onResolved` receives the addresses on the event loop.
+  init(_ seeds: [SeedAddress], _ loop: EventLoop, onResolved: @escaping ([SocketAddress]) -> Void) {
     self.seeds = seeds
-    answers = loop.makeMailbox(limit: 1) { [weak self] (addresses: [[SocketAddress]]) in
+    results = loop.makeMailbox(limit: 1) { [weak self] (addresses: [[SocketAddress]]) in
       self?.thread?.join()
       self?.thread = nil
-      found(Array(addresses.joined()))
+      onResolved(Array(addresses.joined()))
     }
   }
 
-  /// Looks all names up, unless that is under way.
+  /// Resolves all names, unless a lookup is in progress.
   func begin() {
-    guard !seeds.isEmpty, thread == nil, let answers else { return }
+    guard !seeds.isEmpty, thread == nil, let results else { return }
     thread = WorkerThread { [seeds] in
-      // There is room: the next lookup begins after this answer was taken.
-      _ = answers.post(seeds.flatMap { HostLookup.addresses(of: $0.host, port: $0.port) })
+      // The mailbox cannot be full: the next lookup starts only after this result is consumed.
+      _ = results.post(seeds.flatMap { HostLookup.addresses(of: $0.host, port: $0.port) })
     }
   }
 }

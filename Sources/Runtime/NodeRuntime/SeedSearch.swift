@@ -1,46 +1,45 @@
 package import Primitives
 
-/// Decides when a node looks for members where it was told that some may be found.
+/// Decides when a node dials its configured seeds.
 ///
-/// Members are dialled at the addresses that they announced. When these have changed while no two
-/// nodes could tell each other, only seeds help. A node goes on until a majority is in reach, so
-/// that nodes which have found each other in pairs do not stop there.
+/// Members are dialled at their announced addresses. If these changed while no two nodes were
+/// connected, only seeds can help. A node continues until it reaches a majority, so that nodes that
+/// have found each other in pairs do not stop there.
 package struct SeedSearch: Sendable {
-  /// How much of the cluster is connected.
-  package enum Reach: Sendable {
+  /// The part of the cluster that is connected.
+  package enum Connectivity: Sendable {
     /// No other member.
-    case nobody
+    case isolated
     /// Some, but no majority of the voters.
-    case some
-    /// All that it takes.
-    case enough
+    case minority
+    /// A majority of the voters.
+    case quorum
   }
 
-  /// The time that members have to answer at the addresses that are known.
-  static let patience = TimeSpan.milliseconds(500)
-  /// The longest time between two looks while nobody is in reach, and while some are.
-  static let longestAlone = TimeSpan.seconds(5)
-  static let longestWithSome = TimeSpan.seconds(30)
+  /// The time that members get to respond at their known addresses.
+  static let initialDelay = TimeSpan.milliseconds(500)
+  /// The backoff limits with no reachable member, and with a minority.
+  static let isolatedDelayMax = TimeSpan.seconds(5)
+  static let minorityDelayMax = TimeSpan.seconds(30)
 
-  private var delay = SeedSearch.patience
-  /// When to look next; `nil` while everything is in reach.
+  private var delay = SeedSearch.initialDelay
+  /// The time of the next attempt; `nil` while a quorum is reachable.
   package private(set) var deadline: Instant?
 
-  /// Begins without a need to look.
   package init() {}
 
-  /// Takes note of what is in reach at `now`; returns whether to dial the seeds.
-  package mutating func looks(_ reach: Reach, at now: Instant) -> Bool {
-    let longest: TimeSpan
-    switch reach {
-    case .enough:
+  /// Records the connectivity at `now`, and returns whether to dial the seeds.
+  package mutating func shouldDial(_ connectivity: Connectivity, at now: Instant) -> Bool {
+    let delayMax: TimeSpan
+    switch connectivity {
+    case .quorum:
       self = SeedSearch()
       return false
-    case .some: longest = SeedSearch.longestWithSome
-    case .nobody: longest = SeedSearch.longestAlone
+    case .minority: delayMax = SeedSearch.minorityDelayMax
+    case .isolated: delayMax = SeedSearch.isolatedDelayMax
     }
     let isDue = deadline.map { $0 <= now } ?? false
-    if isDue { delay = min(TimeSpan(nanoseconds: delay.nanoseconds * 2), longest) }
+    if isDue { delay = min(TimeSpan(nanoseconds: delay.nanoseconds * 2), delayMax) }
     if isDue || deadline == nil { deadline = now + delay }
     return isDue
   }

@@ -8,11 +8,11 @@ internal import SnapshotCore
 internal import SwarmRuntime
 internal import Telemetry
 
-/// Fetches a snapshot before a fresh node starts, from the founders and the `KnownPeers`.
+/// Fetches a snapshot before a fresh node starts, from the initial members and the `KnownPeers`.
 ///
-/// It runs a transport and a loop of its own, with the node's key. When nobody has a snapshot the
-/// node starts with nothing, and everything comes by replay.
-final class SnapshotClient: VisitingDelegate {
+/// It runs its own transport and event loop, with the node's key. If no peer has a snapshot, the
+/// node starts empty and replays the full history.
+final class SnapshotClient: OutboundOnlyDelegate {
   private let configuration: NodeConfiguration
   private let logger: Logger
   private let download: SnapshotDownload
@@ -30,20 +30,20 @@ final class SnapshotClient: VisitingDelegate {
     loop = try EventLoop()
   }
 
-  private var isOver: Bool { download.isOver || failure != nil }
+  private var isFinished: Bool { download.isOver || failure != nil }
 
-  /// Runs the download until it is over; throws `SnapshotDownload.Stopped` after a signal.
+  /// Runs the download to completion; throws `SnapshotDownload.Stopped` after a signal.
   func run() throws {
     var quic = try NodeStart.transportConfiguration(configuration, seed: loop.now())
-    // The node's own addresses are for the node: nobody is to find this side there.
+    // Use ephemeral ports, so that peers that dial the node do not reach this client.
     quic.bindAddresses = configuration.settings.transportListen.compactMap {
       SocketAddress($0.isIPv6 ? "[::]:0" : "0.0.0.0:0")
     }
     let transport = try QUICTransport(
       configuration: quic, loop: loop, delegate: self, log: TransportLog.sink(logger))
     self.transport = transport
-    timer = loop.makeTimer { [unowned self] in give(.deadline) }
-    give(.deadline)
+    timer = loop.makeTimer { [unowned self] in handle(.deadline) }
+    handle(.deadline)
     let signals = try TerminationSignals.watch(on: loop) { [unowned self] signal in
       logger.log(.info, "shutting down", ["signal": "\(signal)"])
       failure = SnapshotDownload.Stopped()
@@ -54,19 +54,19 @@ final class SnapshotClient: VisitingDelegate {
     let seeds = SeedLookup(configuration.settings.transportSeeds, loop) { addresses in
       for address in addresses { transport.discover(at: address) }
     }
-    seek(seeds, after: SeedSearch.patience)
+    dialSeeds(seeds, after: SeedSearch.initialDelay)
     try loop.run()
     transport.shutdown { [loop] in loop.stop() }
     try loop.run()
     if let failure { throw failure }
   }
 
-  /// Looks for members at the seeds as long as none is in reach.
-  private func seek(_ seeds: SeedLookup, after delay: TimeSpan) {
+  /// Dials the seeds periodically while no member is connected.
+  private func dialSeeds(_ seeds: SeedLookup, after delay: TimeSpan) {
     loop.schedule(at: loop.now() + delay.nanoseconds) { [weak self] in
-      guard let self, !isOver else { return }
+      guard let self, !isFinished else { return }
       if connections.allSatisfy({ $0.id == nil }) { seeds.begin() }
-      seek(seeds, after: SeedSearch.longestAlone)
+      dialSeeds(seeds, after: SeedSearch.isolatedDelayMax)
     }
   }
 
@@ -83,27 +83,27 @@ final class SnapshotClient: VisitingDelegate {
     }
   }
 
-  private func give(_ event: SnapshotFetch.Event) {
-    guard !isOver else { return }
+  private func handle(_ event: SnapshotFetch.Event) {
+    guard !isFinished else { return }
     do {
-      try download.handle(event, at: Instant(nanoseconds: loop.refreshClock())) { carryOut($0) }
+      try download.handle(event, at: Instant(nanoseconds: loop.refreshClock())) { perform($0) }
     } catch {
       failure = error
     }
     if let deadline = download.nextDeadline, let timer { loop.arm(timer, at: deadline.nanoseconds) }
-    if isOver { loop.stop() }
+    if isFinished { loop.stop() }
   }
 
-  private func carryOut(_ effects: SnapshotFetch.Effects) {
+  private func perform(_ effects: SnapshotFetch.Effects) {
     for request in requests.remove(effects.cancelled) { transport?.cancel(request) }
-    for ask in effects.requests {
-      if let id = connections[Int(ask.peer.value)].id,
-        case .sent(let request) = transport?.request(ask.frame, to: id)
+    for outgoing in effects.requests {
+      if let id = connections[Int(outgoing.peer.value)].id,
+        case .sent(let request) = transport?.request(outgoing.frame, to: id)
       {
-        requests.add(request, for: ask.identifier)
+        requests.add(request, for: outgoing.identifier)
       } else {
-        // Not at once: the step that asked is not over.
-        loop.schedule(at: loop.now()) { [weak self] in self?.give(.failed(ask.identifier)) }
+        // Deferred, because the step that emitted the request is still running.
+        loop.schedule(at: loop.now()) { [weak self] in self?.handle(.failed(outgoing.identifier)) }
       }
     }
     for ban in effects.banned {
@@ -131,7 +131,7 @@ final class SnapshotClient: VisitingDelegate {
   ) {
     guard let index = index(of: key) else { return }
     connections[index].id = id
-    give(.connected(PeerIndex(UInt16(index))))
+    handle(.connected(PeerIndex(UInt16(index))))
   }
 
   func transport(
@@ -140,7 +140,7 @@ final class SnapshotClient: VisitingDelegate {
   ) {
     guard let index = index(of: key), connections[index].id == id else { return }
     connections[index].id = nil
-    give(.disconnected(PeerIndex(UInt16(index))))
+    handle(.disconnected(PeerIndex(UInt16(index))))
   }
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
@@ -148,6 +148,6 @@ final class SnapshotClient: VisitingDelegate {
   }
 
   func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
-    if let event = requests.end(id, reason) { give(event) }
+    if let event = requests.end(id, reason) { handle(event) }
   }
 }

@@ -6,7 +6,7 @@ internal import Records
 /// The members that a node knew last, itself included, with their addresses and names.
 ///
 /// The file is beside the node's key and outlives the data directory: a node without data must find
-/// its cluster also when every founder has left it.
+/// its cluster even after all initial members have left.
 enum KnownPeers {
   private static let fileName = NodeConfiguration.peersFileName
 
@@ -26,10 +26,10 @@ enum KnownPeers {
 
   /// Adds the member that admitted this node, which may be the only one that it knows.
   static func addIntroducer(
-    of ticket: JoinToken, _ configuration: NodeConfiguration
+    of joinToken: JoinToken, _ configuration: NodeConfiguration
   ) throws(IOError) {
     var addresses = all(configuration)
-    addresses[ticket.introducer] = ticket.address.description
+    addresses[joinToken.introducer] = joinToken.address.description
     try write(contents(addresses, names: names(configuration)), configuration)
   }
 
@@ -40,7 +40,7 @@ enum KnownPeers {
     return addresses
   }
 
-  /// Where this node was when the file was written.
+  /// Returns this node's address as of the last write of the file.
   static func ownAddress(_ configuration: NodeConfiguration) -> String? {
     all(configuration)[configuration.node]
   }

@@ -9,30 +9,30 @@ internal import SwarmRuntime
 internal import SwarmState
 internal import Telemetry
 
-/// Where members are dialled.
+/// The choice of addresses at which members are dialled.
 extension PeerLinks {
-  /// Dials every member at its latest address, and nobody else.
-  func followMembers() {
+  /// Dials every member at its latest address, and stops dialling non-members.
+  func reconcileMembers() {
     guard isUp else { return }
     var addresses = memberAddresses
     addresses[configuration.node] = configuration.settings.transportAdvertise.description
-    notePeers(addresses)
+    savePeers(addresses)
     addresses[configuration.node] = nil
     for (member, _) in dialled.entries where addresses[member] == nil {
       dialled[member] = nil
       transport.forget(member.key)
     }
     let families = transport.boundAddresses.map(\.family)
-    // Half of the connections are for those who dial this node.
+    // Reserve half of the connections for inbound peers.
     let dialledMax = transport.configuration.connectionsMax / 2
     for (member, address) in addresses.entries where dialled[member] != address {
       let isVoter = configuration.genesis.voter(member) != nil
       guard isVoter || dialled[member] != nil || dialled.count < dialledMax else { continue }
-      // Also who cannot be dialled is a member that seeds may lead to.
+      // A member without a usable address may still be found through seeds.
       dialled[member] = address
       guard address != NetworkAddress.placeholder.description else { continue }
-      // What a member announces was written by somebody else: a name, or a family of addresses that
-      // this node has no socket for.
+      // An announced address is untrusted input: it may be a host name, or of a family that this
+      // node has no socket for.
       guard let target = SocketAddress(address), families.contains(target.family) else {
         logger.log(
           .warning, "cannot dial a peer's address",
@@ -40,7 +40,7 @@ extension PeerLinks {
         continue
       }
       // A connection that is up stays up: any member can announce any address, and a new one is
-      // needed only once the old one has led nowhere.
+      // needed only once the old one has failed.
       transport.connect(to: target, expecting: member.key)
     }
   }
@@ -52,22 +52,22 @@ extension PeerLinks {
     for voter in configuration.genesis.voters {
       addresses[voter.node] = voter.transport.description
     }
-    for (member, address) in remembered.entries { addresses[member] = address }
+    for (member, address) in savedPeers.entries { addresses[member] = address }
     for member in node.main.machine.tables.members {
       addresses[member.node] = member.transportAddress
     }
-    for (member, _) in addresses.entries where isShutOut(member) && !isConnected(member) {
+    for (member, _) in addresses.entries where isBanned(member) && !isConnected(member) {
       addresses[member] = nil
     }
     return addresses
   }
 
-  /// Writes down whom this node could ask if it lost what it holds, on a thread of its own, since
-  /// the disk may take long. What changes meanwhile is written when it is done.
-  private func notePeers(_ addresses: SortedMap<NodeID, String>) {
+  /// Saves the peers that this node would contact after losing its data, on another thread because
+  /// the disk may be slow. Concurrent changes are saved afterwards.
+  private func savePeers(_ addresses: SortedMap<NodeID, String>) {
     let contents = KnownPeers.contents(addresses, names: names)
-    guard peersWriter == nil, contents != peersNoted else { return }
-    peersNoted = contents
+    guard peersWriter == nil, contents != savedPeersFile else { return }
+    savedPeersFile = contents
     let handle = loop.handle
     let links = LoopBound(self)
     peersWriter = WorkerThread { [configuration, logger] in
@@ -79,18 +79,18 @@ extension PeerLinks {
       _ = handle.post { _ in
         links.value?.peersWriter?.join()
         links.value?.peersWriter = nil
-        links.value?.followMembers()
+        links.value?.reconcileMembers()
       }
     }
   }
 
-  /// Goes back and forth between a voter's address in the genesis document and the one that was
-  /// announced since: any member can announce a wrong one, and a voter may have moved.
+  /// Alternates between a voter's address in the genesis document and the one that was announced
+  /// since: any member can announce a wrong one, and a voter may have moved.
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
     guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
     let announced = dialled[voter.node].flatMap { SocketAddress($0) }
-    let founding = voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
-    guard let other = address == founding ? announced : founding, other != address,
+    let genesisAddress = voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
+    guard let other = address == genesisAddress ? announced : genesisAddress, other != address,
       transport.boundAddresses.contains(where: { $0.family == other.family })
     else { return }
     transport.connect(to: other, expecting: key)

@@ -9,9 +9,9 @@ internal import Telemetry
 
 /// The network faults that operators have injected into this node.
 struct InjectedFaults {
-  /// Those of the admin socket, which last until they are replaced.
+  /// The admin socket's faults, which last until they are replaced.
   fileprivate(set) var local: [PeerFault] = []
-  /// Those of a remote drill, and the timer that ends them.
+  /// A remote drill's faults, and their expiry timer.
   fileprivate var remote: (lease: FaultLease, expiry: TimerToken)?
 }
 
@@ -56,7 +56,7 @@ extension PeerLinks {
 
   private func applyFaults(seed: UInt64) {
     transport.setFaults(faults, seed: seed)
-    node.fleet.main.lookForTroubles(atOnce: true)
+    node.fleet.main.checkHealth(force: true)
   }
 }
 

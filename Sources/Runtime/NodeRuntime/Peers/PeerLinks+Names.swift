@@ -9,11 +9,11 @@ internal import Records
 /// and nothing is replicated.
 extension PeerLinks {
   /// The protocol version that introduces the request.
-  private static let nameRules: UInt16 = 7
+  private static let nameVersion: UInt16 = 7
 
-  /// Asks the peers that have connected since the last call.
-  func askNames() {
-    guard !unnamed.isEmpty, node.main.protocolVersion >= PeerLinks.nameRules else { return }
+  /// Requests the names of the peers that have connected since the last call.
+  func requestNames() {
+    guard !unnamed.isEmpty, node.main.protocolVersion >= PeerLinks.nameVersion else { return }
     for member in unnamed {
       guard let id = request([RequestKind.name.rawValue], ofMember: member) else { continue }
       nameRequests[id] = member
@@ -21,19 +21,20 @@ extension PeerLinks {
     unnamed = []
   }
 
-  /// Takes a response; false unless it is to `requestNames`. An invalid name is ignored.
-  func takeName(_ frame: [UInt8], _ id: RequestID) -> Bool {
+  /// Handles a response, and returns false unless it is to a name request. An invalid name is
+  /// ignored.
+  func receiveName(_ frame: [UInt8], _ id: RequestID) -> Bool {
     guard let member = nameRequests[id] else { return false }
     let name = String(decoding: frame.prefix(Name.bytesMax + 1), as: UTF8.self)
     if Name.isValid(name), names[member] != name {
       names[member] = name
-      followMembers()
+      reconcileMembers()
     }
     return true
   }
 
-  /// The display name of each of some members. One that is unknown goes by the start of its id, and
-  /// one that another present member has, too, gets that appended.
+  /// Returns the members' display names. An unknown name is replaced with the short node ID, and a
+  /// name shared with another current member gets that ID appended.
   func displayNames(of members: [NodeID]) -> [String] {
     let given = members.map { $0 == configuration.node ? configuration.settings.name : names[$0] }
     let isPresent = members.map { !node.core.control.isRemoved($0) }

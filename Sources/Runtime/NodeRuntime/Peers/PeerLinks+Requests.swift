@@ -6,9 +6,9 @@ internal import Records
 internal import SwarmRuntime
 internal import Telemetry
 
-/// Questions to peers and their questions, and the answers to both.
+/// Requests to and from peers, and their responses.
 extension PeerLinks {
-  /// Asks a peer; `nil` when that cannot be done now.
+  /// Sends a request to a peer; `nil` when that cannot be done now.
   func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID? {
     guard let connection = connection(to: peer),
       case .sent(let request) = transport.request(frame, to: connection)
@@ -16,13 +16,13 @@ extension PeerLinks {
     return request
   }
 
-  /// The same of a member by its name.
+  /// Sends a request to a member by its node ID.
   func request(_ frame: [UInt8], ofMember member: NodeID) -> RequestID? {
     index(of: member).flatMap { request(frame, of: $0) }
   }
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
-    if takeName(frame, id) { return }
+    if receiveName(frame, id) { return }
     node.fleet.calls.receive(frame, id)
     for swarm in node.swarms { swarm.receiveResponse(frame, id) }
   }
@@ -64,62 +64,62 @@ extension PeerLinks {
     transport.cancel(id)
   }
 
-  /// The key of who asks.
+  /// Returns the requester's key.
   func key(of id: RequestID) -> PeerKey? { transport.statistics(id.connection)?.key }
 
-  /// Answers a request with one frame.
+  /// Responds with one frame.
   func answer(_ id: RequestID, _ frame: [UInt8]) {
     _ = transport.respond(to: id, frame: frame, last: true)
   }
 
-  /// Expects the frames that answer a request, from whoever reads them.
-  func beginAnswer(_ id: RequestID) { answers[id] = [] }
+  /// Registers a deferred response.
+  func beginAnswer(_ id: RequestID) { pendingResponses[id] = [] }
 
-  /// Sends the frames as the connection takes them; false when nobody wants them any more.
+  /// Streams a deferred response under flow control; false if the request is no longer pending.
   func finishAnswer(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
-    guard answers[id] != nil else { return false }
-    answers[id] = frames.reversed()
-    continueAnswer(id)
+    guard pendingResponses[id] != nil else { return false }
+    pendingResponses[id] = frames.reversed()
+    continueResponse(id)
     return true
   }
 
-  /// Gives no answer; false when nobody wants it any more.
+  /// Cancels a deferred response; false if the request is no longer pending.
   @discardableResult
   func cancelAnswer(_ id: RequestID) -> Bool {
-    guard answers.removeValue(forKey: id) != nil else { return false }
+    guard pendingResponses.removeValue(forKey: id) != nil else { return false }
     transport.cancel(id)
     return true
   }
 
   func transport(_ transport: QUICTransport, responseWritable id: RequestID) {
-    continueAnswer(id)
+    continueResponse(id)
   }
 
   func transport(_ transport: QUICTransport, requestCancelled id: RequestID) {
     node.fleet.forwarder.serving[id]?.abandon()
-    answers[id] = nil
+    pendingResponses[id] = nil
   }
 
-  /// Forgets the answers that were for a connection which is gone.
-  func dropAnswers(on connection: PeerConnectionID) {
-    for id in answers.keys where id.connection == connection { answers[id] = nil }
+  /// Drops the pending responses of a closed connection.
+  func dropResponses(on connection: PeerConnectionID) {
+    for id in pendingResponses.keys where id.connection == connection { pendingResponses[id] = nil }
   }
 
-  private func continueAnswer(_ id: RequestID) {
-    guard var frames = answers[id] else { return }
+  private func continueResponse(_ id: RequestID) {
+    guard var frames = pendingResponses[id] else { return }
     while let frame = frames.last {
       switch transport.respond(to: id, frame: frame, last: false) {
       case .queued:
         frames.removeLast()
       case .full:
-        answers[id] = frames
+        pendingResponses[id] = frames
         return
       case .notConnected:
-        answers[id] = nil
+        pendingResponses[id] = nil
         return
       }
     }
-    answers[id] = nil
+    pendingResponses[id] = nil
     _ = transport.finishResponse(to: id)
   }
 }

@@ -4,34 +4,32 @@ internal import Primitives
 internal import QUICTransport
 internal import Reactor
 
-/// What a node needs to find members by their hosts' names.
+/// The state of peer discovery through seed host names.
 struct SeedDialling {
-  /// When to look.
   var search = SeedSearch()
   /// Fires when the next step is due.
   var timer: TimerToken?
-  /// What the names lead to.
   var lookup: SeedLookup?
 }
 
 /// Finding members whose addresses are no longer those that they announced.
 extension PeerLinks {
-  /// Looks for members at the seeds if it is time to; called whenever a connection comes or goes.
-  func seekMembers() {
+  /// Dials the seeds if that is due. Called whenever a connection opens or closes.
+  func discoverMembers() {
     guard isUp, !dialled.entries.isEmpty else { return }
-    if seeds.search.looks(reach, at: moment.instant) { lookUpSeeds() }
+    if seeds.search.shouldDial(connectivity, at: moment.instant) { lookUpSeeds() }
     guard let deadline = seeds.search.deadline else { return }
-    let timer = seeds.timer ?? loop.makeTimer { [unowned self] in seekMembers() }
+    let timer = seeds.timer ?? loop.makeTimer { [unowned self] in discoverMembers() }
     seeds.timer = timer
     loop.arm(timer, at: deadline.nanoseconds)
   }
 
-  private var reach: SeedSearch.Reach {
-    guard hasPeers else { return .nobody }
-    return node.isQuorumInReach ? .enough : .some
+  private var connectivity: SeedSearch.Connectivity {
+    guard hasPeers else { return .isolated }
+    return node.isQuorumReachable ? .quorum : .minority
   }
 
-  /// Knocks wherever the seeds are.
+  /// Resolves the seeds and probes their addresses.
   private func lookUpSeeds() {
     let lookup =
       seeds.lookup

@@ -12,55 +12,55 @@ internal import SwarmRuntime
 internal import SwarmState
 internal import Telemetry
 
-/// The connections of a node: who is at the other end, and what goes to and comes from there.
+/// A node's peer connections: the identity of each peer, and the routing of its frames.
 ///
-/// A peer has one index for as long as the node runs, whichever connection it comes by. What comes
-/// on a channel is handed to whoever reads it; each of them validates its own kind.
+/// A peer keeps one index across reconnects for as long as the node runs. Incoming frames are
+/// dispatched by channel, and each receiver validates its own.
 final class PeerLinks: PeerNetwork {
-  /// Nodes that one run of this node may meet; a core numbers them with sixteen bits.
+  /// The limit on distinct peers in one run; the cores use 16-bit indexes.
   private static let peersMax = 4_096
 
   unowned let node: NodeHost
-  private var transportOrNone: QUICTransport?
+  private var attachedTransport: QUICTransport?
   private var indexes: [NodeID: PeerIndex] = [:]
   var peers: [PeerRecord] = []
   /// All other members, and where they are dialled.
   var dialled = SortedMap<NodeID, String>()
   /// The other members that this node knew when it started, whatever its tables have.
-  let remembered: SortedMap<NodeID, String>
+  let savedPeers: SortedMap<NodeID, String>
   /// The names that other members have reported.
   var names: [NodeID: String]
   /// Members that have not been asked for their name since they connected.
   var unnamed: Set<NodeID> = []
   var nameRequests: [RequestID: NodeID] = [:]
   /// The file of known peers as it was last written.
-  var peersNoted: [UInt8] = []
-  /// Writes them down.
+  var savedPeersFile: [UInt8] = []
+  /// The thread that writes that file.
   var peersWriter: WorkerThread?
-  /// When a member was last met or lost.
+  /// The time at which a member last connected or disconnected.
   private(set) var changedAt = Instant.origin
   var seeds = SeedDialling()
-  /// Whether peers are held back from pushing.
+  /// Whether backpressure has paused peers' pushes.
   private(set) var arePaused = false
-  /// Members that say that another process runs with this node's key.
-  private var keyWitnesses: Set<NodeID> = []
+  /// Members that have reported another process using this node's key.
+  private var duplicateKeyReporters: Set<NodeID> = []
   var injected = InjectedFaults()
-  /// Answers under way, each with the frames that are not yet with the transport, last first.
-  var answers: [RequestID: [[UInt8]]] = [:]
+  /// The frames of in-flight responses that the transport has not accepted yet, in reverse order.
+  var pendingResponses: [RequestID: [[UInt8]]] = [:]
   var counters = LinkCounters()
 
   init(of node: NodeHost) {
     self.node = node
-    remembered = KnownPeers.read(node.configuration)
+    savedPeers = KnownPeers.read(node.configuration)
     names = KnownPeers.names(node.configuration)
   }
 
   var transport: QUICTransport {
-    guard let transportOrNone else { preconditionFailure("the transport is not up yet") }
-    return transportOrNone
+    guard let attachedTransport else { preconditionFailure("the transport is not up yet") }
+    return attachedTransport
   }
 
-  var isUp: Bool { transportOrNone != nil }
+  var isUp: Bool { attachedTransport != nil }
   var configuration: NodeConfiguration { node.configuration }
   var loop: EventLoop { node.loop }
   var logger: Logger { node.logger }
@@ -82,42 +82,42 @@ final class PeerLinks: PeerNetwork {
   }
 
   /// Cancels the responses that a closed swarm will not complete.
-  func cancelAnswers() {
-    for (id, frames) in answers where frames.isEmpty { cancelAnswer(id) }
+  func cancelResponses() {
+    for (id, frames) in pendingResponses where frames.isEmpty { cancelAnswer(id) }
   }
 
-  /// Takes the transport that this is the delegate of, and dials.
+  /// Attaches the transport whose delegate this is, and starts dialling.
   func attach(_ transport: QUICTransport) {
     changedAt = moment.instant
-    transportOrNone = transport
-    followMembers()
-    seekMembers()
+    attachedTransport = transport
+    reconcileMembers()
+    discoverMembers()
   }
 
-  // MARK: Who is there
+  // MARK: Peers
 
-  /// Whether a node is a founder, remembered or announced in a lane, and is not shut out.
+  /// Whether a node is an initial member, a saved peer or announced in a lane, and is not banned.
   func isMember(_ member: NodeID) -> Bool {
-    guard !isShutOut(member) else { return false }
+    guard !isBanned(member) else { return false }
     return configuration.genesis.voter(member) != nil || member == configuration.node
-      || remembered[member] != nil
+      || savedPeers[member] != nil
       || node.main.ask { $0.tables.members }.contains { $0.node == member }
   }
 
   /// Whether a node was removed and may not connect.
-  func isShutOut(_ member: NodeID) -> Bool { node.ask { $0.control.isBanned(member) } }
+  func isBanned(_ member: NodeID) -> Bool { node.withMachine { $0.control.isBanned(member) } }
 
-  /// Whether anybody is connected.
+  /// Whether any peer is connected.
   var hasPeers: Bool { peers.contains { $0.connection != nil } }
 
   /// Whether a connection to the node is up.
   func isConnected(_ member: NodeID) -> Bool { connection(to: member) != nil }
 
-  /// Whether a node lives, as membership sees it, and is connected; or is this one.
+  /// Whether a node is connected and alive according to membership, or is this node.
   func isInReach(_ member: NodeID) -> Bool {
     if member == configuration.node { return true }
     guard isConnected(member) else { return false }
-    let members = node.ask { $0.control.membership.members }
+    let members = node.withMachine { $0.control.membership.members }
     return members.first { $0.node == member }?.state.isPresent ?? false
   }
 
@@ -125,15 +125,15 @@ final class PeerLinks: PeerNetwork {
     connection(to: member).flatMap { transport.statistics($0) }
   }
 
-  /// Members that are away and said that another process runs with this node's key, ascending.
-  var awayWitnesses: [NodeID] { keyWitnesses.filter { !isConnected($0) }.sorted() }
+  /// The disconnected members that have reported a duplicate of this node's key, ascending.
+  var disconnectedReporters: [NodeID] { duplicateKeyReporters.filter { !isConnected($0) }.sorted() }
 
   /// The machine's index of the peer on a connection.
   func peer(of id: PeerConnectionID) -> PeerIndex? {
     peers.firstIndex { $0.connection == id }.map { PeerIndex(UInt16($0)) }
   }
 
-  /// The machine's index of a member that was met.
+  /// The machine's index of a member that has connected before.
   func index(of member: NodeID) -> PeerIndex? { indexes[member] }
 
   private func connection(to member: NodeID) -> PeerConnectionID? {
@@ -142,9 +142,9 @@ final class PeerLinks: PeerNetwork {
 
   func connection(to peer: PeerIndex) -> PeerConnectionID? { peers[Int(peer.value)].connection }
 
-  // MARK: What is said
+  // MARK: Sending
 
-  /// Sends a frame; false when the channel has no room.
+  /// Sends a frame; false when the channel is full.
   @discardableResult
   func send(_ frame: [UInt8], on channel: Channel, to peer: PeerIndex) -> Bool {
     guard let connection = connection(to: peer) else { return true }
@@ -158,37 +158,38 @@ final class PeerLinks: PeerNetwork {
     _ = transport.send(datagram: datagram, to: connection)
   }
 
-  /// Pushes a bundle, unless the peer's channel is known to be full; false when it is from now on.
+  /// Pushes a bundle, unless the peer's channel is known to be full; false if it has just become
+  /// full.
   func push(_ bundle: [UInt8], to peer: PeerIndex) -> Bool {
-    guard !peers[Int(peer.value)].isBlocked, !send(bundle, on: .bundles, to: peer) else {
+    guard !peers[Int(peer.value)].isPushBlocked, !send(bundle, on: .bundles, to: peer) else {
       return true
     }
-    peers[Int(peer.value)].isBlocked = true
+    peers[Int(peer.value)].isPushBlocked = true
     return false
   }
 
-  /// Sends a message of agreement, unless the peer's channel is known to be full; false when it is
-  /// from now on.
+  /// Sends a BFT message, unless the peer's channel is known to be full; false if it has just
+  /// become full.
   func agree(_ frame: [UInt8], with peer: PeerIndex) -> Bool {
     guard frame.count <= FinalityMessage.bytesMax else {
-      // No peer would take it.
+      // Every peer would reject it.
       counters.consensusFramesDropped += 1
       return true
     }
-    guard !peers[Int(peer.value)].isDeaf, !send(frame, on: .consensus, to: peer) else {
+    guard !peers[Int(peer.value)].isConsensusBlocked, !send(frame, on: .consensus, to: peer) else {
       return true
     }
-    peers[Int(peer.value)].isDeaf = true
+    peers[Int(peer.value)].isConsensusBlocked = true
     return false
   }
 
-  /// Holds back what peers push, or lets it come again.
-  func pauseBundles(_ isLoaded: Bool) {
-    guard isLoaded != arePaused else { return }
-    arePaused = isLoaded
-    counters.inputPauses += isLoaded ? 1 : 0
+  /// Pauses or resumes the bundles that peers push.
+  func pauseBundles(_ isBacklogged: Bool) {
+    guard isBacklogged != arePaused else { return }
+    arePaused = isBacklogged
+    counters.inputPauses += isBacklogged ? 1 : 0
     for connection in peers.compactMap(\.connection) {
-      if isLoaded {
+      if isBacklogged {
         transport.pauseBundles(connection)
       } else {
         transport.resumeBundles(connection)
@@ -196,9 +197,9 @@ final class PeerLinks: PeerNetwork {
     }
   }
 
-  // MARK: Who must go
+  // MARK: Rejecting peers
 
-  /// Counts a message that is none, and ends the connection unless that proves nothing.
+  /// Counts a malformed message, and disconnects the peer if that `isProof` of a fault.
   func refuseMessage(
     _ message: StaticString = "rejected a message", from peer: PeerIndex, _ reason: String,
     isProof: Bool = true
@@ -211,47 +212,47 @@ final class PeerLinks: PeerNetwork {
     drop(peer, "disconnected a peer", "\(reason)")
   }
 
-  /// Logs something hostile or broken, and ends the connection that it came on.
+  /// Logs a peer's fault and disconnects it.
   func drop(_ peer: PeerIndex, _ message: StaticString, _ reason: String) {
-    if let connection = connection(to: peer) { refuse(message, connection, reason) }
+    if let connection = connection(to: peer) { reject(message, connection, reason) }
   }
 
-  private func refuse(_ message: StaticString, _ id: PeerConnectionID, _ reason: String) {
+  private func reject(_ message: StaticString, _ id: PeerConnectionID, _ reason: String) {
     let peer = peer(of: id).map { peers[Int($0.value)].node.key.hexadecimal } ?? "guest"
     logger.log(.warning, message, ["peer": peer, "reason": reason])
     transport.disconnect(id)
   }
 
-  private func refuseGuest(_ id: PeerConnectionID) {
+  private func rejectGuest(_ id: PeerConnectionID) {
     counters.guestFramesRefused += 1
-    refuse("rejected a frame", id, "a non-member may only request to join")
+    reject("rejected a frame", id, "a non-member may only request to join")
   }
 
-  /// Turns away a peer whose program does not know the rules in force. It dials again and again, so
-  /// this node's log says it once a minute; the peer's says it each time.
-  func drop(_ peer: PeerIndex, knowing rules: UInt16) {
-    let place = Int(peer.value)
-    guard let connection = peers[place].connection else { return }
+  /// Disconnects a peer that does not support the active protocol version. It keeps redialling, so
+  /// this node logs that once a minute; the peer logs it each time.
+  func drop(_ peer: PeerIndex, withVersion peerVersion: UInt16) {
+    let index = Int(peer.value)
+    guard let connection = peers[index].connection else { return }
     let version = ProtocolVersion.firstRelease(supporting: node.core.control.protocolVersion)
     let now = moment.instant
-    if peers[place].outdatedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
-      peers[place].outdatedAt = now
+    if peers[index].outdatedLoggedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
+      peers[index].outdatedLoggedAt = now
       logger.log(
         .warning, "a peer's version is too old for this cluster",
-        ["peer": peers[place].node.key.hexadecimal, "rules": "\(rules)", "needs": version])
+        ["peer": peers[index].node.key.hexadecimal, "rules": "\(peerVersion)", "needs": version])
     }
     transport.disconnect(
       connection, because: "this cluster requires swarmoracle \(version) or later")
   }
 }
 
-/// What was counted of connections since the node started; for metrics.
+/// The connection metrics since the node started.
 struct LinkCounters {
   var messagesRefused: UInt64 = 0
   var requestsRefused: UInt64 = 0
-  /// Frames from connections that were let in with a ticket only.
+  /// Frames from connections authenticated only by a join token.
   var guestFramesRefused: UInt64 = 0
-  /// Times that peers were held back because input piled up.
+  /// The number of times that backpressure paused peers.
   var inputPauses: UInt64 = 0
   var consensusFramesDropped: UInt64 = 0
   var crashHints: UInt64 = 0
@@ -294,7 +295,7 @@ extension PeerLinks: QUICTransportDelegate {
       index = known
     } else {
       guard peers.count < PeerLinks.peersMax else {
-        refuse("too many peers", id, "\(peers.count) are already known")
+        reject("too many peers", id, "\(peers.count) are already known")
         return
       }
       index = PeerIndex(UInt16(peers.count))
@@ -302,25 +303,25 @@ extension PeerLinks: QUICTransportDelegate {
       peers.append(PeerRecord(node: member))
     }
     peers[Int(index.value)].connection = id
-    peers[Int(index.value)].isBlocked = false
-    peers[Int(index.value)].isDeaf = false
+    peers[Int(index.value)].isPushBlocked = false
+    peers[Int(index.value)].isConsensusBlocked = false
     unnamed.insert(member)
     if arePaused { transport.pauseBundles(id) }
     logger.log(.info, "connected", ["peer": member.key.short, "address": address.description])
-    // Where a member was met it is looked for again, whatever it has announced.
+    // Redial the address that worked, whatever the member has announced.
     if role == .dialler { transport.connect(to: address, expecting: key) }
     changedAt = moment.instant
     node.step(.connected(index, member))
     swarm.peerChanged(index, isConnected: true)
     for tenant in node.fleet.tenants { tenant.peers.peerChanged(index, isConnected: true) }
-    seekMembers()
+    discoverMembers()
   }
 
   func transport(
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    dropAnswers(on: id)
+    dropResponses(on: id)
     guard let index = peer(of: id) else { return }
     let member = peers[Int(index.value)].node
     peers[Int(index.value)].connection = nil
@@ -329,18 +330,18 @@ extension PeerLinks: QUICTransportDelegate {
     node.step(.disconnected(index))
     swarm.peerChanged(index, isConnected: false)
     for tenant in node.fleet.tenants { tenant.peers.peerChanged(index, isConnected: false) }
-    if case .keyInUse(let place) = reason { noteTwin(at: place, seenBy: member) }
-    if isShutOut(member) { followMembers() }
-    seekMembers()
+    if case .keyInUse(let location) = reason { recordDuplicateKey(at: location, seenBy: member) }
+    if isBanned(member) { reconcileMembers() }
+    discoverMembers()
   }
 
-  /// Stops the node when more members than may lie say that its key is in use elsewhere: they have
-  /// taken nothing from it, and two processes must not vote as one.
-  private func noteTwin(at place: String, seenBy member: NodeID) {
-    keyWitnesses.insert(member)
-    guard keyWitnesses.count > dialled.count / 3 else { return }
+  /// Stops the node once more members than can be Byzantine report its key in use elsewhere. They
+  /// have accepted nothing from it, and two processes must not vote as one.
+  private func recordDuplicateKey(at address: String, seenBy member: NodeID) {
+    duplicateKeyReporters.insert(member)
+    guard duplicateKeyReporters.count > dialled.count / 3 else { return }
     node.fail(
-      "another process is using this node's key, at \(place): stop one of them; to add a "
+      "another process is using this node's key, at \(address): stop one of them; to add a "
         + "node, run swarmoracle node init --join")
   }
 
@@ -357,7 +358,7 @@ extension PeerLinks: QUICTransportDelegate {
     _ transport: QUICTransport, received frame: [UInt8], on channel: Channel,
     from id: PeerConnectionID
   ) {
-    guard let peer = peer(of: id) else { return refuseGuest(id) }
+    guard let peer = peer(of: id) else { return rejectGuest(id) }
     if SwarmNetwork.isEnvelope(frame) { return node.fleet.receive(frame, on: channel, from: peer) }
     switch channel {
     case .bundles: swarm.receiveBundle(frame, from: peer)
@@ -378,22 +379,22 @@ extension PeerLinks: QUICTransportDelegate {
   func transport(
     _ transport: QUICTransport, receivedDatagram datagram: [UInt8], from id: PeerConnectionID
   ) {
-    guard let peer = peer(of: id) else { return refuseGuest(id) }
+    guard let peer = peer(of: id) else { return rejectGuest(id) }
     node.receiveControl(datagram, from: peer, isDatagram: true)
   }
 
   func transport(_ transport: QUICTransport, writable id: PeerConnectionID, channel: Channel) {
     guard let peer = peer(of: id) else { return }
-    let place = Int(peer.value)
+    let location = Int(peer.value)
     let swarms = [swarm] + node.fleet.tenants.filter { $0.peers.isUp(peer) }.map(\.swarm)
     switch channel {
     case .bundles:
-      peers[place].isBlocked = false
+      peers[location].isPushBlocked = false
       for swarm in swarms { swarm.step(.pushReady(peer)) }
     case .consensus:
-      guard peers[place].isDeaf else { return }
-      peers[place].isDeaf = false
-      for swarm in swarms { swarm.step(.finality(.pathFree(peer, peers[place].node))) }
+      guard peers[location].isConsensusBlocked else { return }
+      peers[location].isConsensusBlocked = false
+      for swarm in swarms { swarm.step(.finality(.pathFree(peer, peers[location].node))) }
     case .control: break
     }
   }

@@ -2,16 +2,15 @@ internal import Primitives
 internal import QUICTransport
 internal import Records
 
-/// A peer as its links know it: its place in the machine and its connection.
+/// The connection state of one peer.
 struct PeerRecord {
-  /// The node.
   let node: NodeID
   /// The connection that is up now.
   var connection: PeerConnectionID?
   /// Whether its push channel is full.
-  var isBlocked = false
-  /// Whether its consensus channel is full: agreement says nothing to it until there is room.
-  var isDeaf = false
-  /// When the log last said that the peer's program is too old.
-  var outdatedAt: Instant?
+  var isPushBlocked = false
+  /// Whether its consensus channel is full; BFT messages to it are dropped until that drains.
+  var isConsensusBlocked = false
+  /// The time of the last log line about the peer's outdated version.
+  var outdatedLoggedAt: Instant?
 }

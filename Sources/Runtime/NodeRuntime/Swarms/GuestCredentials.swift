@@ -11,7 +11,7 @@ internal import Wire
 /// The revocations of agents whose sessions read a peered swarm at this node.
 ///
 /// They are in the lanes of the agent's own swarm, so its hosts are polled while a session is in
-/// use. Without a recent report a session is refused, since it may have been revoked.
+/// use. Without a recent report a session is rejected, since it may have been revoked.
 final class GuestCredentials {
   private static let period = TimeSpan.seconds(1)
   private static let ageMax = TimeSpan.seconds(5)
@@ -42,7 +42,7 @@ final class GuestCredentials {
       return now < entry.reportedAt + Self.ageMax ? entry.state : nil
     }
     guard entries[source]?.count ?? 0 < Self.agentsMax,
-      fleet.node.commandRules >= CredentialState.protocolVersion
+      fleet.node.commandVersion >= CredentialState.protocolVersion
     else { return nil }
     if entries.isEmpty { schedule() }
     entries[source, default: [:]][agent] = Entry(usedAt: now)

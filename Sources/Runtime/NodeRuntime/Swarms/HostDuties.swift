@@ -57,7 +57,7 @@ final class HostDuties {
       if let start = record.drainingMilliseconds {
         drain(since: start, budget)
       } else {
-        followHostChange()
+        advanceHostChange()
       }
     }
     guard record.activeHosts.first(where: tenant.peers.isInReach) == tenant.configuration.node
@@ -69,8 +69,8 @@ final class HostDuties {
     sync(service)
   }
 
-  private func order(_ command: SwarmCommand, ending task: Task? = nil) {
-    tenant.fleet.order(.swarm(record.number, command)) { [self] _ in
+  private func propose(_ command: SwarmCommand, ending task: Task? = nil) {
+    tenant.fleet.propose(.swarm(record.number, command)) { [self] _ in
       if let task { running.remove(task) }
     }
   }
@@ -91,7 +91,7 @@ final class HostDuties {
       setup.fileBytes
     } completion: { [self] result in
       if case .success(let bytes) = result { budget.fileBytes = bytes }
-      // Counting takes time on the loop, so it is the rarer the more questions are open.
+      // Counting runs on the event loop, so its interval grows with the number of open questions.
       guard now >= min(countDue, sampleDue) else {
         running.remove(.measuring)
         measured?.at = now
@@ -116,7 +116,7 @@ final class HostDuties {
       report.reasons = [tenant.failure?.reason ?? "it is opening or repairing its files"]
       return report
     }
-    tenant.hosted.lookForTroubles(atOnce: true)
+    tenant.hosted.checkHealth(force: true)
     report.isReady =
       tenant.hosted.troubles.blockers.isEmpty
       && !tenant.hosted.troubles.contains { $0.condition == .catchingUp }
@@ -127,7 +127,7 @@ final class HostDuties {
     report.backupAgeSeconds = swarm.backupAgeSeconds
     report.copiesBackups = tenant.configuration.settings.backup?.command != nil
     report.freeBytes = ProcessUsage.freeBytes
-    // A new swarm has no memories to be behind with.
+    // A new swarm has no memories, so they cannot be lagging.
     let isNew = swarm.ask { $0.tables.counts.agents == 0 }
     report.reasons = tenant.hosted.troubles.filter { !isNew || $0.condition != .memoriesBehind }.map(
       \.reason)
@@ -143,7 +143,7 @@ final class HostDuties {
 
   // MARK: Confirmations
 
-  private func followHostChange() {
+  private func advanceHostChange() {
     guard record.changingHost != nil else { return }
     let (record, isCaughtUp, arePlaced) = (
       record, tenant.hosted.catchUp.isCaughtUp, swarm.areMemoriesPlaced
@@ -172,7 +172,7 @@ final class HostDuties {
   private func confirm() {
     running.insert(.confirming)
     confirmedVersion = record.version
-    order(.confirm(tenant.configuration.node, version: record.version), ending: .confirming)
+    propose(.confirm(tenant.configuration.node, version: record.version), ending: .confirming)
   }
 
   // MARK: The first host
@@ -189,13 +189,13 @@ final class HostDuties {
       let health = SwarmHealth(record, reports, in: tenant.fleet.controlState, members: [])
       let time = tenant.node.wallMilliseconds
       if let scale = autoscaler.step(record, health.sample, at: time) {
-        order(.scale(scale, at: time))
+        propose(.scale(scale, at: time))
       }
       defer { status = health.status }
       guard health.status != status ?? "healthy" else { return }
       let body: JSONValue = ["event": "health", "status": .string(health.status)]
       for peering in listeners {
-        order(.enqueue(MessageSpec(to: peering.other, .notify, body: body.compact), at: time))
+        propose(.enqueue(MessageSpec(to: peering.other, .notify, body: body.compact), at: time))
       }
     }
   }
@@ -208,7 +208,7 @@ final class HostDuties {
     let claim = SwarmCommand.claim(
       [.sync], limit: 1, leaseSeconds: HostDuties.syncLeaseSeconds, at: tenant.node.wallMilliseconds
     )
-    tenant.fleet.order(.swarm(record.number, claim)) { [self] result in
+    tenant.fleet.propose(.swarm(record.number, claim)) { [self] result in
       guard let result, result.outcome == .swarmsChanged,
         let message = tenant.fleet.controlState.queue.claimed(with: result.revision).first
       else {
@@ -234,7 +234,7 @@ final class HostDuties {
         )
       }
     while text.utf8.count > QueuedMessage.resultBytesMax { text.removeLast() }
-    order(
+    propose(
       .settle(
         message.id, token: message.token, verdict, result: Array(text.utf8),
         at: tenant.node.wallMilliseconds), ending: .syncing)

@@ -17,11 +17,11 @@ extension HostedSwarm: SwarmNode {
   var isDeparting: Bool { tenant?.isDeparting ?? false }
   var settings: ControlSettings { tenant?.settings ?? node.settings }
   var fatal: String? { node.fatal }
-  var ledSince: Instant? { node.ledSince }
+  var ledSince: Instant? { node.leaderKnownSince }
   var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var version: String { NodeProgram.version }
   var members: [MemberStatus] { node.members }
-  var commandVersion: UInt16 { node.commandRules }
+  var commandVersion: UInt16 { node.commandVersion }
   var controlRevision: UInt64 { node.controlRevision }
   var controlStatus: ControlStatus { node.controlStatus }
 
@@ -32,14 +32,14 @@ extension HostedSwarm: SwarmNode {
     (status.voters, status.votersReachable) = (
       record.activeHosts.count, record.activeHosts.count(where: links.isInReach)
     )
-    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumInReach, troubles)
+    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumReachable, troubles)
     return status
   }
 
-  func ask<Answer>(_ question: (borrowing NodeMachine) -> Answer) -> Answer { node.ask(question) }
+  func ask<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output { node.withMachine(body) }
 
-  func ask<Answer>(_ swarm: SwarmIndex, _ question: (borrowing SwarmMachine) -> Answer) -> Answer {
-    node.ask(swarm, question)
+  func ask<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output) -> Output {
+    node.withMachine(swarm, body)
   }
 
   func step(_ event: consuming NodeEvent) { node.step(event) }
@@ -58,7 +58,7 @@ extension HostedSwarm: SwarmNode {
 
   func makeTicket(
     _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
-  ) { cluster.makeTicket(request, completion: completion) }
+  ) { cluster.makeJoinToken(request, completion: completion) }
 
   func transferLeadership(to target: NodeID?) {
     cluster.step(.control(.transferLeadership(target)))
@@ -74,8 +74,8 @@ extension HostedSwarm: SwarmNode {
   // MARK: The scope
 
   private func readScope<Value>(_ read: (borrowing ControlState) -> Value) -> Value {
-    guard let number = tenant?.record.number else { return node.ask { read($0.control.state) } }
-    return read(node.ask { $0.control.state.scope(number) })
+    guard let number = tenant?.record.number else { return node.withMachine { read($0.control.state) } }
+    return read(node.withMachine { $0.control.state.scope(number) })
   }
 
   func isSuspended(_ agent: AgentID) -> Bool { readScope { $0.isSuspended(agent) } }
@@ -94,7 +94,7 @@ extension HostedSwarm: SwarmNode {
     guard let number = tenant?.record.number else {
       return node.request(make, completion: completion)
     }
-    var asked: ControlQuery?
+    var pendingQuery: ControlQuery?
     node.request { id in
       switch make(id) {
       case .submit(_, let operation, let name, let deadline):
@@ -102,14 +102,14 @@ extension HostedSwarm: SwarmNode {
           id, scoped(operation, to: number), idempotencyKey: name.map(scoped), deadline: deadline)
       case .read(_, let query, let level, let deadline):
         // The read is only a barrier; the scope is read once it has passed.
-        asked = query
+        pendingQuery = query
         return .read(id, .settings, level, deadline: deadline)
       // open set: nothing else has a reply
       default: preconditionFailure("a request that is neither a command nor a read")
       }
     } completion: { [self] reply in
-      guard let asked, case .answer(_, let freshness) = reply else { return completion(reply) }
-      completion(.answer(readLocal(asked), freshness))
+      guard let pendingQuery, case .answer(_, let freshness) = reply else { return completion(reply) }
+      completion(.answer(readLocal(pendingQuery), freshness))
     }
   }
 

@@ -33,8 +33,8 @@ final class HostedSwarm {
   private var isStopping = false
 
   var catchUp: CatchUpWatch
-  var debouncer = TroubleDebouncer()
-  var lookedAt: Instant?
+  var debouncer = ConditionDebouncer()
+  var healthCheckedAt: Instant?
   private(set) lazy var history = NodeHistory(at: node.moment.instant)
   weak var controlObserver: (any ControlObserver)?
   private(set) lazy var watchTimer = node.loop.makeTimer { [weak self] in
@@ -70,13 +70,13 @@ final class HostedSwarm {
   }
 
   /// Replaces the core by an empty one.
-  func vacate() throws {
-    node.place(try setup.vacantMachine(at: node.moment), as: index, number: tenant?.record.number)
+  func resetCore() throws {
+    node.install(try setup.vacantMachine(at: node.moment), as: index, number: tenant?.record.number)
   }
 
   func host(_ machine: consuming SwarmMachine, as _: SwarmIndex) {
     links.willReplaceCore()
-    node.place(machine, as: index, number: tenant?.record.number)
+    node.install(machine, as: index, number: tenant?.record.number)
     links.didReplaceCore()
     // The disk may have lost what it held.
     catchUp = CatchUpWatch(of: index)
@@ -86,26 +86,26 @@ final class HostedSwarm {
     switch change {
     case .changeMembers, .findTrouble, .fail: break
     case .close:
-      links.cancelAnswers()
-      webhooks?.leave()
+      links.cancelResponses()
+      webhooks?.suspend()
       api?.service.suspend()
     case .reopen: if !isStopping { serve() }
     }
     if let tenant { tenant.swarmDid(change) } else { node.mainDid(change) }
     switch change {
     case .changeMembers, .fail: break
-    case .close, .reopen, .findTrouble: lookForTroubles(atOnce: true)
+    case .close, .reopen, .findTrouble: checkHealth(force: true)
     }
   }
 
   /// Ends streams and hands webhooks over, because the node is about to stop.
   func quiesce() {
     isStopping = true
-    webhooks?.leave()
+    webhooks?.suspend()
     api?.endStreams()
   }
 
-  /// Ends serving for good, and returns the function that closes the files, which blocks.
+  /// Stops serving permanently, and returns a blocking function that closes the files.
   func retire() -> @Sendable () throws -> Void {
     api?.endStreams()
     webhooks?.stop()
@@ -121,11 +121,11 @@ final class HostedSwarm {
 
 /// A swarm's connections, as its host manages them.
 protocol SwarmLinks: PeerNetwork {
-  /// Ends the sessions of the present core.
+  /// Ends the sessions of the current core.
   func willReplaceCore()
   func didReplaceCore()
   /// Cancels the responses that the closed swarm will not complete.
-  func cancelAnswers()
+  func cancelResponses()
 }
 
 extension PeerLinks: SwarmLinks {
@@ -133,9 +133,9 @@ extension PeerLinks: SwarmLinks {
 
   func didReplaceCore() {
     // A core learns the peers in the order of their indexes.
-    for (place, peer) in peers.enumerated() {
-      node.step(.swarm(.main, .connected(PeerIndex(UInt16(place)), peer.node)))
-      node.step(.swarm(.main, .disconnected(PeerIndex(UInt16(place)))))
+    for (peerIndex, peer) in peers.enumerated() {
+      node.step(.swarm(.main, .connected(PeerIndex(UInt16(peerIndex)), peer.node)))
+      node.step(.swarm(.main, .disconnected(PeerIndex(UInt16(peerIndex)))))
     }
   }
 }

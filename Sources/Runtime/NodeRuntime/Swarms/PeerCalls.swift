@@ -17,8 +17,8 @@ final class PeerCalls {
 
   init(_ links: PeerLinks) { self.links = links }
 
-  /// Sends a request about a swarm or message; `nil` if it cannot be sent. `end` hears whether the
-  /// response was complete.
+  /// Sends a request about a swarm or message; `nil` if it cannot be sent. `end` receives whether
+  /// the response was complete.
   func begin(
     _ kind: RequestKind, _ number: UInt64, _ body: [UInt8], to member: NodeID,
     frame: @escaping ([UInt8]) -> Void, end: @escaping (Bool) -> Void
@@ -27,7 +27,7 @@ final class PeerCalls {
     writer.write(kind.rawValue)
     writer.writeVariable(number)
     writer.writeRaw(body)
-    // Forwarded requests leave room for reports and content.
+    // Forwarded requests leave capacity for reports and content.
     guard counts[member, default: 0] < PeerCalls.callsMax - (kind == .forward ? 64 : 0),
       let id = links.request(writer.bytes, ofMember: member)
     else { return nil }
@@ -36,7 +36,8 @@ final class PeerCalls {
     return id
   }
 
-  /// The same for a whole response; `completion` is called later, with `nil` for none in time.
+  /// Sends a request and buffers its response. `completion` is called later, with `nil` on failure
+  /// or timeout.
   func call(
     _ kind: RequestKind, _ number: UInt64, _ body: [UInt8], to member: NodeID,
     within timeout: TimeSpan, completion: @escaping ([UInt8]?) -> Void

@@ -12,16 +12,16 @@ internal import QUICTransport
 internal import Records
 internal import Wire
 
-/// Carries a client's request to a host of its swarm, which authenticates and answers it.
+/// Forwards a client's request to a host of its swarm, which authenticates and serves it.
 ///
-/// A response is a head and pieces of the body, each in a frame that begins with a `Part`. Nothing
-/// of it touches the disk of the forwarding node.
+/// A response is a head and chunks of the body, each in a frame that begins with a `Part`. None of
+/// it touches the disk of the forwarding node.
 final class RequestForwarder {
   /// The largest request that fits a frame; larger ones get 421.
   static let bytesMax = (1 << 20) + (64 << 10)
   /// Well below the transport's timeout for a silent request.
   private static let keepAlive = TimeSpan.seconds(2)
-  private static let clientPeriod = TimeSpan.milliseconds(50)
+  private static let clientPollInterval = TimeSpan.milliseconds(50)
   /// Asks a read-only host to decline. Reads follow writes, so that clients read their own.
   private static let preference = HTTPField(EntryPolicy.header, "prefer-writable")
   /// The time after which a read-only host is asked again.
@@ -38,7 +38,7 @@ final class RequestForwarder {
   /// The requests of other nodes that are being served.
   private(set) var serving: [RequestID: ForwardedResponse] = [:]
   private lazy var timer = fleet.node.loop.makeTimer { [unowned self] in sendKeepAlives() }
-  /// The forwarded requests, each with a test of whether its client has left.
+  /// The forwarded requests, each with a test of whether its client has disconnected.
   private var waiting: [RequestID: () -> Bool] = [:]
   private lazy var clientTimer = fleet.node.loop.makeTimer { [unowned self] in checkClients() }
 
@@ -47,8 +47,8 @@ final class RequestForwarder {
   // MARK: At the client's node
 
   func send(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
-    refuse: @escaping (APIProblem) -> Void
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
+    reject: @escaping (APIProblem) -> Void
   ) {
     let isReadOnly = { [self] in readOnlyUntil[$0] ?? .origin > fleet.node.moment.instant }
     let fields =
@@ -56,7 +56,7 @@ final class RequestForwarder {
       + policy.values.map { HTTPField(EntryPolicy.header, $0) }
     func attempt(_ hosts: ArraySlice<NodeID>) {
       guard let host = hosts.first else {
-        return refuse(
+        return reject(
           APIProblem(
             .notReady, "no host of \(swarm.name) can take the request; retry", retryAfterSeconds: 1))
       }
@@ -66,17 +66,17 @@ final class RequestForwarder {
         fields + (hasChoice ? [RequestForwarder.preference] : []))
       let bytes = head.encoded + request.body
       guard bytes.count <= RequestForwarder.bytesMax else {
-        return refuse(fleet.misdirection(for: swarm))
+        return reject(fleet.misdirection(for: swarm))
       }
-      send(bytes, swarm.number, to: host, answers) { [self] failure in
+      send(bytes, swarm.number, to: host, responder) { [self] failure in
         if failure == .readOnly, hasChoice {
           readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry
           return attempt(hosts.dropFirst() + [host])
         }
-        if failure != .mayHaveRun || request.method == .get && !answers.isDisconnected() {
+        if failure != .mayHaveRun || request.method == .get && !responder.isDisconnected() {
           return attempt(hosts.dropFirst())
         }
-        refuse(
+        reject(
           APIProblem(
             .outcomeUnknown, "the swarm's host did not respond; retry with the same Idempotency-Key"
           ))
@@ -88,7 +88,7 @@ final class RequestForwarder {
   }
 
   private func send(
-    _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ answers: Responder,
+    _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ responder: Responder,
     failed: @escaping (Failure) -> Void
   ) {
     var (response, sink, failure): (HTTPResponse?, (any EventSink)?, Failure) = (
@@ -110,22 +110,22 @@ final class RequestForwarder {
         response = HTTPResponse(
           status: status, contentType: head.second.isEmpty ? nil : head.second, headers: head.fields
         )
-        if part == .streamHead { sink = answers.stream(head.second, head.fields) }
+        if part == .streamHead { sink = responder.stream(head.second, head.fields) }
       }
     } end: { [self] isComplete in
       if let id { waiting[id] = nil }
       if let sink { return isComplete ? sink.close() : sink.abandon() }
-      if let response, isComplete { answers.respond(response) } else { failed(failure) }
+      if let response, isComplete { responder.respond(response) } else { failed(failure) }
     }
     guard let id else { return failed(.declined) }
-    if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
-    waiting[id] = { sink.map { !$0.isOpen } ?? answers.isDisconnected() }
+    if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
+    waiting[id] = { sink.map { !$0.isOpen } ?? responder.isDisconnected() }
   }
 
-  /// Cancels the requests of clients that have left, so that they claim no message or lock.
+  /// Cancels the requests of clients that have disconnected, so that they claim no message or lock.
   private func checkClients() {
     for (id, hasLeft) in waiting where hasLeft() { fleet.calls.cancel(id) }
-    if !waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
+    if !waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
   }
 
   // MARK: At the host
@@ -168,7 +168,7 @@ final class RequestForwarder {
 
 /// The response to a forwarded request, on its way back.
 final class ForwardedResponse: EventSink {
-  private static let pieceBytes = 256 << 10
+  private static let chunkBytes = 256 << 10
 
   private(set) var isOpen = true
   let pendingBytes = 0
@@ -184,15 +184,15 @@ final class ForwardedResponse: EventSink {
     self.onEnd = onEnd
   }
 
-  private static func pieces(_ bytes: [UInt8]) -> [[UInt8]] {
-    stride(from: 0, to: bytes.count, by: pieceBytes).map { Array(bytes[$0...].prefix(pieceBytes)) }
+  private static func chunks(_ bytes: [UInt8]) -> [[UInt8]] {
+    stride(from: 0, to: bytes.count, by: chunkBytes).map { Array(bytes[$0...].prefix(chunkBytes)) }
   }
 
   fileprivate func respond(_ response: HTTPResponse) {
     let head = HTTPHead("\(response.status)", response.contentType ?? "", response.headers)
     finish(
       [[RequestForwarder.Part.head.rawValue] + head.encoded]
-        + ForwardedResponse.pieces(response.body).map { [RequestForwarder.Part.body.rawValue] + $0 }
+        + ForwardedResponse.chunks(response.body).map { [RequestForwarder.Part.body.rawValue] + $0 }
     )
   }
 
@@ -208,7 +208,7 @@ final class ForwardedResponse: EventSink {
   }
 
   func write(_ bytes: [UInt8]) -> Bool {
-    for piece in ForwardedResponse.pieces(bytes) { send(.body, piece) }
+    for chunk in ForwardedResponse.chunks(bytes) { send(.body, chunk) }
     return isOpen
   }
 

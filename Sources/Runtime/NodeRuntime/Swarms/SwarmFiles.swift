@@ -5,9 +5,9 @@ internal import Platform
 
 /// The directories of the swarms other than `main`, and the trash. Everything here blocks.
 ///
-/// A directory records the revision from which on this node hosts its swarm. It goes to the trash
-/// only when a control state of at least that revision says otherwise, so neither a lagging node
-/// nor one that has lost its Raft log removes anything.
+/// A directory records the revision since which this node has hosted its swarm. It goes to the
+/// trash only when a control state of at least that revision says otherwise, so neither a lagging
+/// node nor one that has lost its Raft log removes anything.
 struct SwarmFiles: Sendable {
   private static let markName = "hosted-since"
 
@@ -48,7 +48,7 @@ struct SwarmFiles: Sendable {
 
   }
 
-  /// Deletes the entries of the trash that a test selects, and returns their number.
+  /// Deletes the entries of the trash that `isDue` selects, and returns their number.
   @discardableResult
   func emptyTrash(where isDue: (_ swarm: Substring, _ milliseconds: UInt64) -> Bool) throws -> Int {
     let due = Files.namesIfReadable(in: trash).filter { entry in

@@ -9,10 +9,10 @@ internal import Primitives
 internal import Records
 internal import SwarmRuntime
 
-/// What only the operator of this machine may do with the files of swarms.
+/// Operations on swarms' files that are restricted to the local operator.
 extension SwarmFleet {
-  /// The operations that a restore has under way at once.
-  private static let batchCount = 64
+  /// The maximum number of in-flight operations of a restore.
+  private static let batchSize = 64
 
   /// Deletes a swarm's files from the trash, and completes with the number of directories.
   func purge(_ name: String, completion: @escaping (Result<Int, any Error>) -> Void) {
@@ -41,19 +41,19 @@ extension SwarmFleet {
     } completion: { [self] result in
       do {
         let restore = try result.get()
-        guard node.commandRules >= SwarmGenesis.minimumVersion else {
+        guard node.commandVersion >= SwarmGenesis.minimumVersion else {
           throw StartError("swarms are available only after all nodes are upgraded")
         }
-        if !allowsCopy, let twin = controlState.swarms.first(where: restore.sharesTokens) {
+        if !allowsCopy, let duplicate = controlState.swarms.first(where: restore.sharesTokens) {
           throw StartError(
-            "the swarm \(twin.name) has the same tokens, which would be valid in both; "
+            "the swarm \(duplicate.name) has the same tokens, which would be valid in both; "
               + "terminate it, or pass --allow-copy with another name")
         }
         let name = restore.plan.genesis.directoryName
         busy.insert(name)
         create(restore) { [self] result in
           busy.remove(name)
-          follow(always: true)
+          reconcile(always: true)
           guard case .success = result else { return completion(result) }
           node.main.wait(for: .request, until: node.moment.instant + .seconds(300)) { [self] in
             swarm(named: restore.plan.genesis.name)?.servingAPI
@@ -75,39 +75,39 @@ extension SwarmFleet {
     let unfinished = StartError(
       "the restore was interrupted; run 'swarmoracle swarm terminate \(restore.plan.genesis.name) "
         + "--force' if the swarm exists, and restore again")
-    order(.createSwarm(restore.plan)) { [self] result in
+    propose(.createSwarm(restore.plan)) { [self] result in
       if case .refused(.swarm(let refusal))? = result?.outcome {
         let problem = APIProblem(refusal)
         return completion(
           .failure(StartError("\(problem.kind.title.lowercased()): \(problem.detail)")))
       }
       guard let result, !result.isRefused else { return completion(.failure(unfinished)) }
-      order(restore.operations[...], in: result.revision) { [self] isComplete in
+      propose(restore.operations[...], in: result.revision) { [self] isComplete in
         guard isComplete else { return completion(.failure(unfinished)) }
         offload(
-          { [place = node.configuration.hosting(restore.plan.genesis)] in
-            try Files.makeDirectory(place.swarmsDirectory)
-            try SwarmFiles.mark(restore.data, place.genesis, since: result.revision)
-            try Files.move(restore.data, to: place.swarmDirectory)
+          { [configuration = node.configuration.hosting(restore.plan.genesis)] in
+            try Files.makeDirectory(configuration.swarmsDirectory)
+            try SwarmFiles.mark(restore.data, configuration.genesis, since: result.revision)
+            try Files.move(restore.data, to: configuration.swarmDirectory)
             return restore.operations.count
           }, completion: completion)
       }
     }
   }
 
-  private func order(
+  private func propose(
     _ operations: ArraySlice<ControlOperation>, in number: SwarmNumber,
     completion: @escaping (Bool) -> Void
   ) {
-    let batch = operations.prefix(SwarmFleet.batchCount)
+    let batch = operations.prefix(SwarmFleet.batchSize)
     guard !batch.isEmpty else { return completion(true) }
     var (missing, isComplete) = (batch.count, true)
     for operation in batch {
-      order(.inSwarm(number, operation)) { [self] result in
+      propose(.inSwarm(number, operation)) { [self] result in
         (missing, isComplete) = (missing - 1, isComplete && result?.isRefused == false)
         guard missing == 0 else { return }
         if isComplete {
-          order(operations.dropFirst(batch.count), in: number, completion: completion)
+          propose(operations.dropFirst(batch.count), in: number, completion: completion)
         } else {
           completion(false)
         }

@@ -15,21 +15,21 @@ internal import AgentAPI
 internal import AgentService
 internal import QUICTransport
 
-/// What nodes ask each other about swarms.
+/// Requests between nodes about swarms.
 extension SwarmFleet: SwarmDirectory {
-  var controlState: ControlState { node.ask { $0.control.state } }
+  var controlState: ControlState { node.withMachine { $0.control.state } }
   var hostMemoryBytes: UInt64 { ProcessUsage.memoryLimitBytes }
 
   func genesis(of swarm: SwarmRecord) -> [UInt8] {
     node.configuration.hosting(swarm.genesis).genesis.json
   }
 
-  /// The connected hosts, those that are alive first. Each node starts at another one and keeps to
-  /// it, so that its clients read their own `local` writes.
+  /// Returns the connected hosts, live ones first. Each node has its own stable order, so that its
+  /// clients read their own `local` writes.
   func reachableHosts(of swarm: SwarmRecord) -> [NodeID] {
-    let own = node.configuration.node
+    let localNode = node.configuration.node
     let hosts = swarm.activeHosts.filter(node.links.isConnected).sorted {
-      $0.key.words.0 ^ own.key.words.0 < $1.key.words.0 ^ own.key.words.0
+      $0.key.words.0 ^ localNode.key.words.0 < $1.key.words.0 ^ localNode.key.words.0
     }
     return hosts.filter(node.links.isInReach) + hosts.filter { !node.links.isInReach($0) }
   }
@@ -59,22 +59,22 @@ extension SwarmFleet: SwarmDirectory {
     if swarm(number) == nil { report.reasons = ["it has not opened the swarm yet"] }
     report.hasMasterKey = node.configuration.masterKey != nil
     report.isReadOnly =
-      node.configuration.settings.isReadOnly && node.commandRules >= HostReport.readOnlyVersion
+      node.configuration.settings.isReadOnly && node.commandVersion >= HostReport.readOnlyVersion
     return report
   }
 
   func content(
     of message: QueuedMessage, after key: String, completion: @escaping ([UInt8]?) -> Void
   ) {
-    func ask(_ hosts: ArraySlice<NodeID>) {
+    func fetch(_ hosts: ArraySlice<NodeID>) {
       guard let host = hosts.first else { return completion(nil) }
       calls.call(.content, message.id, Array(key.utf8), to: host, within: .seconds(6)) {
-        if let bytes = $0 { completion(bytes) } else { ask(hosts.dropFirst()) }
+        if let bytes = $0 { completion(bytes) } else { fetch(hosts.dropFirst()) }
       }
     }
     readContent(of: message.id, after: key, for: node.configuration.node) { [self] bytes in
       if let bytes { return completion(bytes) }
-      ask((controlState.swarm(message.source).map(reachableHosts) ?? [])[...])
+      fetch((controlState.swarm(message.source).map(reachableHosts) ?? [])[...])
     }
   }
 
@@ -90,14 +90,14 @@ extension SwarmFleet: SwarmDirectory {
         state.swarm(message.spec.target)?.host(member) != nil,
         let service = swarm(message.source)?.servingAPI?.service
       else { return completion(nil) }
-      // Whatever went wrong, another host is asked.
+      // On any error, the requester tries another host.
       Deferred.run({ completion(try? $0.get()) }) { () throws(APIProblem) in
         try service.exchange.content(of: message, after: key)
       }
     }
   }
 
-  /// Splits a frame, behind its first byte, into a number and the rest.
+  /// Splits a frame, after its first byte, into a number and the rest.
   private static func split(_ frame: [UInt8]) throws(WireError) -> (UInt64, [UInt8]) {
     var cursor = WireCursor()
     _ = try cursor.readUInt8(frame.span.bytes)
@@ -168,10 +168,10 @@ extension SwarmFleet: SwarmRoutes {
   }
 
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
     reject: @escaping (APIProblem) -> Void
   ) {
-    forwarder.send(request, to: swarm, under: policy, answers, refuse: reject)
+    forwarder.send(request, to: swarm, under: policy, responder, reject: reject)
   }
 
   func misdirection(for swarm: SwarmRecord) -> APIProblem {

@@ -12,11 +12,11 @@ internal import SwarmRuntime
 internal import AgentAPI
 internal import AgentService
 
-/// Keeps the swarms that run at this node in line with the control state.
+/// Reconciles the swarms that run on this node with the control state.
 final class SwarmFleet {
   /// The time for which a retired swarm's objects outlive it, which is longer than any request.
-  private static let retirement = TimeSpan.seconds(120)
-  private static let busySpan = TimeSpan.milliseconds(300)
+  private static let retirementDelay = TimeSpan.seconds(120)
+  private static let busyWindow = TimeSpan.milliseconds(300)
   private static let mainWeight = 16
 
   unowned let node: NodeHost
@@ -37,7 +37,7 @@ final class SwarmFleet {
   var busy: Set<String> = []
   private var threads: [Int: WorkerThread] = [:]
   private var threadCount = 0
-  private var followed: (revision: UInt64, isCurrent: Bool)?
+  private var reconciled: (revision: UInt64, isCurrent: Bool)?
   private var isStopping = false
   private var trashDue = Instant.origin
   /// The last change to the lanes of each swarm, by index.
@@ -59,22 +59,23 @@ final class SwarmFleet {
 
   func swarm(named name: String) -> Tenant? { tenants.first { $0.record.name == name } }
 
-  func noteWritten(bytes: Int, in index: SwarmIndex) {
+  func recordWrite(bytes: Int, in index: SwarmIndex) {
     writtenAt[index] = node.moment.instant
-    tenants.first { $0.index == index }?.noteWritten(bytes: bytes)
+    tenants.first { $0.index == index }?.recordWrite(bytes: bytes)
   }
 
   /// The greatest weight among the swarms that are being written to, through any node.
   var busyWeight: Int {
     let isBusy = { [self] in
-      writtenAt[$0].map { $0 + SwarmFleet.busySpan > node.moment.instant } ?? false
+      writtenAt[$0].map { $0 + SwarmFleet.busyWindow > node.moment.instant } ?? false
     }
     return isBusy(.main)
       ? SwarmFleet.mainWeight
       : tenants.filter { isBusy($0.index) }.map(\.record.settings.weight).max() ?? 0
   }
 
-  /// How late a swarm's timers may fire: those of an idle one wait for the node's next wakeup.
+  /// Returns how late a swarm's timers may fire: those of an idle one wait for the node's next
+  /// wakeup.
   func timerSlack(of swarm: SwarmHost, at now: Instant) -> TimeSpan {
     let isIdle = swarm.waits.nextDeadline == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
     return isIdle ? .milliseconds(200) : .zero
@@ -85,7 +86,7 @@ final class SwarmFleet {
     let unsafeStates: [HealthCondition] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
     return tenants.filter {
       !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
-        || $0.hosted.lastTroubles.contains { unsafeStates.contains($0.condition) }
+        || $0.hosted.lastConditions.contains { unsafeStates.contains($0.condition) }
     }.map(\.record.name)
   }
 
@@ -97,8 +98,8 @@ final class SwarmFleet {
     return swarm.hosted.api?.connectionCount ?? 0 > limit * swarm.record.settings.weight / total
   }
 
-  /// Orders a command; the result is `nil` if its outcome is unknown.
-  func order(_ operation: ControlOperation, completion: @escaping (ControlResult?) -> Void) {
+  /// Proposes a Raft command; the result is `nil` if its outcome is unknown.
+  func propose(_ operation: ControlOperation, completion: @escaping (ControlResult?) -> Void) {
     node.request {
       .submit($0, operation, idempotencyKey: nil, deadline: node.moment.instant + .seconds(10))
     } completion: {
@@ -113,9 +114,9 @@ final class SwarmFleet {
   ) where Value: Sendable {
     threadCount += 1
     let (key, handle, waits) = (threadCount, node.loop.handle, LoopBound(node.waits))
-    let late = Result<Value, any Error>.failure(StartError("the work has not ended"))
+    let timeoutResult = Result<Value, any Error>.failure(StartError("the work has not ended"))
     let wait = node.waits.begin(
-      .request, until: node.moment.instant + .seconds(30 * 86_400), onTimeout: late
+      .request, until: node.moment.instant + .seconds(30 * 86_400), onTimeout: timeoutResult
     ) { [self] in
       threads[key] = nil
       completion($0)
@@ -126,25 +127,25 @@ final class SwarmFleet {
     }
   }
 
-  // MARK: Following the control state
+  // MARK: Reconciliation
 
   /// Opens and retires swarms if the control state has changed, or if `always`.
-  func follow(always: Bool = false) {
-    let seen = node.ask {
+  func reconcile(always: Bool = false) {
+    let seen = node.withMachine {
       (revision: $0.control.state.swarmsChanged, isCurrent: $0.control.hasBeenCurrent)
     }
-    guard !isStopping, always || followed.map({ $0 != seen }) ?? true else { return }
-    followed = seen
-    let (state, own) = (controlState, node.configuration.node)
-    let wanted = state.swarms.filter { $0.host(own) != nil }
+    guard !isStopping, always || reconciled.map({ $0 != seen }) ?? true else { return }
+    reconciled = seen
+    let (state, localNode) = (controlState, node.configuration.node)
+    let assigned = state.swarms.filter { $0.host(localNode) != nil }
     for swarm in tenants {
-      if let record = state.swarm(swarm.record.number), record.host(own) != nil {
-        swarm.follow(record)
+      if let record = state.swarm(swarm.record.number), record.host(localNode) != nil {
+        swarm.update(record)
       } else {
         retire(swarm)
       }
     }
-    for record in wanted where swarm(record.number) == nil {
+    for record in assigned where swarm(record.number) == nil {
       let name = record.genesis.directoryName
       // A node that replays its log passes through swarms that are long gone.
       if !busy.contains(name), stored[name].map({ $0 <= state.revision }) ?? seen.isCurrent {
@@ -159,9 +160,9 @@ final class SwarmFleet {
   }
 
   private func open(_ record: SwarmRecord) {
-    let taken = Set(node.swarms.map(\.index))
+    let usedIndexes = Set(node.swarms.map(\.index))
     guard
-      let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: { !taken.contains($0) })
+      let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: { !usedIndexes.contains($0) })
     else { return }
     do {
       let swarm = try Tenant(record, as: index, in: self)
@@ -176,7 +177,7 @@ final class SwarmFleet {
 
   private func retire(_ swarm: Tenant) {
     tenants.removeAll { $0 === swarm }
-    retired.append((swarm, node.moment.instant + SwarmFleet.retirement))
+    retired.append((swarm, node.moment.instant + SwarmFleet.retirementDelay))
     work(on: swarm.directoryName, "a swarm is closed at this node", swarm.hosted.retire())
   }
 
@@ -199,7 +200,7 @@ final class SwarmFleet {
         node.logger.log(.error, "cannot remove a swarm", ["directory": name, "reason": "\(error)"])
       }
       busy.remove(name)
-      follow(always: true)
+      reconcile(always: true)
     }
   }
 
@@ -211,8 +212,8 @@ final class SwarmFleet {
     let now = node.moment.instant
     for swarm in tenants { swarm.tick() }
     while let (swarm, until) = retired.first, until <= now, !swarm.hosted.isInUse {
-      // An empty core was made for it before.
-      try? swarm.hosted.vacate()
+      // Creating an empty core has already succeeded for this swarm.
+      try? swarm.hosted.resetCore()
       swarm.swarm.leaveLoop()
       node.loop.cancel(swarm.hosted.watchTimer)
       node.swarms.removeAll { $0 === swarm.swarm }
@@ -220,7 +221,7 @@ final class SwarmFleet {
     }
     if now >= trashDue { emptyTrash() }
     let isSettling = tenants.contains {
-      $0.record.changingHost != nil || $0.hosted.lastTroubles.contains { $0.condition == .catchingUp }
+      $0.record.changingHost != nil || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
     }
     let next =
       tenants.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
@@ -229,11 +230,11 @@ final class SwarmFleet {
 
   private func emptyTrash() {
     trashDue = node.moment.instant + .seconds(3_600)
-    let (now, kept) = (
+    let (now, retention) = (
       node.wallMilliseconds, UInt64(node.configuration.settings.trashDays) * 86_400_000
     )
     offload { [files] in
-      try files.emptyTrash { _, time in now - min(now, time) >= kept }
+      try files.emptyTrash { _, time in now - min(now, time) >= retention }
     } completion: { [logger = node.logger] in
       if case .failure(let error) = $0 {
         logger.log(.warning, "cannot empty the trash", ["reason": "\(error)"])

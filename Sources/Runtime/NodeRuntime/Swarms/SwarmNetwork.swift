@@ -18,7 +18,7 @@ final class SwarmNetwork: SwarmLinks {
 
   private struct Session {
     var link: SwarmLink
-    let begun: Instant
+    let startedAt: Instant
     /// BFT frames that have overtaken the peer's greeting.
     var early: [[UInt8]] = []
   }
@@ -29,7 +29,7 @@ final class SwarmNetwork: SwarmLinks {
   /// The number of peers whose indexes the swarm's core knows.
   private var introduced = 0
   private var openedAt = Instant.origin
-  private var answering: Set<RequestID> = []
+  private var pendingResponses: Set<RequestID> = []
 
   init(of tenant: Tenant) {
     self.tenant = tenant
@@ -46,20 +46,20 @@ final class SwarmNetwork: SwarmLinks {
   /// Begins and ends sessions, so that there is one with each connected host while the swarm is
   /// open.
   func update() {
-    let (wanted, now) = (swarm.isOpen ? connectedPeers.map(\.index) : [], links.moment.instant)
-    for (peer, session) in sessions where !wanted.contains(peer) {
+    let (hosts, now) = (swarm.isOpen ? connectedPeers.map(\.index) : [], links.moment.instant)
+    for (peer, session) in sessions where !hosts.contains(peer) {
       sessions[peer] = nil
       if session.link.isUp { swarm.step(.disconnected(peer)) }
       greet(peer, SwarmLink(nonce: 0))
     }
-    for peer in wanted {
+    for peer in hosts {
       if let session = sessions[peer],
-        session.link.isUp || now < session.begun + SwarmNetwork.handshakeTimeout
+        session.link.isUp || now < session.startedAt + SwarmNetwork.handshakeTimeout
       {
         continue
       }
       let link = SwarmLink(nonce: Entropy.digest().words.0 | 1)
-      sessions[peer] = Session(link: link, begun: now)
+      sessions[peer] = Session(link: link, startedAt: now)
       greet(peer, link)
     }
   }
@@ -95,7 +95,7 @@ final class SwarmNetwork: SwarmLinks {
   /// Processes the content of an envelope.
   func receive(_ frame: [UInt8], on channel: Channel, from peer: PeerIndex) throws(WireError) {
     if channel == .control, frame.first == SwarmNetwork.tag {
-      return take(try SwarmLink.Greeting(decoding: Array(frame.dropFirst())), from: peer)
+      return handleGreeting(try SwarmLink.Greeting(decoding: Array(frame.dropFirst())), from: peer)
     }
     guard isUp(peer) else {
       if channel == .consensus, sessions[peer]?.early.count ?? 0 < SwarmNetwork.earlyFramesMax {
@@ -111,7 +111,7 @@ final class SwarmNetwork: SwarmLinks {
     }
   }
 
-  private func take(_ greeting: SwarmLink.Greeting, from peer: PeerIndex) {
+  private func handleGreeting(_ greeting: SwarmLink.Greeting, from peer: PeerIndex) {
     guard let step = sessions[peer]?.link.receive(greeting), let session = sessions[peer] else {
       return
     }
@@ -119,9 +119,9 @@ final class SwarmNetwork: SwarmLinks {
     if step.mustReply { greet(peer, session.link) }
     guard step.hasBegun else { return }
     // A core learns the peers in the order of their indexes.
-    for place in introduced..<max(introduced, Int(peer.value)) {
-      swarm.step(.connected(PeerIndex(UInt16(place)), links.peers[place].node))
-      swarm.step(.disconnected(PeerIndex(UInt16(place))))
+    for index in introduced..<max(introduced, Int(peer.value)) {
+      swarm.step(.connected(PeerIndex(UInt16(index)), links.peers[index].node))
+      swarm.step(.disconnected(PeerIndex(UInt16(index))))
     }
     introduced = max(introduced, Int(peer.value) + 1)
     swarm.step(.connected(peer, links.peers[Int(peer.value)].node))
@@ -136,7 +136,7 @@ final class SwarmNetwork: SwarmLinks {
   }
   var changedAt: Instant {
     max(
-      links.changedAt, openedAt, sessions.values.filter(\.link.isUp).map(\.begun).max() ?? .origin)
+      links.changedAt, openedAt, sessions.values.filter(\.link.isUp).map(\.startedAt).max() ?? .origin)
   }
   var arePaused: Bool { swarm.isBacklogged }
 
@@ -170,20 +170,20 @@ final class SwarmNetwork: SwarmLinks {
 
   func beginAnswer(_ id: RequestID) {
     links.beginAnswer(id)
-    answering.insert(id)
+    pendingResponses.insert(id)
   }
 
   func finishAnswer(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
-    answering.remove(id)
+    pendingResponses.remove(id)
     return links.finishAnswer(id, frames)
   }
 
   func cancelAnswer(_ id: RequestID) -> Bool {
-    answering.remove(id)
+    pendingResponses.remove(id)
     return links.cancelAnswer(id)
   }
 
-  func cancelAnswers() { for id in answering { _ = cancelAnswer(id) } }
+  func cancelResponses() { for id in pendingResponses { _ = cancelAnswer(id) } }
 
   func refuseMessage(_ message: StaticString, from peer: PeerIndex, _ reason: String, isProof: Bool)
   { links.refuseMessage(message, from: peer, reason, isProof: isProof) }

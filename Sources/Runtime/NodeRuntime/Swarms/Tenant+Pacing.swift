@@ -11,25 +11,25 @@ internal import Primitives
 /// Hosts need no messages to share one rate: each pauses after the bulk data that it replicates,
 /// and they take turns by the cluster's clock, so that no two start at once.
 extension Tenant {
-  /// Several times what a byte takes of this machine, so that few small writes meet a bulk one.
+  /// Several times the processing cost of a byte, so that few small writes overlap a bulk write.
   private static let nanosecondsPerByte = 20_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
   private static let pauseMax = TimeSpan.seconds(2)
   /// The longest time for which one swarm's bulk write holds back those of the others.
   private static let spacingMax = TimeSpan.milliseconds(100)
-  private static let turnMilliseconds: UInt64 = 23
+  private static let slotMilliseconds: UInt64 = 23
 
   func startBulk(bytes: Int) -> Bool {
-    let (hosts, length) = (record.activeHosts, Tenant.turnMilliseconds)
-    let (turn, elapsed) = node.wallMilliseconds.quotientAndRemainder(dividingBy: length)
-    // The second half of a turn lets its write reach the next host.
+    let (hosts, length) = (record.activeHosts, Tenant.slotMilliseconds)
+    let (slot, elapsed) = node.wallMilliseconds.quotientAndRemainder(dividingBy: length)
+    // The second half of a slot lets its write reach the next host.
     guard node.moment.instant >= max(bulkDue, fleet.bulkDue), elapsed < length / 2,
-      hosts[Int(turn) % hosts.count] == configuration.node
+      hosts[Int(slot) % hosts.count] == configuration.node
     else { return false }
-    noteWritten(bytes: bytes)
+    recordWrite(bytes: bytes)
     return true
   }
 
-  func noteWritten(bytes: Int) {
+  func recordWrite(bytes: Int) {
     guard bytes > WriteThrottle.bulkBytes,
       case let ratio = fleet.busyWeight / record.settings.weight, ratio > 1
     else { return }

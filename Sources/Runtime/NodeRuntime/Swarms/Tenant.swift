@@ -35,7 +35,7 @@ final class Tenant {
     configuration = fleet.node.configuration.hosting(record.genesis)
     logger = fleet.node.logger.adding(LogField("swarm", record.name))
     settings = fleet.controlState.scope(record.number).settings
-    try hosted.vacate()
+    try hosted.resetCore()
   }
 
   var node: NodeHost { fleet.node }
@@ -44,14 +44,14 @@ final class Tenant {
   /// The API, if this node serves the swarm's clients.
   var servingAPI: AgentAPI? { swarm.isOpen && replica?.state == .active ? hosted.api : nil }
   var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
-  var isQuorumInReach: Bool {
+  var isQuorumReachable: Bool {
     record.voterSets.allSatisfy { 2 * $0.count(where: peers.isInReach) > $0.count }
   }
 
   /// The conditions of the disk and of the other hosts.
-  var environmentTroubles: [TroubleFinding] {
+  var environmentConditions: [TroubleFinding] {
     var found: [TroubleFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
-    if swarm.isOpen, !isQuorumInReach, case let hosts = record.activeHosts {
+    if swarm.isOpen, !isQuorumReachable, case let hosts = record.activeHosts {
       found.append(
         (.noQuorum, "\(hosts.count(where: peers.isInReach)) of \(hosts.count) hosts are reachable"))
     }
@@ -84,7 +84,7 @@ final class Tenant {
   }
 
   /// Adopts the swarm's latest record.
-  func follow(_ latest: SwarmRecord) {
+  func update(_ latest: SwarmRecord) {
     let wasActive = replica?.state == .active
     (record, settings) = (latest, fleet.controlState.scope(latest.number).settings)
     // Clients reconnect, and are sent to other hosts.
@@ -99,10 +99,10 @@ final class Tenant {
     }
     peers.update()
     // Reports run their own check.
-    let isCalm =
-      hosted.lastTroubles.isEmpty && hosted.catchUp.isCaughtUp && record.changingHost == nil
-    if !isCalm || now >= (hosted.lookedAt ?? .origin) + .seconds(3) {
-      hosted.lookForTroubles(atOnce: true)
+    let isStable =
+      hosted.lastConditions.isEmpty && hosted.catchUp.isCaughtUp && record.changingHost == nil
+    if !isStable || now >= (hosted.healthCheckedAt ?? .origin) + .seconds(3) {
+      hosted.checkHealth(force: true)
     }
     if swarm.isOpen, let service = hosted.api?.service { duties.perform(service) }
   }

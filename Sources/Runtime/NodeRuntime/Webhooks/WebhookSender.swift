@@ -11,79 +11,80 @@ internal import Reactor
 internal import Records
 internal import WebhookCore
 
-/// Has the webhooks posted that fall to this node, on a thread that begins with the first of them.
+/// Delivers the webhooks assigned to this node, on a thread that starts with the first delivery.
 final class WebhookSender: WebhookBackend {
-  /// Ends of posts that may wait for the loop: more than webhooks have under way.
-  private static let endsMax = 1 << 16
-  private static let lookNanoseconds: UInt64 = 1_000_000_000
+  /// The capacity of the results mailbox: more than the deliveries that can be in flight.
+  private static let resultsMax = 1 << 16
+  private static let tickNanoseconds: UInt64 = 1_000_000_000
 
   private unowned let node: NodeHost
   private let service: AgentService
   /// The swarm; `nil` for `main`.
   private let swarm: SwarmNumber?
   private var timer: TimerToken?
-  private var ends: Mailbox<HTTPPostResult>?
+  private var results: Mailbox<HTTPPostResult>?
   private var poster: HTTPPoster?
-  /// Who waits for the end of which post.
-  private var underWay: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
+  /// The completions of in-flight deliveries, by number.
+  private var inFlight: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
   private var postCount: UInt64 = 0
 
   init(of node: NodeHost, for service: AgentService, in swarm: SwarmNumber? = nil) {
     self.swarm = swarm
     self.node = node
     self.service = service
-    service.shared.webhookHosts = WebhookSender.rules(node.configuration.settings)
+    service.shared.webhookHosts = WebhookSender.policy(node.configuration.settings)
 
-    ends = node.loop.makeMailbox(limit: WebhookSender.endsMax) { [weak self] ends in
-      for end in ends { self?.take(end) }
+    results = node.loop.makeMailbox(limit: WebhookSender.resultsMax) { [weak self] results in
+      for result in results { self?.complete(result) }
     }
     resume()
   }
 
-  /// Begins delivering, also after `leave`.
+  /// Begins delivering, also after `suspend`.
   func resume() {
-    // They belong to the previous dispatcher, and are sent again.
-    underWay = [:]
+    // In-flight deliveries belong to the previous dispatcher, and are sent again.
+    inFlight = [:]
     service.webhooks = WebhookDispatcher(for: service.events, at: self)
-    timer = node.loop.makeTimer { [weak self] in self?.look() }
-    look()
+    timer = node.loop.makeTimer { [weak self] in self?.tick() }
+    tick()
   }
 
-  /// What the operator allows, and the addresses by which others reach this node.
-  private static func rules(_ settings: NodeSettings) -> EgressPolicy {
+  /// Returns the destination policy, from the operator's allowlist and this node's own addresses.
+  private static func policy(_ settings: NodeSettings) -> EgressPolicy {
     let own =
       [settings.apiListen, settings.apiAdvertise, settings.transportAdvertise]
       + settings.transportListen
     let addresses = own.compactMap { InternetAddress($0.host) }
-    guard let rules = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {
+    guard let policy = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {
       preconditionFailure("hosts that the settings have taken: \(settings.webhookHosts)")
     }
-    return rules
+    return policy
   }
 
-  private func look() {
+  private func tick() {
     guard let timer else { return }
     service.webhooks?.tick()
     // At whole periods, so that all swarms share one wakeup.
-    let period = WebhookSender.lookNanoseconds
+    let period = WebhookSender.tickNanoseconds
     node.loop.arm(timer, at: (node.loop.now() / period + 1) * period)
   }
 
-  /// Leaves the webhooks to others, because the node is about to stop or its swarm is closed.
-  func leave() {
+  /// Hands the webhooks over to other nodes, because the node is about to stop or its swarm is
+  /// closed.
+  func suspend() {
     guard let timer else { return }
     node.loop.cancel(timer)
     self.timer = nil
     service.webhooks?.close()
   }
 
-  /// Ends the thread; what is under way is given up.
+  /// Stops the thread and abandons in-flight deliveries.
   func stop() {
-    // A node that has failed did not leave them: its next look would begin another thread.
-    leave()
+    // A failed node has not suspended delivery, and its next tick would start another thread.
+    suspend()
     poster?.stop()
     poster = nil
-    ends.map(node.loop.remove)
+    results.map(node.loop.remove)
   }
 
   // MARK: WebhookBackend
@@ -91,7 +92,7 @@ final class WebhookSender: WebhookBackend {
   var thisNode: NodeID { node.configuration.node }
 
   var eligibleNodes: [NodeID] {
-    node.ask { core in
+    node.withMachine { core in
       core.control.membership.present.filter { node in
         if let swarm { return core.control.state.swarm(swarm)?.host(node)?.state == .active }
         let role = core.control.desiredRole(of: node)
@@ -101,7 +102,7 @@ final class WebhookSender: WebhookBackend {
   }
 
   private var scope: ControlState {
-    node.ask { swarm.map($0.control.state.scope) ?? $0.control.state }
+    node.withMachine { swarm.map($0.control.state.scope) ?? $0.control.state }
   }
 
   var webhooks: [Webhook] { scope.webhooks }
@@ -111,28 +112,28 @@ final class WebhookSender: WebhookBackend {
   func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
   {
     postCount += 1
-    underWay[postCount] = completion
-    begunPoster().post(
+    inFlight[postCount] = completion
+    ensurePoster().post(
       HTTPPost(
         number: postCount, url: message.url, host: message.host, queue: message.queueKey,
         headers: message.headers.map { HTTPField($0.name, $0.value) }, body: message.body))
   }
 
-  private func begunPoster() -> HTTPPoster {
+  private func ensurePoster() -> HTTPPoster {
     if let poster { return poster }
-    let ends = ends
-    let poster = HTTPPoster(rules: service.shared.webhookHosts) { _ = ends?.post($0) }
+    let results = results
+    let poster = HTTPPoster(rules: service.shared.webhookHosts) { _ = results?.post($0) }
     self.poster = poster
     return poster
   }
 
-  private func take(_ end: HTTPPostResult) {
-    underWay.removeValue(forKey: end.number)?(WebhookDeliveryQueue.Outcome(end.outcome))
+  private func complete(_ result: HTTPPostResult) {
+    inFlight.removeValue(forKey: result.number)?(WebhookDeliveryQueue.Outcome(result.outcome))
   }
 }
 
 extension WebhookDeliveryQueue.Outcome {
-  /// What an answer, or none, means to a webhook.
+  /// Maps an HTTP response or failure to a delivery outcome.
   fileprivate init(_ outcome: HTTPPostResult.Outcome) {
     self =
       switch outcome {

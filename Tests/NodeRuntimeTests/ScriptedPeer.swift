@@ -8,69 +8,69 @@ import Records
 import Testing
 import Wire
 
-/// A peer that speaks only what a test tells it to, over the real transport.
-final class Outsider: QUICTransportDelegate {
+/// A peer on the real transport that sends only the frames that a test supplies.
+final class ScriptedPeer: QUICTransportDelegate {
   private let loop: EventLoop
-  private var holder: QUICTransport?
-  private let book = LogBook()
+  private var storedTransport: QUICTransport?
+  private let logBuffer = LogBuffer()
   private let target: PeerKey
   private let address: SocketAddress
   private(set) var connection: PeerConnectionID?
-  private(set) var connectionsMade = 0
+  private(set) var connectionCount = 0
   private(set) var disconnections: [DisconnectReason] = []
   private(set) var failures: [DisconnectReason] = []
   private(set) var control: [[UInt8]] = []
   private(set) var responses: [RequestID: [[UInt8]]] = [:]
   private(set) var ends: [RequestID: ResponseEnd] = [:]
 
-  private final class LogBook {
+  private final class LogBuffer {
     var lines: [String] = []
   }
 
-  /// After this long without the awaited event a test has failed, in nanoseconds.
-  private static let patience: UInt64 = 40_000_000_000
+  /// The timeout for an awaited event, after which the test fails.
+  private static let timeoutNanoseconds: UInt64 = 40_000_000_000
 
-  /// Dials a voter with `key` and goes on dialling.
-  init(_ key: SigningKey, to place: TestSwarm.Place) throws {
+  /// Dials a voter with `key`, and redials whenever the connection closes.
+  init(_ key: SigningKey, to voter: TestSwarm.Member) throws {
     loop = try EventLoop()
-    target = try #require(PeerKey(place.key.publicKey.bytes))
-    address = try #require(SocketAddress(place.transport.description))
+    target = try #require(PeerKey(voter.key.publicKey.bytes))
+    address = try #require(SocketAddress(voter.transport.description))
     var configuration = QUICConfiguration(
       identitySeed: key.seed.bytes, bindAddresses: [try #require(SocketAddress("127.0.0.1:0"))],
       jitterSeed: 1)
-    // What the node does not accept can still be sent, and sent again soon.
+    // Allow frames over the node's size limit, and reconnect quickly.
     configuration.frameBytesMax = 2 << 20
     configuration.reconnectDelayMin = 1_000_000
     configuration.reconnectDelayMax = 50_000_000
-    let book = book
-    holder = try QUICTransport(configuration: configuration, loop: loop, delegate: self) {
+    let logBuffer = logBuffer
+    storedTransport = try QUICTransport(configuration: configuration, loop: loop, delegate: self) {
       level, event, fields in
-      book.lines.append("\(level) \(event) \(fields)")
+      logBuffer.lines.append("\(level) \(event) \(fields)")
     }
     transport.connect(to: address, expecting: target)
   }
 
   var transport: QUICTransport {
-    guard let holder else { preconditionFailure("the transport is not up") }
-    return holder
+    guard let storedTransport else { preconditionFailure("the transport is not up") }
+    return storedTransport
   }
 
-  var log: [String] { book.lines }
+  var log: [String] { logBuffer.lines }
 
   /// Runs until the condition holds.
   func run(
-    _ what: Comment, sourceLocation: SourceLocation = #_sourceLocation,
+    _ comment: Comment, sourceLocation: SourceLocation = #_sourceLocation,
     until condition: () -> Bool
   ) throws {
-    let deadline = loop.refreshClock() + Outsider.patience
+    let deadline = loop.refreshClock() + ScriptedPeer.timeoutNanoseconds
     while !condition() {
-      try #require(loop.refreshClock() < deadline, what, sourceLocation: sourceLocation)
+      try #require(loop.refreshClock() < deadline, comment, sourceLocation: sourceLocation)
       try loop.runOnce(until: deadline)
     }
   }
 
-  /// Runs one turn without waiting.
-  func turn() throws { try loop.runOnce(until: 0) }
+  /// Runs one event loop iteration without waiting.
+  func poll() throws { try loop.runOnce(until: 0) }
 
   /// Waits for a connection and returns it.
   func connected() throws -> PeerConnectionID {
@@ -78,16 +78,16 @@ final class Outsider: QUICTransportDelegate {
     return try #require(connection)
   }
 
-  /// Sends one frame and waits until the node has closed the connection for it.
-  func sendBad(_ frame: [UInt8], on channel: Channel) throws {
+  /// Sends one frame and waits until the node closes the connection in response.
+  func sendInvalid(_ frame: [UInt8], on channel: Channel) throws {
     let id = try connected()
     let before = disconnections.count
     #expect(transport.send(frame: frame, on: channel, to: id) == .queued)
     try run("the node closes the connection") { disconnections.count > before }
   }
 
-  /// Asks and waits for the end of the answer.
-  func ask(_ frame: [UInt8]) throws -> (frames: [[UInt8]], end: ResponseEnd) {
+  /// Sends a request and waits for the end of the response.
+  func sendRequest(_ frame: [UInt8]) throws -> (frames: [[UInt8]], end: ResponseEnd) {
     let id = try connected()
     guard case .sent(let request) = transport.request(frame, to: id) else {
       throw TestSwarm.Failure(description: "the request was not sent")
@@ -103,7 +103,7 @@ final class Outsider: QUICTransportDelegate {
     let request = PullRequest(
       swarm: swarm, lane: lane, first: range.lowerBound, last: range.upperBound,
       bytesMax: 1 << 20)
-    return try ask([1] + request.encoded)
+    return try sendRequest([1] + request.encoded)
   }
 
   func transport(
@@ -115,7 +115,7 @@ final class Outsider: QUICTransportDelegate {
     address: SocketAddress, role: ConnectionRole
   ) {
     connection = id
-    connectionsMade += 1
+    connectionCount += 1
   }
 
   func transport(

@@ -1,10 +1,11 @@
 internal import QUICTransport
 internal import Reactor
 
-/// The owner of a transport that only visits others: what they want of it, it does not give.
-protocol VisitingDelegate: QUICTransportDelegate {}
+/// The delegate of a client-only transport, which ignores incoming frames and cancels incoming
+/// requests.
+protocol OutboundOnlyDelegate: QUICTransportDelegate {}
 
-extension VisitingDelegate {
+extension OutboundOnlyDelegate {
   func transport(
     _ transport: QUICTransport, connected id: PeerConnectionID, key: PeerKey,
     address: SocketAddress, role: ConnectionRole

@@ -13,35 +13,35 @@ extension HostedSwarm {
   private static let routine: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
 
   var troubles: [ConditionReport] {
-    lookForTroubles()
-    return lastTroubles
+    checkHealth()
+    return lastConditions
   }
 
   /// The conditions as of the last check.
-  var lastTroubles: [ConditionReport] { debouncer.present }
+  var lastConditions: [ConditionReport] { debouncer.active }
 
-  /// Checks, unless that was just done, and logs the changes.
-  func lookForTroubles(atOnce: Bool = false) {
+  /// Checks the health conditions, unless the last check is fresh, and logs the changes.
+  func checkHealth(force: Bool = false) {
     let now = node.moment.instant
-    let wasFull = lastTroubles.contains { $0.condition == .diskFull }
-    if !atOnce, node.isDiskFull == wasFull, let lookedAt,
-      now.since(lookedAt) < TroubleWatch.freshness
+    let wasFull = lastConditions.contains { $0.condition == .diskFull }
+    if !force, node.isDiskFull == wasFull, let healthCheckedAt,
+      now.since(healthCheckedAt) < HealthMonitor.freshness
     {
       return
     }
-    lookedAt = now
-    // A removed node reaches no peer, which needs no remedies of its own.
+    healthCheckedAt = now
+    // A removed node reaches no peer; that needs no conditions of its own.
     let isMember = !node.isRemoved
     var found =
-      (tenant?.environmentTroubles ?? node.environmentTroubles) + swarm.troubles(isMember: isMember)
-    if isMember, swarm.isOpen { addReadinessTroubles(to: &found) }
-    for change in debouncer.note(found, at: now, milliseconds: wallMilliseconds) {
+      (tenant?.environmentConditions ?? node.environmentConditions) + swarm.troubles(isMember: isMember)
+    if isMember, swarm.isOpen { addReadinessConditions(to: &found) }
+    for change in debouncer.update(found, at: now, milliseconds: wallMilliseconds) {
       switch change {
       case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
         logger.tell(
           report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil)
-      case .ended(let trouble) where !Self.loggedElsewhere.contains(trouble):
-        logger.tellEnd(of: trouble)
+      case .ended(let condition) where !Self.loggedElsewhere.contains(condition):
+        logger.tellEnd(of: condition)
       case .began, .ended: break
       }
     }
@@ -49,13 +49,13 @@ extension HostedSwarm {
 
   /// Each of these is present until the node has checked, so that their absence means that it is
   /// safe to take down the next node.
-  private func addReadinessTroubles(to found: inout [TroubleFinding]) {
-    var (watch, now) = (catchUp, node.moment.instant)
-    let lag = node.ask { watch.check(at: $0, now: now) }
-    catchUp = watch
+  private func addReadinessConditions(to found: inout [TroubleFinding]) {
+    var (tracker, now) = (catchUp, node.moment.instant)
+    let lag = node.withMachine { tracker.check(at: $0, now: now) }
+    catchUp = tracker
     // A swarm that has caught up needs no leader.
     if lag == .raftLog, tenant != nil { found.append((.noLeader, nil)) }
-    let isExplained = lastTroubles.contains { report in
+    let isExplained = lastConditions.contains { report in
       [.noQuorum, .noLeader, .alone].contains(report.condition)
         && found.contains { $0.trouble == report.condition }
     }
@@ -66,8 +66,8 @@ extension HostedSwarm {
   private static func reason(for lag: CatchUpWatch.Lag) -> String {
     switch lag {
     case .raftLog: "this node has not applied all that the Raft leader has committed"
-    case .peers(let heard, let needed):
-      "\(heard) other voters have reported their lanes, and \(needed) are required to cover "
+    case .peers(let reported, let needed):
+      "\(reported) other voters have reported their lanes, and \(needed) are required to cover "
         + "every quorum write"
     case .lanes: "this node is fetching and applying bundles from its peers"
     case .raftRole: "this node does not have its role in the Raft configuration yet"

@@ -11,27 +11,27 @@ internal import Records
 internal import SwarmRuntime
 internal import Wire
 
-/// A ticket that is out.
+/// An outstanding join token.
 struct Guest: Sendable {
-  /// Until when it serves, in milliseconds since 1970.
+  /// In Unix milliseconds.
   let expiresMilliseconds: UInt64
-  /// What the node that it lets in is to be.
+  /// The role of the node that the token admits.
   let role: MemberRole
-  /// The one node that it lets in, once a node has asked.
+  /// The node that has claimed the token, if any.
   var node: NodeID?
 }
 
 extension NodeHost {
   private static let guestsKey = "guests.2"
-  /// Under which tickets were stored while all of them were for learners.
-  private static let formerGuestsKey = "guests"
+  /// The key of the legacy format, in which all tokens are for learners.
+  private static let legacyGuestsKey = "guests"
   private static let guestsMax = 1_024
 
-  /// Restores the tickets that are still out.
+  /// Restores the outstanding join tokens.
   func restoreGuests() throws {
     if let bytes = try main.storedValue(NodeHost.guestsKey) {
       try restoreGuests(bytes, hasRoles: true)
-    } else if let bytes = try main.storedValue(NodeHost.formerGuestsKey) {
+    } else if let bytes = try main.storedValue(NodeHost.legacyGuestsKey) {
       try restoreGuests(bytes, hasRoles: false)
     }
   }
@@ -57,8 +57,8 @@ extension NodeHost {
     }
   }
 
-  /// Has the tickets stored before whatever is written next; calls `completion` on the loop with
-  /// whether they are durable. Returns false when that is refused.
+  /// Stores the join tokens ahead of all later writes, and calls `completion` on the loop with
+  /// whether they are durable. Returns false if the write is rejected.
   func storeGuests(completion: @escaping (Bool) -> Void = { _ in }) -> Bool {
     var writer = WireWriter()
     writer.writeVariable(UInt64(guests.count))
@@ -71,13 +71,13 @@ extension NodeHost {
     return main.store(writer.bytes, as: NodeHost.guestsKey, completion: completion)
   }
 
-  /// Whether a key was handed out with a ticket that has not ended.
+  /// Whether a key belongs to an unexpired join token.
   func isGuest(_ node: NodeID) -> Bool {
     guard let guest = guests[node] else { return false }
     return wallMilliseconds < guest.expiresMilliseconds
   }
 
-  /// The validators of the present epoch, for programs that can read them in a ticket.
+  /// The current epoch's validators, if the protocol version allows them in a join token.
   private var checkpoint: EpochCheckpoint? {
     guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine else {
       return nil
@@ -85,41 +85,41 @@ extension NodeHost {
     return EpochCheckpoint(epoch: engine.epoch, validators: engine.validators)
   }
 
-  func makeTicket(
+  func makeJoinToken(
     _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     let now = wallMilliseconds
     for (key, guest) in guests.entries where guest.expiresMilliseconds <= now { guests[key] = nil }
-    func refuse(_ reason: String) {
+    func reject(_ reason: String) {
       loop.schedule(at: loop.now()) { completion(.failure(JoinTokenFault(reason: reason))) }
     }
-    let earlier = guests.entries.first { key, guest in
+    let existing = guests.entries.first { key, guest in
       guestSeed(for: request, until: guest.expiresMilliseconds)
         .map { SigningKey(seed: $0).publicKey } == key.key
     }?.value
-    guard earlier != nil || guests.count < NodeHost.guestsMax else {
-      return refuse("1,024 join tokens are outstanding; wait until some expire")
+    guard existing != nil || guests.count < NodeHost.guestsMax else {
+      return reject("1,024 join tokens are outstanding; wait until some expire")
     }
-    let expiry = earlier?.expiresMilliseconds ?? now + UInt64(request.validSeconds) * 1_000
+    let expiry = existing?.expiresMilliseconds ?? now + UInt64(request.validSeconds) * 1_000
     let seed = guestSeed(for: request, until: expiry) ?? Entropy.digest()
-    let ticket = JoinToken(
+    let joinToken = JoinToken(
       genesis: configuration.genesis, address: configuration.settings.transportAdvertise,
       guestSeed: seed, expiresMilliseconds: expiry, checkpoint: checkpoint,
       signedWith: configuration.nodeKey.signingKey)
-    guests[NodeID(key: ticket.guestKey.publicKey)] =
-      earlier ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
-    let unstored = "the join token could not be stored: the node is overloaded or stopping"
+    guests[NodeID(key: joinToken.guestKey.publicKey)] =
+      existing ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
+    let storeFailure = "the join token could not be stored: the node is overloaded or stopping"
     let isAccepted = storeGuests { isDurable in
-      guard isDurable else { return completion(.failure(JoinTokenFault(reason: unstored))) }
-      completion(.success(IssuedJoinToken(text: ticket.text, expiresMilliseconds: expiry)))
+      guard isDurable else { return completion(.failure(JoinTokenFault(reason: storeFailure))) }
+      completion(.success(IssuedJoinToken(text: joinToken.text, expiresMilliseconds: expiry)))
     }
     guard !isAccepted else { return }
-    guests[NodeID(key: ticket.guestKey.publicKey)] = earlier
-    refuse(unstored)
+    guests[NodeID(key: joinToken.guestKey.publicKey)] = existing
+    reject(storeFailure)
   }
 
-  /// The secret of the ticket for a request with an idempotency key. It depends on the expiry, so
-  /// that using the key again does not revive an expired ticket.
+  /// Derives the join token's secret from the request's idempotency key. It depends on the expiry,
+  /// so that reusing the key does not revive an expired token.
   private func guestSeed(for request: JoinTokenRequest, until expiry: UInt64) -> Digest? {
     guard let key = request.idempotencyKey else { return nil }
     var hash = Blake2b(.idempotency)

@@ -13,54 +13,54 @@ internal import ServiceKit
 internal import SwarmRuntime
 internal import Telemetry
 
-/// Finding out in which states of the table of troubles the node is.
+/// Detection of the node's health conditions.
 extension NodeHost {
   typealias Finding = TroubleFinding
 
-  var troubles: [ConditionReport] { fleet.main.troubles }
-  var isRemoved: Bool { ask { [configuration] in $0.control.isRemoved(configuration.node) } }
+  var conditions: [ConditionReport] { fleet.main.troubles }
+  var isRemoved: Bool { withMachine { [configuration] in $0.control.isRemoved(configuration.node) } }
 
   /// The conditions of the node and of the cluster.
-  var environmentTroubles: [Finding] { ownTroubles + (isRemoved ? [] : clusterTroubles) }
+  var environmentConditions: [Finding] { nodeConditions + (isRemoved ? [] : clusterConditions) }
 
-  /// Looks from now on, every second.
-  func watchTroubles() {
+  /// Starts checking the node's health every second.
+  func startHealthChecks() {
     let timer = loop.makeTimer { [unowned self] in
-      lookAtDisk(at: moment.instant)
-      fleet.main.lookForTroubles()
-      tellService()
-      armTroubles()
+      checkDisk(at: moment.instant)
+      fleet.main.checkHealth()
+      notifyServiceManager()
+      scheduleHealthCheck()
     }
-    watch.timer = timer
-    lookAtDisk(at: moment.instant)
-    armTroubles()
+    healthMonitor.timer = timer
+    checkDisk(at: moment.instant)
+    scheduleHealthCheck()
   }
 
-  private func armTroubles() {
-    guard let timer = watch.timer else { return }
+  private func scheduleHealthCheck() {
+    guard let timer = healthMonitor.timer else { return }
     let isCatchingUp =
-      fleet.main.lookedAt == nil || fleet.main.lastTroubles.contains { $0.condition == .catchingUp }
-    let period = isCatchingUp ? TroubleWatch.catchUpPeriod : TroubleWatch.period
-    loop.arm(timer, at: loop.now() + period.nanoseconds)
+      fleet.main.healthCheckedAt == nil || fleet.main.lastConditions.contains { $0.condition == .catchingUp }
+    let interval = isCatchingUp ? HealthMonitor.catchUpInterval : HealthMonitor.checkInterval
+    loop.arm(timer, at: loop.now() + interval.nanoseconds)
   }
 
-  private func lookAtDisk(at now: Instant) {
+  private func checkDisk(at now: Instant) {
     let handle = loop.handle
     let host = LoopBound(self)
-    watch.lookAtDisk(configuration.dataDirectory, at: now) { bytes in
-      _ = handle.post { _ in host.value?.watch.take(diskBytes: bytes) }
+    healthMonitor.checkDisk(configuration.dataDirectory, at: now) { bytes in
+      _ = handle.post { _ in host.value?.healthMonitor.record(diskBytes: bytes) }
     }
   }
 
   // MARK: This node
 
-  private var ownTroubles: [Finding] {
+  private var nodeConditions: [Finding] {
     var found: [Finding] = []
     if let fatal { found.append((.stopping, fatal)) }
     if isRemoved { found.append((.removed, nil)) }
     if isDiskFull {
       found.append((.diskFull, nil))
-    } else if let reason = watch.lowDisk {
+    } else if let reason = healthMonitor.lowDisk {
       found.append((.diskLow, reason))
     }
     let missing = swarms.flatMap(\.missingWrites)
@@ -71,24 +71,24 @@ extension NodeHost {
     if !links.faults.isEmpty {
       found.append((.networkDisturbed, "the operator has injected \(links.faults.count) faults"))
     }
-    let witnesses = links.awayWitnesses.map(\.key.short)
-    if !witnesses.isEmpty {
+    let reporters = links.disconnectedReporters.map(\.key.short)
+    if !reporters.isEmpty {
       found.append(
-        (.keyInUse, "\(NodeHost.list(witnesses)) saw another process using this node's key"))
+        (.keyInUse, "\(NodeHost.list(reporters)) saw another process using this node's key"))
     }
-    if let count = watch.connectionsMax {
+    if let count = healthMonitor.connectionsMax {
       found.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
     if let reason = keyRotator?.failure { found.append((.keyRotationFailed, reason)) }
-    if let reason = watch.adminFault { found.append((.noAdminSocket, reason)) }
+    if let reason = healthMonitor.adminFault { found.append((.noAdminSocket, reason)) }
     return found
   }
 
   // MARK: The cluster
 
-  private var clusterTroubles: [Finding] {
+  private var clusterConditions: [Finding] {
     var found: [Finding] = []
-    if !isQuorumInReach {
+    if !isQuorumReachable {
       let voters = voters
       found.append(
         (
@@ -118,11 +118,11 @@ extension NodeHost {
     return found
   }
 
-  /// Why waiting does not help a founder without a Raft log: of one or two voters no majority is
-  /// left that could send it one.
+  /// The explanation for an initial member that has lost its Raft log: with one or two voters, no
+  /// majority is left to restore it, so waiting does not help.
   private var lostLogOfSmallCluster: String? {
-    let isFounder = configuration.genesis.voters.contains { $0.node == configuration.node }
-    guard isFounder, voters.isEmpty, members.count <= 2 else { return nil }
+    let isInitialMember = configuration.genesis.voters.contains { $0.node == configuration.node }
+    guard isInitialMember, voters.isEmpty, members.count <= 2 else { return nil }
     return "this node has lost its Raft log and knows no leader: a cluster of one or two nodes "
       + "cannot replace a disk, and must be restored from a backup; if only the Raft log is "
       + "lost, run 'recover --sole-voter' at the other node"
@@ -144,8 +144,8 @@ extension NodeHost {
     }
     guard !older.isEmpty else { return nil }
     let names = older.map { member in
-      let rules = member.attributes.protocolVersion
-      let version = rules == 0 ? "unknown version" : ProtocolVersion.firstRelease(supporting: rules)
+      let protocolVersion = member.attributes.protocolVersion
+      let version = protocolVersion == 0 ? "unknown version" : ProtocolVersion.firstRelease(supporting: protocolVersion)
       return "\(member.node.key.short) (\(version))"
     }
     return "the features of version \(ProtocolVersion.firstRelease(supporting: ProtocolVersion.latest)) "

@@ -4,9 +4,9 @@ import HTTPClient
 import JSONText
 import Testing
 
-/// The verbs for a cluster on one host, with the built program.
+/// The `cluster` commands for a single-host cluster, run with the built binary.
 @Suite(.waitsForNodes)
-struct ClusterVerbTests {
+struct ClusterCommandTests {
   private let directory: String
 
   init() throws {
@@ -17,11 +17,11 @@ struct ClusterVerbTests {
 
   private func cluster(_ arguments: String...) throws -> (status: Int32, log: String) {
     let child = try NodeChild(["cluster"] + arguments + ["--dir", directory])
-    let status = child.waitForEnd()
+    let status = child.waitForExit()
     return (status, child.log)
   }
 
-  private func order(_ method: String, _ url: String) throws -> Int {
+  private func sendAsOperator(_ method: String, _ url: String) throws -> Int {
     let token = try String(contentsOfFile: "\(directory)/operator.token", encoding: .utf8)
     return try HTTPConnection().send(
       method: method, url: url,
@@ -34,12 +34,12 @@ struct ClusterVerbTests {
     ).status
   }
 
-  @Test func `a removed node stays down until it is restored, and a broken one stops no other`()
+  @Test func `a removed node stays down until it is restored, and a broken one blocks no other`()
     throws
   {
     defer {
       _ = try? cluster("down")
-      // What is left behind is in /tmp.
+      // Leftovers in /tmp are harmless.
       try? FileManager.default.removeItem(atPath: directory)
     }
     let first = try cluster("up", "4", "--detach")
@@ -49,13 +49,13 @@ struct ClusterVerbTests {
     let nodes = try #require(file["nodes"]?.array)
     let api = try #require(nodes[0]["api"]?.string)
     let member = "\(api)/v1/members/\(try #require(nodes[3]["id"]?.string))"
-    #expect(try order("DELETE", member) == 200)
+    #expect(try sendAsOperator("DELETE", member) == 200)
     #expect(try cluster("down").status == 0)
     let second = try cluster("up", "--detach")
     #expect(second.status == 0)
     #expect(second.log.contains("node-4 was removed from the cluster"), "\(second.log)")
     #expect(try cluster("status").status == 0)
-    #expect(try order("POST", "\(member)/restore") == 200)
+    #expect(try sendAsOperator("POST", "\(member)/restore") == 200)
     #expect(try cluster("up", "--detach").status == 0)
     let restored = try cluster("status")
     #expect(restored.log.contains("all 4 nodes"), "\(restored.log)")

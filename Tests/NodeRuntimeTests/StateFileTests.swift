@@ -1,31 +1,31 @@
 import Foundation
 import Testing
 
-/// The small files that a node keeps beside its databases, when they say something else.
+/// Corruption of the small state files that a node keeps beside its databases.
 @Suite(.waitsForNodes)
-struct BookTests {
+struct StateFileTests {
   private func write(_ bytes: [UInt8], _ name: String, of swarm: TestSwarm) throws {
-    let data = "\(swarm.places[0].directory)/data"
+    let data = "\(swarm.members[0].directory)/data"
     try FileManager.default.createDirectory(atPath: data, withIntermediateDirectories: true)
     try Data(bytes).write(to: URL(fileURLWithPath: "\(data)/\(name)"))
   }
 
-  @Test func `a damaged list of peers keeps no node from starting`() throws {
+  @Test func `a corrupt peers file does not prevent startup`() throws {
     let swarm = try TestSwarm(voters: 1)
     try write(
       [0xff, 0, 10] + Array("12 34 56\nzz 127.0.0.1:1\n00 nowhere\n".utf8), "peers", of: swarm)
     let node = try swarm.start(1)
     _ = try swarm.register("somebody")
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
   }
 
   @Test(arguments: ["", "wanted elsewhere\n", "aside\n", "none none none\n", "wanted all all\n"])
-  func `a damaged book of joining again is refused by name`(text: String) throws {
+  func `startup rejects a corrupt rejoin file and names it`(text: String) throws {
     let swarm = try TestSwarm(voters: 1)
     try write(Array(text.utf8), "rejoin", of: swarm)
-    let node = try NodeChild(["node", "start", "--dir", swarm.places[0].directory])
+    let node = try NodeChild(["node", "start", "--dir", swarm.members[0].directory])
     #expect(node.line(containing: "could not start", "data/rejoin cannot be read") != nil)
-    #expect(node.waitForEnd() == 1)
+    #expect(node.waitForExit() == 1)
   }
 }

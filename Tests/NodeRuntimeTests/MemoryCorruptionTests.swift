@@ -6,13 +6,13 @@ import JSONText
 import LaneStorage
 import Testing
 
-/// Memories of real nodes through damage, repair and restarts.
+/// Memories on real nodes across corruption, repair and restarts.
 @Suite(.waitsForNodes)
-struct MemoryDamageTests {
+struct MemoryCorruptionTests {
   private static let text = "Her daughter plays the cello."
 
   private func path(_ swarm: TestSwarm, _ number: Int, _ file: String) -> String {
-    "\(swarm.places[number - 1].directory)/data/main/\(file)"
+    "\(swarm.members[number - 1].directory)/data/main/\(file)"
   }
 
   /// Stores a memory as soon as the protocol version allows it; returns the token and its path.
@@ -30,19 +30,19 @@ struct MemoryDamageTests {
   private func canRead(
     _ memory: (token: String, path: String), _ swarm: TestSwarm, at number: Int = 1
   ) -> Bool {
-    // A node that restarts does not answer.
+    // A restarting node does not respond.
     let reply = try? swarm.send("GET", memory.path, to: number, token: memory.token)
     return String(decoding: reply?.body ?? [], as: UTF8.self).contains(Self.text)
   }
 
   /// The encrypted bytes of the only row of a table.
-  private func sealed(_ table: String, in path: String) -> [UInt8]? {
+  private func ciphertext(_ table: String, in path: String) -> [UInt8]? {
     // The file is absent for a moment during a repair.
     try? SQLiteFile(path: path).open(.reader).bytes("SELECT sealed FROM \(table)")
   }
 
   @Test(arguments: [("texts.db", "text"), ("keys.db", "secret")])
-  func `a flipped bit is found, and the row comes back from another replica`(
+  func `a flipped bit is detected, and the row is restored from another replica`(
     file: String, table: String
   ) throws {
     let swarm = try TestSwarm(voters: 3)
@@ -50,20 +50,20 @@ struct MemoryDamageTests {
     defer { for node in nodes { node.crash() } }
     let memory = try remember(swarm)
     let database = path(swarm, 2, "memories/\(file)")
-    try swarm.eventually("the replica has it") { sealed(table, in: database) != nil }
+    try swarm.eventually("the replica has it") { ciphertext(table, in: database) != nil }
     nodes[1].send(SIGTERM)
-    #expect(nodes[1].waitForEnd() == 0)
+    #expect(nodes[1].waitForExit() == 0)
     var bytes = try Data(contentsOf: URL(fileURLWithPath: database))
-    let row = try #require(bytes.range(of: Data(sealed(table, in: database) ?? [])))
+    let row = try #require(bytes.range(of: Data(ciphertext(table, in: database) ?? [])))
     bytes[row.lowerBound + 40] ^= 1
     try bytes.write(to: URL(fileURLWithPath: database))
-    let directory = swarm.places[1].directory
-    #expect(try NodeChild(["verify", directory]).waitForEnd() == 1)
+    let directory = swarm.members[1].directory
+    #expect(try NodeChild(["verify", directory]).waitForExit() == 1)
     nodes[1] = try swarm.start(2)
     #expect(nodes[1].line(containing: "trouble=memories-damaged", "remedy") != nil)
     #expect(nodes[1].line(containing: "a health condition cleared", "memories-damaged") != nil)
-    #expect(try NodeChild(["verify", directory]).waitForEnd() == 0)
-    // It now has a copy of its own again.
+    #expect(try NodeChild(["verify", directory]).waitForExit() == 0)
+    // The node has its own copy again.
     for number in [0, 2] { nodes[number].crash() }
     try swarm.eventually("it is read alone") { canRead(memory, swarm, at: 2) }
   }
@@ -73,22 +73,22 @@ struct MemoryDamageTests {
     let node = try swarm.start(1)
     let memory = try remember(swarm)
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     for file in ["texts.db", "keys.db"] {
       let handle = try #require(FileHandle(forUpdatingAtPath: path(swarm, 1, "memories/\(file)")))
       try handle.write(contentsOf: Data(count: 4_096))
       try handle.close()
     }
-    let recover = ["recover", swarm.places[0].directory]
-    #expect(try NodeChild(recover).waitForEnd() == 1)
-    #expect(try NodeChild(recover + ["--apply"]).waitForEnd() == 0)
-    #expect(try NodeChild(recover).waitForEnd() == 0)
-    let again = try swarm.start(1)
-    defer { again.crash() }
+    let recover = ["recover", swarm.members[0].directory]
+    #expect(try NodeChild(recover).waitForExit() == 1)
+    #expect(try NodeChild(recover + ["--apply"]).waitForExit() == 0)
+    #expect(try NodeChild(recover).waitForExit() == 0)
+    let restarted = try swarm.start(1)
+    defer { restarted.crash() }
     try swarm.eventually("it is read") { canRead(memory, swarm) }
   }
 
-  @Test func `memories stay when the lanes are replaced by a snapshot`() throws {
+  @Test func `memories survive when the lanes are replaced by a snapshot`() throws {
     let swarm = try TestSwarm(voters: 1) {
       $0.snapshotBlocks = 32
     } settings: {
@@ -103,12 +103,12 @@ struct MemoryDamageTests {
       return try swarm.metric("swarmoracle_bundles_pruned_total") > 0
     }
     node.send(SIGTERM)
-    #expect(node.waitForEnd() == 0)
+    #expect(node.waitForExit() == 0)
     try RepairLog(directory: path(swarm, 1, ""))
       .record(StorageCorruption(.log, ["a page"]), atMilliseconds: 1)
-    let again = try swarm.start(1)
-    defer { again.crash() }
-    #expect(again.line(containing: "joined by a snapshot") != nil, "\(again.log)")
+    let restarted = try swarm.start(1)
+    defer { restarted.crash() }
+    #expect(restarted.line(containing: "joined by a snapshot") != nil, "\(restarted.log)")
     try swarm.eventually("it is read") { canRead(memory, swarm) }
   }
 
@@ -118,8 +118,8 @@ struct MemoryDamageTests {
     defer { for node in nodes { node.crash() } }
     let memory = try remember(swarm)
     for node in nodes { node.crash() }
-    let again = try swarm.start(1)
-    defer { again.crash() }
+    let restarted = try swarm.start(1)
+    defer { restarted.crash() }
     #expect(try swarm.get("/v1/control")["rules"]?["inForce"]?.integer ?? 0 >= 7)
     #expect(canRead(memory, swarm))
   }
