@@ -10,7 +10,7 @@ import Testing
   private let tool = Tool.standard { _ in 0 }
 
   /// The directory of a node that has never run.
-  private func makeNode(in directory: TestDirectory) throws -> (place: String, api: UInt16) {
+  private func makeNode(in directory: TestDirectory) throws -> (index: String, api: UInt16) {
     let launcher = NodeLauncher(program: "/bin/false") { _ in [] }
     let cluster = try LocalCluster(
       creating: directory.file("swarm"), count: 1, launcher: launcher)

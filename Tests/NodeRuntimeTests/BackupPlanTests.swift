@@ -110,7 +110,7 @@ import Testing
     var fixture = try Fixture()
     let full = fixture.add(after: nil, at: Self.day)
     func isReadable(to recipients: [ArchiveRecipient]) throws -> Bool {
-      try #require(ArchiveChain.chains(of: fixture.archives).last).isOpen(to: recipients)
+      try #require(ArchiveChain.chains(of: fixture.archives).last).isDecryptable(by: recipients)
     }
     #expect(try isReadable(to: []) && isReadable(to: [first]))
     let increment = fixture.add(after: full, at: Self.day + 1, for: [first, second])
@@ -174,7 +174,7 @@ import Testing
   @Test func `the first check is due immediately, and the next one after the interval`() {
     var progress = progress()
     #expect(progress.isDue(at: Self.start))
-    progress.noteCovered(at: Self.start, waitedMilliseconds: 0)
+    progress.recordSuccess(at: Self.start, waitedMilliseconds: 0)
     #expect(!progress.isDue(at: Self.start + 299_999))
     #expect(progress.isDue(at: Self.start + 300_000))
   }
@@ -183,8 +183,8 @@ import Testing
     var progress = progress()
     for round in 1...1_000 as ClosedRange<UInt64> {
       let now = Self.start + 300_000 * round
-      #expect(progress.lateness(at: now) == nil)
-      progress.noteCovered(at: now, waitedMilliseconds: 0)
+      #expect(progress.overdueReason(at: now) == nil)
+      progress.recordSuccess(at: now, waitedMilliseconds: 0)
       #expect(progress.ageMilliseconds(at: now) == 0)
     }
   }
@@ -194,8 +194,8 @@ import Testing
     var lateness: [String?] = []
     for round in 0...4 as ClosedRange<UInt64> {
       let now = Self.start + 300_000 * round
-      progress.noteCovered(at: now, waitedMilliseconds: 300_000 * round)
-      lateness.append(progress.lateness(at: now))
+      progress.recordSuccess(at: now, waitedMilliseconds: 300_000 * round)
+      lateness.append(progress.overdueReason(at: now))
     }
     #expect(lateness.map { $0 != nil } == [false, false, false, true, true])
     #expect(lateness[4]?.contains("1200 s") == true)
@@ -203,29 +203,29 @@ import Testing
 
   @Test func `failures are reported with their reason after three intervals, until a success`() {
     var progress = progress()
-    progress.noteCovered(at: Self.start, waitedMilliseconds: 0)
+    progress.recordSuccess(at: Self.start, waitedMilliseconds: 0)
     for round in 1...3 as ClosedRange<UInt64> {
-      #expect(progress.lateness(at: Self.start + 300_000 * round - 1) == nil)
-      progress.note(failure: "no room", at: Self.start + 300_000 * round)
+      #expect(progress.overdueReason(at: Self.start + 300_000 * round - 1) == nil)
+      progress.record(failure: "no room", at: Self.start + 300_000 * round)
     }
-    #expect(progress.lateness(at: Self.start + 900_000)?.contains("no room") == true)
-    progress.noteCovered(at: Self.start + 900_000, waitedMilliseconds: 0)
-    #expect(progress.lateness(at: Self.start + 900_000) == nil)
+    #expect(progress.overdueReason(at: Self.start + 900_000)?.contains("no room") == true)
+    progress.recordSuccess(at: Self.start + 900_000, waitedMilliseconds: 0)
+    #expect(progress.overdueReason(at: Self.start + 900_000) == nil)
   }
 
   @Test func `a node that was down gets a grace period for its first backup`() {
     var progress = progress()
-    progress.noteFound(madeMilliseconds: Self.start - 86_400_000)
+    progress.recordExisting(createdMilliseconds: Self.start - 86_400_000)
     #expect(progress.ageMilliseconds(at: Self.start) == 86_400_000)
-    #expect(progress.lateness(at: Self.start + 899_999) == nil)
-    #expect(progress.lateness(at: Self.start + 900_000) != nil)
+    #expect(progress.overdueReason(at: Self.start + 899_999) == nil)
+    #expect(progress.overdueReason(at: Self.start + 900_000) != nil)
   }
 
   @Test func `a failing copy command is reported immediately`() {
     var progress = progress()
     progress.copyFailure = "/bin/copy ended with status 1"
-    #expect(progress.lateness(at: Self.start)?.contains("status 1") == true)
+    #expect(progress.overdueReason(at: Self.start)?.contains("status 1") == true)
     progress.copyFailure = nil
-    #expect(progress.lateness(at: Self.start) == nil)
+    #expect(progress.overdueReason(at: Self.start) == nil)
   }
 }

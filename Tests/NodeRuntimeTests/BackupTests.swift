@@ -20,8 +20,8 @@ struct BackupTests {
     try ArchiveVerifier.check(ArchiveSet([Self.archives(swarm)]), trust: swarm.genesis)
   }
 
-  private func options(_ swarm: TestSwarm, isFull: Bool = false) -> BackupOrder {
-    var options = BackupOrder()
+  private func options(_ swarm: TestSwarm, isFull: Bool = false) -> BackupOptions {
+    var options = BackupOptions()
     options.directory = Self.archives(swarm)
     options.isFull = isFull
     return options
@@ -32,7 +32,7 @@ struct BackupTests {
     _ swarm: TestSwarm, isFull: Bool = false, at now: UInt64
   ) throws -> BackupOutcome {
     let configuration = try NodeConfiguration(loading: swarm.members[0].directory)
-    return try BackupRun(configuration, options(swarm, isFull: isFull), at: now, .silent).runStopped()
+    return try BackupRun(configuration, options(swarm, isFull: isFull), at: now, .silent).runOffline()
   }
 
   private func stop(_ node: NodeChild) {
@@ -48,14 +48,14 @@ struct BackupTests {
     _ = try swarm.ask("What is in the first archive?", token: token, level: "final")
     let height = try swarm.metric("swarmoracle_finality_executed_height")
     stop(node)
-    let full = try #require(try archive(swarm, at: 1_000).made)
+    let full = try #require(try archive(swarm, at: 1_000).created)
     #expect(full.isFull)
     #expect(full.link.height >= UInt64(height))
-    #expect(try archive(swarm, at: 2_000).made == nil, "nothing is new")
+    #expect(try archive(swarm, at: 2_000).created == nil, "nothing is new")
     node = try swarm.start(1)
     _ = try swarm.ask("What is in the second one?", token: token, level: "final")
     stop(node)
-    let incremental = try #require(try archive(swarm, at: 3_000).made)
+    let incremental = try #require(try archive(swarm, at: 3_000).created)
     #expect(incremental.header.previous == full.link)
     let report = try check(swarm)
     #expect(report.height == incremental.link.height)

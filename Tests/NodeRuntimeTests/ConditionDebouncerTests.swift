@@ -6,7 +6,7 @@ import Testing
 
 /// Debouncing of health condition reports.
 @Suite struct ConditionDebouncerTests {
-  private typealias Findings = [(trouble: HealthCondition, reason: String?)]
+  private typealias Findings = [(condition: HealthCondition, reason: String?)]
 
   /// Returns the events that result from observing `findings` at `second`.
   private func observe(_ debouncer: inout ConditionDebouncer, _ findings: Findings, at second: UInt64)
@@ -66,24 +66,24 @@ import Testing
 /// Distinguishing a lagging node from a merely busy one.
 @Suite struct LagWatchTests {
   private func check(
-    _ watch: inout LagWatch<UInt64>, at second: UInt64, others: UInt64, own: UInt64
+    _ watch: inout LagDetector<UInt64>, at second: UInt64, others: UInt64, own: UInt64
   ) -> UInt64 {
-    watch.look(at: .origin + .seconds(second)) {
+    watch.check(at: .origin + .seconds(second)) {
       others
-    } lack: { goal in
+    } remaining: { goal in
       goal - min(goal, own)
     }
   }
 
   @Test func `a node with a small constant delay is not lagging`() {
-    var watch = LagWatch<UInt64>()
+    var watch = LagDetector<UInt64>()
     for second in 0..<100 as Range<UInt64> {
       #expect(check(&watch, at: second, others: 10 * second + 30, own: 10 * second) == 0)
     }
   }
 
   @Test func `a stalled node is lagging until it reaches its peers' earlier progress`() {
-    var watch = LagWatch<UInt64>()
+    var watch = LagDetector<UInt64>()
     for second in 0..<10 as Range<UInt64> {
       #expect(check(&watch, at: second, others: 50 + second, own: 20) == 0)
     }

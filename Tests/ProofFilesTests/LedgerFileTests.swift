@@ -76,8 +76,8 @@ struct LedgerFileTests {
       let value = try ProofFile.parse(LedgerFile.bytes(lines[index]))
       for altered in JSONMutations(of: value).all {
         // A block without its certificate is still valid, only uncertified.
-        if altered.place.hasSuffix("certificate as null") { continue }
-        #expect(throws: LedgerProofError.self, "line \(index)\(altered.place)") {
+        if altered.index.hasSuffix("certificate as null") { continue }
+        #expect(throws: LedgerProofError.self, "line \(index)\(altered.index)") {
           var copy = lines
           copy[index] = try LedgerFile.line(Golden.bytes(altered.value), of: ledger.chain)
           _ = try LedgerFileTests.audit(copy, ledger.trust)
@@ -98,10 +98,10 @@ struct LedgerFileTests {
       copy.insert(values[index], at: index)
       cases.append(("line \(index) twice", copy))
       for altered in JSONMutations(of: values[index]).all
-      where !altered.place.hasSuffix("certificate as null") {
+      where !altered.index.hasSuffix("certificate as null") {
         copy = values
         copy[index] = altered.value
-        cases.append(("line \(index)\(altered.place)", copy))
+        cases.append(("line \(index)\(altered.index)", copy))
       }
     }
     let texts = ([values] + cases.map(\.lines)).map { Golden.bytes(.array($0)) }

@@ -85,9 +85,9 @@ struct ProofTests {
     var count = 0
     for (name, proof) in try ProofTests.proofs() {
       for altered in JSONMutations(of: try ProofFile.parse(Golden.bytes(proof))).all
-      where altered.place != ProofTests.version2Mutation {
+      where altered.index != ProofTests.version2Mutation {
         count += 1
-        #expect(throws: LedgerProofError.self, "\(name)\(altered.place)") {
+        #expect(throws: LedgerProofError.self, "\(name)\(altered.index)") {
           try LedgerProof(json: altered.value).verify(ledger.trust, tables: FixedLedger.tables)
         }
       }
@@ -99,7 +99,7 @@ struct ProofTests {
     let ledger = try FixedLedger()
     let file = ReceiptFile(receipt: ledger.receipt)
     for altered in JSONMutations(of: try ProofFile.parse(Golden.bytes(file))).all {
-      #expect(throws: LedgerProofError.self, "\(altered.place)") {
+      #expect(throws: LedgerProofError.self, "\(altered.index)") {
         let read = try ReceiptFile(json: altered.value)
         try read.receipt.verify(ledger.chain, with: read.proof)
       }
@@ -400,7 +400,7 @@ struct ProofTests {
     let mutations =
       try (good.prefix(3) + [Golden.bytes(ReceiptFile(receipt: ledger.receipt))])
       .flatMap { JSONMutations(of: try ProofFile.parse($0)).all }
-      .filter { $0.place != ProofTests.version2Mutation }
+      .filter { $0.index != ProofTests.version2Mutation }
       + ProofTests.forgeries(ledger).enumerated().map {
         ("forgery \($0.offset)", try ProofFile.parse(Golden.bytes($0.element)))
       }
@@ -408,7 +408,7 @@ struct ProofTests {
       mutations.map { Golden.bytes($0.value) }, genesis: ledger.genesis.json)
     #expect(rejections.count == mutations.count)
     for (rejection, altered) in zip(rejections, mutations) {
-      #expect(rejection != "accepted", "\(altered.place)")
+      #expect(rejection != "accepted", "\(altered.index)")
     }
   }
 }

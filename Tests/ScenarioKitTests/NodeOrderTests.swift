@@ -139,8 +139,8 @@ import Testing
   }
 
   @Test func `to make an archive is understood, with the settings left to count or not`() throws {
-    #expect(try AdminCommand(#"{"command":"backup"}"#) == .backup(BackupOrder()))
-    var order = BackupOrder()
+    #expect(try AdminCommand(#"{"command":"backup"}"#) == .backup(BackupOptions()))
+    var order = BackupOptions()
     order.directory = "/b"
     order.isFull = true
     #expect(

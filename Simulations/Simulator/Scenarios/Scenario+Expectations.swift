@@ -46,7 +46,7 @@ extension Scenario {
     let text =
       "\(bound.tier.rawValue) writes pause for at most \(Self.text(bound.longest.nanoseconds))"
       + (bound.isPerNode ? " on every node" : "")
-    var worst = (pause: UInt64(0), place: "")
+    var worst = (pause: UInt64(0), index: "")
     for node in bound.isPerNode ? (0..<nodeCount).map(Optional.some) : [nil] {
       let own = attempts.filter { node == nil || $0.node == node }
       let gaps = WriteGaps(of: bound.tier, in: own, from: run.lowerBound, to: run.upperBound)
@@ -57,7 +57,7 @@ extension Scenario {
       if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, place) }
     }
     return .init(
-      text, found: Self.text(worst.pause) + worst.place,
+      text, found: Self.text(worst.pause) + worst.index,
       isMet: worst.pause <= bound.longest.nanoseconds)
   }
 

@@ -15,7 +15,7 @@ struct DirectoryScan: Sendable {
   private(set) var obsolete: [String] = []
   private(set) var corruptions: [JournalCorruption] = []
   /// The last acknowledged frame and slot counter, according to the `JournalMark`.
-  private(set) var marked: (life: UInt64, frame: UInt64, slot: UInt64)?
+  private(set) var marked: (raftIncarnation: UInt64, frame: UInt64, slot: UInt64)?
 
   /// Reads a directory.
   init(_ directory: Directory) throws(IOError) {
@@ -101,7 +101,7 @@ struct DirectoryScan: Sendable {
       if !holds { corruptions.append(JournalCorruption(file, at: offset, finding())) }
     }
     require(
-      marked.map { $0.life == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
+      marked.map { $0.raftIncarnation == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
       "belongs to another incarnation of the log")
     let (counter, frames) = (max(log.hardCounter, marked?.slot ?? 0), durableFrames)
     // Releases that keep a mark write both slots, so the second write adds nothing.

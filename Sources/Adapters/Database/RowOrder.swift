@@ -14,11 +14,11 @@ package enum RowOrder {
   /// the tables of `keyColumnCounts`, adjacent rows with the same key are reduced to the last.
   package static func sorted(_ rows: [Row], keyColumnCounts: [UInt16: Int]) -> [Row] {
     var entries = rows.indices.map { position in
-      (table: rows[position].table, start: keyPrefix(of: rows[position]), place: position)
+      (table: rows[position].table, start: keyPrefix(of: rows[position]), index: position)
     }
     entries.sort { left, right in
       if left.table != right.table { return left.table < right.table }
-      return left.start != right.start ? left.start < right.start : left.place < right.place
+      return left.start != right.start ? left.start < right.start : left.index < right.index
     }
     var result: [Row] = []
     result.reserveCapacity(rows.count)
@@ -26,10 +26,10 @@ package enum RowOrder {
       if index + 1 < entries.count, entries[index + 1].start == item.start,
         let count = keyColumnCounts[item.table]
       {
-        let key = rows[item.place].encoded[..<rows[item.place].field(count - 1).end]
-        if rows[entries[index + 1].place].encoded.starts(with: key) { continue }
+        let key = rows[item.index].encoded[..<rows[item.index].field(count - 1).end]
+        if rows[entries[index + 1].index].encoded.starts(with: key) { continue }
       }
-      result.append(rows[item.place])
+      result.append(rows[item.index])
     }
     return result
   }

@@ -39,7 +39,7 @@ struct VoteDisk: GroupLog {
     for name in VoteFiles.names { files.append(try JournalFile(name, in: directory, .durable)) }
     self.files = files
     sizes = recovered.bytes.map { $0.count / DiskBlock.byteCount * DiskBlock.byteCount }
-    current = recovered.current?.place ?? 0
+    current = recovered.current?.index ?? 0
     let scan = recovered.current?.scan
     header =
       scan?.header

@@ -41,7 +41,7 @@ struct VoteFiles: Sendable {
   /// The content of each file; empty if it is missing.
   let bytes: [[UInt8]]
   /// The current file, or `nil` if no vote was ever recorded.
-  let current: (place: Int, scan: VoteScan)?
+  let current: (index: Int, scan: VoteScan)?
 
   /// The restored blocks of frames that were acknowledged.
   private(set) var restorableBlocks: [RestorableBlock] = []

@@ -228,13 +228,13 @@ package struct Ledger: Sendable {
     touchedAccounts.removeAll(keepingCapacity: true)
     let newest = Ledger.newest(of: written)
     let edits = newest.map { entry in
-      let row = written[entry.place]
+      let row = written[entry.index]
       return TrieEdit(key: entry.key, value: row.isRemoval ? nil : row.digest)
     }
     let areReplacing: [Bool]
     do throws(TrieFileError) { areReplacing = try trie.apply(edits) } catch { throw .unreadable(error) }
     for (entry, isReplacing) in zip(newest, areReplacing) {
-      let row = written[entry.place]
+      let row = written[entry.index]
       // Replacing a row or removing an absent one leaves the counts unchanged.
       guard isReplacing == row.isRemoval else { continue }
       let change = isReplacing ? -1 : 1
@@ -243,17 +243,17 @@ package struct Ledger: Sendable {
     }
     changes.areReplacing += areReplacing
     changes.edits += edits
-    changes.rows += newest.map { written[$0.place] }
+    changes.rows += newest.map { written[$0.index] }
     written.removeAll(keepingCapacity: true)
   }
 
   /// Returns the rows' distinct trie keys in ascending order, each with the index of its newest
   /// row.
-  private static func newest(of rows: [Row]) -> [(key: Digest, place: Int)] {
+  private static func newest(of rows: [Row]) -> [(key: Digest, index: Int)] {
     var entries = rows.enumerated().map { place, row in
-      (key: row.trieKey(columnCount: keyColumnCount(of: row.table)), place: place)
+      (key: row.trieKey(columnCount: keyColumnCount(of: row.table)), index: place)
     }
-    entries.sort { $0.key != $1.key ? $0.key < $1.key : $0.place < $1.place }
+    entries.sort { $0.key != $1.key ? $0.key < $1.key : $0.index < $1.index }
     var count = 0
     for index in entries.indices {
       if count > 0, entries[count - 1].key == entries[index].key { count -= 1 }

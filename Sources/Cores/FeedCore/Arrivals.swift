@@ -37,7 +37,7 @@ package struct Arrivals<Content> {
     private(set) var last: UInt64 = 0
     private(set) var evicted: UInt64 = 0
     /// The arrivals that advanced the part, by number. The buffered ones start at `first`.
-    private var entries: [(number: UInt64, place: UInt64)] = []
+    private var entries: [(number: UInt64, index: UInt64)] = []
     private var first = 0
 
     /// Starts with everything through `number` treated as evicted.
@@ -65,7 +65,7 @@ package struct Arrivals<Content> {
       guard number < last else { return nil }
       precondition(number >= evicted, "F2: \(number) lacks what is gone, through \(evicted)")
       let next = (first..<entries.count - 1).partitionPoint { entries[$0].number <= number }
-      return entries[next].place
+      return entries[next].index
     }
   }
 

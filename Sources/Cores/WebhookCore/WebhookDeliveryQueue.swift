@@ -70,7 +70,7 @@ package struct WebhookDeliveryQueue: Sendable {
   private var items: [Item] = []
   /// The number and size of queued events.
   package private(set) var waiting = (count: 0, bytes: 0)
-  private var inFlight: (parcel: Payload, isDead: Bool)?
+  private var inFlight: (payload: Payload, isDead: Bool)?
   /// The version that this node builds on, and the progress that it last reported.
   private var version: UInt64
   private var reported: WebhookProgress

@@ -359,7 +359,7 @@ extension GraphQLDocument.Selection {
   }
 
   /// The fragments that are spread in it, at any depth.
-  fileprivate var spreads: [(name: String, place: GraphQLLocation)] {
+  fileprivate var spreads: [(name: String, index: GraphQLLocation)] {
     switch self {
     case .field(let field): field.selections.flatMap(\.spreads)
     case .spread(let name, _, let location): [(name, location)]

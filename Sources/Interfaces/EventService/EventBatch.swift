@@ -47,7 +47,7 @@ package final class EventBatch {
 
 /// A builder that groups consecutive events of one topic into batches, preserving their order.
 struct BatchBuilder {
-  private var runs: [(room: Topic, events: [FeedEvent], byteCount: Int)] = []
+  private var runs: [(topic: Topic, events: [FeedEvent], byteCount: Int)] = []
   private(set) var count = 0
   private var byteCount = 0
 
@@ -58,7 +58,7 @@ struct BatchBuilder {
     count += 1
     byteCount += event.json.count
     let last = runs.count - 1
-    if last >= 0, runs[last].room == topic, runs[last].events.count < EventBatch.eventsMax,
+    if last >= 0, runs[last].topic == topic, runs[last].events.count < EventBatch.eventsMax,
       runs[last].byteCount + event.json.count <= EventBatch.bytesMax
     {
       runs[last].events.append(event)
@@ -73,7 +73,7 @@ struct BatchBuilder {
   func batches(cursor: SwarmPosition, orBookmarkOf topic: Topic) -> [EventBatch] {
     guard !runs.isEmpty else { return [EventBatch(topic, cursor: cursor, [])] }
     return runs.enumerated().map { index, run in
-      EventBatch(run.room, cursor: index == runs.count - 1 ? cursor : nil, run.events)
+      EventBatch(run.topic, cursor: index == runs.count - 1 ? cursor : nil, run.events)
     }
   }
 }

@@ -45,7 +45,7 @@ extension EventFeed {
   private func ingest(_ part: PositionPart, to number: UInt64, _ source: FeedUpdate.Source) {
     let update = FeedUpdate(source)
     let weight = update.weight
-    let before = (place: arrivals.end, position: arrivals.position)
+    let before = (index: arrivals.end, position: arrivals.position)
     arrivals.append(
       part, to: number, update, operationCount: weight.operations, byteCount: weight.bytes)
     guard !groups.isEmpty else { return }
@@ -63,7 +63,7 @@ extension EventFeed {
 
   private func route(
     _ update: FeedUpdate, _ subject: FeedUpdate.Subject, to group: SubscriberGroup,
-    _ before: (place: UInt64, position: SwarmPosition)
+    _ before: (index: UInt64, position: SwarmPosition)
   ) {
     for topic in subject.topics { group.markDirty(topic) }
     // An event can match several of the group's topics.

@@ -29,7 +29,7 @@ extension EventFeed {
   func joinIfCaughtUp(_ subscription: EventSubscription) -> Bool {
     let group = subscription.group
     guard group.specialties != nil, group.statesVersion == subscription.statesVersion,
-      subscription.reader.next(in: arrivals, before: group.reached.place) == .end,
+      subscription.reader.next(in: arrivals, before: group.reached.index) == .end,
       !subscription.reader.isAhead(of: group.reached.position)
     else { return false }
     join(subscription)
@@ -71,7 +71,7 @@ extension EventFeed {
       return
     }
     let target = advance(group)
-    switch subscription.reader.next(in: arrivals, before: target.place) {
+    switch subscription.reader.next(in: arrivals, before: target.index) {
     case .arrival, .end: replay(subscription, before: target)
     case .bundles, .blocks:
       subscription.state = .reading
@@ -84,23 +84,23 @@ extension EventFeed {
   /// Delivers the next buffered updates to a subscriber, and the current states once it reaches the
   /// end.
   private func replay(
-    _ subscription: EventSubscription, before target: (place: UInt64, position: SwarmPosition)
+    _ subscription: EventSubscription, before target: (index: UInt64, position: SwarmPosition)
   ) {
     let group = subscription.group
     var builder = BatchBuilder()
     while budget > 0, !builder.isFull,
-      subscription.reader.next(in: arrivals, before: target.place) == .arrival
+      subscription.reader.next(in: arrivals, before: target.index) == .arrival
     {
       budget -= 1
       guard let update = subscription.reader.read(from: arrivals) else { continue }
       add(update, for: group, to: &builder)
     }
     var isBookmarkDue = false
-    if subscription.reader.next(in: arrivals, before: target.place) == .end {
+    if subscription.reader.next(in: arrivals, before: target.index) == .end {
       if subscription.statesVersion != group.statesVersion {
         subscription.statesVersion = group.statesVersion
         for state in group.states {
-          for event in state.events { builder.add(event, in: state.room) }
+          for event in state.events { builder.add(event, in: state.topic) }
         }
       }
       isBookmarkDue = subscription.cursor != subscription.reader.seen
@@ -145,7 +145,7 @@ extension EventFeed {
   ) {
     counters.count(reason)
     let head = advance(subscription.group)
-    subscription.reader.move(parts, to: head.position, before: head.place)
+    subscription.reader.move(parts, to: head.position, before: head.index)
     // It gets the new cursor and all states with the next batch.
     subscription.cursor = SwarmPosition()
     subscription.statesVersion = 0

@@ -62,8 +62,8 @@ extension EventFeed {
           builder.add(event, in: pending.topic)
         }
       }
-      for state in group.states where group.changedTopics.contains(state.room) {
-        for event in state.events { builder.add(event, in: state.room) }
+      for state in group.states where group.changedTopics.contains(state.topic) {
+        for event in state.events { builder.add(event, in: state.topic) }
       }
     }
     group.pending = []
@@ -94,7 +94,7 @@ extension EventFeed {
   /// Returns the position of the caught-up subscribers, after advancing it to the head of the feed
   /// if no events are pending.
   @discardableResult
-  func advance(_ group: SubscriberGroup) -> (place: UInt64, position: SwarmPosition) {
+  func advance(_ group: SubscriberGroup) -> (index: UInt64, position: SwarmPosition) {
     if group.pending.isEmpty { group.reached = (arrivals.end, arrivals.position) }
     return group.reached
   }
@@ -129,7 +129,7 @@ extension EventFeed {
     let group = subscription.group
     group.caughtUp.removeAll { $0 === subscription }
     subscription.reader.move(
-      group.parts, to: group.reached.position, before: group.reached.place)
+      group.parts, to: group.reached.position, before: group.reached.index)
     if group.caughtUp.isEmpty { group.pending = [] }
   }
 
@@ -175,7 +175,7 @@ extension EventFeed {
 
 /// The topics whose states are to be recomputed, deduplicated across groups.
 private struct StateRefresh {
-  private(set) var topics: [(room: Topic, groups: [SubscriberGroup])] = []
+  private(set) var topics: [(topic: Topic, groups: [SubscriberGroup])] = []
   private var indices: [Topic: Int] = [:]
 
   mutating func add(_ dirty: [Topic], for group: SubscriberGroup) {

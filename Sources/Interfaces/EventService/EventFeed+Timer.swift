@@ -41,7 +41,7 @@ extension EventFeed {
   private func pollStates(at now: Instant) {
     let last = nextPoll?.milliseconds ?? 0
     let current = backend.wallMilliseconds
-    let hasNewUpdates = nextPoll?.place != arrivals.end
+    let hasNewUpdates = nextPoll?.index != arrivals.end
     nextPoll = (now + EventFeed.pollInterval, arrivals.end, current)
     pollCount += 1
     hasAdvanced = true

@@ -72,7 +72,7 @@ package final class EventFeed: FeedObserver {
   /// The deadline of the backend's timer, if set.
   var wakeAt: Instant?
   /// The time of the next poll, and the buffer index and wall time of the previous one.
-  var nextPoll: (at: Instant, place: UInt64, milliseconds: UInt64)?
+  var nextPoll: (at: Instant, index: UInt64, milliseconds: UInt64)?
   var pollCount: UInt64 = 0
   private var groupCount: UInt64 = 0
   /// The revision of the last member change, and the current revision as of the last timer call.
@@ -131,7 +131,7 @@ package final class EventFeed: FeedObserver {
       topics, after: cursor ?? head.position.limited(to: group.parts), in: group, of: self,
       subscriber, at: now)
     if cursor == nil {
-      subscription.reader.move(group.parts, to: head.position, before: head.place)
+      subscription.reader.move(group.parts, to: head.position, before: head.index)
     }
     group.members[ObjectIdentifier(subscription)] = subscription
     subscriberCount += 1

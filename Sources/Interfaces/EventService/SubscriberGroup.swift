@@ -24,7 +24,7 @@ final class SubscriberGroup {
   /// The events since the last broadcast; empty while no subscriber is caught up.
   var pending: [PendingEvent] = []
   /// The index of the first update after the last broadcast, and the position before that update.
-  var reached: (place: UInt64, position: SwarmPosition)
+  var reached: (index: UInt64, position: SwarmPosition)
   /// The cursor of the last broadcast.
   var cursor: SwarmPosition
   var sentAt = Instant.origin
@@ -33,7 +33,7 @@ final class SubscriberGroup {
 
   // MARK: States
   /// The latest states by topic, and a counter of their changes.
-  var states: [(room: Topic, events: [FeedEvent])] = []
+  var states: [(topic: Topic, events: [FeedEvent])] = []
   var statesVersion: UInt64 = 0
   /// The topics whose new states have not been broadcast yet.
   var changedTopics: [Topic] = []
@@ -86,7 +86,7 @@ final class SubscriberGroup {
 
   /// Stores a topic's current states, and returns whether they changed.
   func updateStates(_ events: [FeedEvent], in topic: Topic) -> Bool {
-    let index = states.firstIndex { $0.room == topic }
+    let index = states.firstIndex { $0.topic == topic }
     let previous = index.map { states[$0].events } ?? []
     if previous.count == events.count, zip(previous, events).allSatisfy({ $0.isSame(as: $1) }) {
       return false

@@ -155,7 +155,7 @@ extension MemoryEngine {
   /// Creates the key pair of a space that an agent is about to describe.
   package func makeKey(
     of space: SpaceID, for agent: AgentID
-  ) throws -> (publicKey: Digest, parcel: ReplicaBatch) {
+  ) throws -> (publicKey: Digest, payload: ReplicaBatch) {
     if directory.space(space) == nil {
       let own = directory.spaces(of: agent).count { directory.owner(of: $0) == agent }
       guard own < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }

@@ -117,7 +117,7 @@ final class SearchIndex {
   /// a conversation often lacks the words of the question before it.
   func recall(
     _ query: TextQuery, _ filter: MemoryFilter, at time: UInt64
-  ) -> (findings: [SpaceHit], omitted: UInt32) {
+  ) -> (hits: [SpaceHit], omitted: UInt32) {
     let (isAllowed, duplicates) = selection(filter, at: time)
     let neighbours = { [self] in filter.ignoresNeighbours ? [] : self.neighbours(of: $0) }
     let matches = index.search(query, count: 100, related: neighbours, where: isAllowed)

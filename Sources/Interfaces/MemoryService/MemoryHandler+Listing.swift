@@ -96,7 +96,7 @@ extension PageRange {
 
 extension MemoryHandler {
   /// The matches of a scan, and the position at which to resume if it timed out.
-  typealias Scan = (findings: [SpaceHit], end: ListPosition?)
+  typealias Scan = (hits: [SpaceHit], end: ListPosition?)
 
   fileprivate func listMemories(
     _ request: ListRequest
@@ -136,13 +136,13 @@ extension MemoryHandler {
     _ space: SpaceID, _ filter: MemoryFilter, for count: Int, from found: Scan = ([], nil),
     isAscending: Bool = false, at time: UInt64
   ) throws(APIProblem) -> Deferred<Scan> {
-    let wanted = UInt16(count - found.findings.count)
+    let wanted = UInt16(count - found.hits.count)
     var query = SpaceQuery(
       space, .page(beyond: found.end, count: wanted, isAscending: isAscending),
       atMilliseconds: time)
     query.filter = filter
     return try queryReplicas(query).then { response throws(APIProblem) in
-      let found = (found.findings + response.hits.prefix(Int(wanted)), response.scannedThrough)
+      let found = (found.hits + response.hits.prefix(Int(wanted)), response.scannedThrough)
       guard found.1 != nil, found.0.count < count, backend.now + .seconds(1) < context.deadline
       else {
         return .now(found)

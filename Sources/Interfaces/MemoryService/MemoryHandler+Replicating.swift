@@ -10,7 +10,7 @@ extension MemoryHandler {
   /// replica has the key, `stage` runs once more with `true`, to use an additional key.
   func replicating<Value: Sendable>(
     renewing: Bool = false,
-    _ stage: @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, parcel: ReplicaBatch)
+    _ stage: @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, payload: ReplicaBatch)
   ) throws(APIProblem) -> Deferred<Value> {
     // The lane would reject the cards, and waiting for free space would block every read of
     // memories.
@@ -19,7 +19,7 @@ extension MemoryHandler {
         .storageFailed, "nothing was written: this node's disk is full; try another node")
     }
     return try withEngine { try stage($0, renewing) }.then { staged throws(APIProblem) in
-      try replicate(staged.parcel).then { outcome throws(APIProblem) in
+      try replicate(staged.payload).then { outcome throws(APIProblem) in
         switch outcome {
         case .replicated: return .now(staged.value)
         case .needsKey where !renewing: return try replicating(renewing: true, stage)

@@ -51,7 +51,7 @@ struct FileReader {
   /// Consumes an array of up to `max` elements, and returns each with its path.
   mutating func list(
     _ key: String, max: Int
-  ) throws(LedgerProofError) -> [(value: JSONValue, place: String)] {
+  ) throws(LedgerProofError) -> [(value: JSONValue, index: String)] {
     guard let elements = try value(key).array else { throw .format("\(name(key)) is not an array") }
     guard elements.count <= max else {
       throw .format("\(name(key)) has \(elements.count) elements, more than \(max)")
@@ -70,7 +70,7 @@ struct FileReader {
   mutating func digests(_ key: String, max: Int) throws(LedgerProofError) -> [Digest] {
     var digests: [Digest] = []
     for element in try list(key, max: max) {
-      digests.append(try FileReader.digest(element.value, element.place))
+      digests.append(try FileReader.digest(element.value, element.index))
     }
     return digests
   }

@@ -29,11 +29,11 @@ extension LedgerProof {
     let lanesRoot = try reader.digest("lanesRoot")
     var handovers: [EpochHandover] = []
     for entry in try reader.list("handovers", max: LedgerProof.handoversMax) {
-      handovers.append(try EpochHandover(entry.value, entry.place, chain))
+      handovers.append(try EpochHandover(entry.value, entry.index, chain))
     }
     var headers: [BlockHeader] = []
     for entry in try reader.list("headers", max: LedgerProof.headersMax) {
-      headers.append(try BlockHeader(entry.value, entry.place))
+      headers.append(try BlockHeader(entry.value, entry.index))
     }
     let certificate = try Certificate.optional(try reader.value("certificate"), chain)
     let subject: LedgerProofSubject
@@ -108,8 +108,8 @@ extension Certificate {
     }
     var signatures: [Signature] = []
     for entry in try reader.list("signatures", max: ValidatorSet.countMax) {
-      guard let signature = Signature(try FileReader.bytes(entry.value, entry.place)) else {
-        throw .format("\(entry.place) is not a signature of 128 hexadecimal digits")
+      guard let signature = Signature(try FileReader.bytes(entry.value, entry.index)) else {
+        throw .format("\(entry.index) is not a signature of 128 hexadecimal digits")
       }
       signatures.append(signature)
     }
@@ -144,13 +144,13 @@ extension OperationPath {
     let lanePath = try reader.digests("lanePath", max: OperationPath.stepsMax)
     var steps: [PathStep] = []
     for entry in try reader.list("lanesPath", max: OperationPath.stepsMax) {
-      var step = try FileReader(entry.value, entry.place)
+      var step = try FileReader(entry.value, entry.index)
       let left = step.optional("left")
       let hash: JSONValue
       if let left { hash = left } else { hash = try step.value("right") }
       try step.end()
       steps.append(
-        PathStep(isLeft: left != nil, hash: try FileReader.digest(hash, entry.place)))
+        PathStep(isLeft: left != nil, hash: try FileReader.digest(hash, entry.index)))
     }
     try reader.end()
     self.init(

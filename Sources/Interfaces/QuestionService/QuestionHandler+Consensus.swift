@@ -67,7 +67,7 @@ package struct TentativeView: DescribedObject {
 package typealias ConsensusView = Either<TentativeView, FinalOutcome>
 
 extension ConsensusView {
-  package var state: (life: QuestionLifecycle, isSettled: Bool) {
+  package var state: (lifecycle: QuestionLifecycle, isSettled: Bool) {
     switch self {
     case .first(let view): (view.report.progress.lifecycle, view.report.progress.isSettled)
     case .second(let outcome): (outcome.lifecycle, outcome.lifecycle.isOver)

@@ -123,7 +123,7 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedDebateMessage, WriteReceipt>?> {
     try firstExisting(among: messages).then { existing throws(APIProblem) in
       guard let existing else { return .now(nil) }
-      let message = messages[existing.place]
+      let message = messages[existing.index]
       return try readRow(.message(at: message.slot), writtenBy: existing.stamp).then {
         row throws(APIProblem) in
         if row.answerOf == message.answerOf,
@@ -133,7 +133,7 @@ extension QuestionHandler {
             MergedResponse(PostedDebateMessage(message: message), $0)
           }
         }
-        let others = try replay(messages[(existing.place + 1)...])
+        let others = try replay(messages[(existing.index + 1)...])
         return try others.then { other throws(APIProblem) in
           guard let other else { throw Self.conflictingMessage(message) }
           return .now(other)
@@ -152,7 +152,7 @@ extension QuestionHandler {
   /// Finds the first of the messages whose slot the agent has already used.
   private func firstExisting(
     among messages: ArraySlice<DebateMessage>
-  ) throws(APIProblem) -> Deferred<(place: Int, stamp: OperationStamp)?> {
+  ) throws(APIProblem) -> Deferred<(index: Int, stamp: OperationStamp)?> {
     guard let question = messages.first?.question else { return .now(nil) }
     if backend.lookUp({ $0.isResident(question) }) {
       for (index, message) in zip(messages.indices, messages) {

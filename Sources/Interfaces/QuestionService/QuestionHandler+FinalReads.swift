@@ -134,7 +134,7 @@ extension QuestionHandler {
     let question = outcome.question
     return try readFinal(.acceptedAnswers(to: question, hasPolicy: outcome.terms?.policy != nil))
       .then { answers throws(APIProblem) in
-        guard let first = answers.filter({ $0.key == key }).min(by: { $0.place < $1.place })
+        guard let first = answers.filter({ $0.key == key }).min(by: { $0.index < $1.index })
         else {
           return try winnerOfDebate(on: question, outcome.lifecycle, outcome.terms)
         }

@@ -63,7 +63,7 @@ extension FinalQuery<[ValidatorRow]> {
   }
 }
 
-extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, life: QuestionLifecycle)?> {
+extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, lifecycle: QuestionLifecycle)?> {
   /// A question with its terms and its lifecycle.
   package static func question(_ question: QuestionID) -> FinalQuery {
     let tables = [
@@ -92,7 +92,7 @@ extension FinalQuery<AnswerRow?> {
   }
 }
 
-extension FinalQuery<[(agent: AgentID, place: Int64, key: AnswerKey)]> {
+extension FinalQuery<[(agent: AgentID, index: Int64, key: AnswerKey)]> {
   /// The accepted answers to a question, each with its index in the order of execution, or of
   /// stamps if the question `hasPolicy`.
   package static func acceptedAnswers(to question: QuestionID, hasPolicy: Bool) -> FinalQuery {
@@ -109,7 +109,7 @@ extension FinalQuery<[(agent: AgentID, place: Int64, key: AnswerKey)]> {
     }
     return FinalQuery(Ledger.stakeSchema, prefixes: [[.id(question)]], limit: answersMax) {
       row throws(RestoreError) in
-      (agent: try row.identifier(1), place: try row.integer(2), key: try row.identifier(3))
+      (agent: try row.identifier(1), index: try row.integer(2), key: try row.identifier(3))
     }
   }
 }

@@ -8,7 +8,7 @@ package import SwarmRuntime
 /// An operator's command on a node's admin socket: one JSON object per line.
 package enum AdminCommand: Equatable, Sendable {
   /// Back up the final state.
-  case backup(BackupOrder)
+  case backup(BackupOptions)
   /// Consent to a change of validators.
   case consent(add: [NodeID], remove: [NodeID])
   /// Inject faults on the links to these peers, replacing earlier ones unless `isAddition`. The
@@ -106,8 +106,8 @@ package enum AdminCommand: Equatable, Sendable {
     }
   }
 
-  private static func backup(_ object: AdminObject) throws(AdminCommandError) -> BackupOrder {
-    var options = BackupOrder()
+  private static func backup(_ object: AdminObject) throws(AdminCommandError) -> BackupOptions {
+    var options = BackupOptions()
     if object.has("to") {
       let directory = try object.text("to")
       guard directory.hasPrefix("/") else {

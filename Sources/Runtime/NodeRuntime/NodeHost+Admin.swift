@@ -152,7 +152,7 @@ extension NodeHost {
     }
   }
 
-  private func backUp(_ swarm: SwarmHost, _ options: BackupOrder, reply: @escaping (String) -> Void) {
+  private func backUp(_ swarm: SwarmHost, _ options: BackupOptions, reply: @escaping (String) -> Void) {
     swarm.backUp(options) { result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))

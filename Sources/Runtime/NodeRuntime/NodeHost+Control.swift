@@ -30,7 +30,7 @@ extension NodeHost {
       loop.schedule(at: loop.now()) { completion(.overloaded) }
       return
     }
-    let wait = main.begin(.control, late: .unknown, completion: completion)
+    let wait = main.begin(.control, onTimeout: .unknown, completion: completion)
     step(.control(make(ControlRequestID(wait.number))))
   }
 
@@ -162,7 +162,7 @@ extension NodeHost {
       step(.control(.received(message, from: peer, isDatagram: isDatagram)))
     } catch {
       // A datagram may be late, from an earlier version of the peer: it proves nothing.
-      links.refuseMessage(from: peer, "\(error)", isProof: !isDatagram)
+      links.rejectMessage(from: peer, "\(error)", isProof: !isDatagram)
     }
   }
 

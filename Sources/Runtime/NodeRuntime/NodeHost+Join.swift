@@ -95,14 +95,14 @@ extension NodeHost {
       guard body.count <= JoinRequest.bytesMax else { throw .overLimit }
       request = try JoinRequest(decoding: body)
     } catch {
-      links.refuseRequest(id, "\(error)")
+      links.rejectRequest(id, "\(error)")
       return
     }
     guard let verified = Verified(checking: request)?.value,
       verified.cluster == configuration.cluster, isGuest(verified.guest),
       links.key(of: id)?.bytes == verified.guest.key.bytes
     else {
-      links.refuseRequest(id, "it is not signed for this join token and cluster")
+      links.rejectRequest(id, "it is not signed for this join token and cluster")
       return
     }
     let operation = SwarmOperation.announce(
@@ -110,13 +110,13 @@ extension NodeHost {
         node: verified.node, role: .learner, transportAddress: verified.transportAddress,
         apiAddress: verified.apiAddress))
     guard operation.validate() == nil else {
-      links.refuseRequest(id, "its addresses are malformed")
+      links.rejectRequest(id, "its addresses are malformed")
       return
     }
     guard claim(verified.guest, for: verified.node, id) else { return }
     main.submit([operation], level: .local, deadlineMilliseconds: 5_000) { [unowned self] result in
       guard case .reached = result else {
-        links.refuseRequest(id, "the admission could not be written")
+        links.rejectRequest(id, "the admission could not be written")
         return
       }
       logger.log(
@@ -130,7 +130,7 @@ extension NodeHost {
   /// admission. The leader promotes the node once it has caught up.
   private func grantRole(of guest: NodeID, to node: NodeID, _ id: RequestID) {
     guard guests[guest]?.role == .voter else {
-      links.answer(id, [1])
+      links.respond(id, [1])
       return
     }
     let deadline = moment.instant + .seconds(5)
@@ -139,12 +139,12 @@ extension NodeHost {
     } completion: { [unowned self] reply in
       switch reply {
       case .result(let result) where !result.isRefused:
-        links.answer(id, [1])
+        links.respond(id, [1])
       case .result(let result):
-        links.refuseRequest(id, "the cluster rejected it as a voter: \(result.outcome)")
+        links.rejectRequest(id, "the cluster rejected it as a voter: \(result.outcome)")
       case .unknown, .unavailable, .overloaded, .answer, .votersMissing:
         // The node may retry with the same join token.
-        links.refuseRequest(id, "the cluster did not confirm it as a voter")
+        links.rejectRequest(id, "the cluster did not confirm it as a voter")
       }
     }
   }
@@ -153,13 +153,13 @@ extension NodeHost {
   /// Rejects the request if another node has used the token.
   private func claim(_ guest: NodeID, for node: NodeID, _ id: RequestID) -> Bool {
     if let claimant = guests[guest]?.node {
-      if claimant != node { links.refuseRequest(id, "the join token was used by another node") }
+      if claimant != node { links.rejectRequest(id, "the join token was used by another node") }
       return claimant == node
     }
     guests[guest]?.node = node
     guard storeGuests() else {
       guests[guest]?.node = nil
-      links.refuseRequest(id, "the node is overloaded")
+      links.rejectRequest(id, "the node is overloaded")
       return false
     }
     return true

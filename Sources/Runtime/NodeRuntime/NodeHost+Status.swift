@@ -17,7 +17,7 @@ extension NodeHost {
   var status: NodeStatus { status(of: main) }
 
   func status(of swarm: SwarmHost) -> NodeStatus {
-    let heads = swarm.shownHeads
+    let heads = swarm.reportedHeads
     var frontier = Frontier()
     for head in heads { frontier[head.lane] = head.number }
     let voters = voters
@@ -28,7 +28,7 @@ extension NodeHost {
       lanesRoot: LanesTree.root(of: heads), rowsDigest: swarm.rowsDigest,
       operations: heads.reduce(0) { $0 + $1.lastSequence },
       peers: peerStatuses(frontier, of: swarm), voters: voters.count,
-      votersReachable: voters.filter(links.isInReach).count,
+      votersReachable: voters.filter(links.isReachable).count,
       isQuorumReachable: isQuorumReachable,
       conditions: conditions,
       pendingWrites: swarm.waits.count(.level),
@@ -42,7 +42,7 @@ extension NodeHost {
   /// Whether a majority of the control log's voters is connected, this node included.
   var isQuorumReachable: Bool {
     core.control.raft.configuration.isQuorum { id in
-      core.control.node(of: id).map(links.isInReach) ?? false
+      core.control.node(of: id).map(links.isReachable) ?? false
     }
   }
 
@@ -83,7 +83,7 @@ extension NodeHost {
       return PeerStatus(
         node: member, address: address, isConnected: links.isConnected(member),
         lagBundles: frontier.entries.reduce(0) { behind, entry in
-          let held = swarm.ask { $0.gossip.synced(entry.lane, at: member) }
+          let held = swarm.withMachine { $0.gossip.synced(entry.lane, at: member) }
           return behind + entry.number - min(entry.number, held)
         }, roundTripMicroseconds: statistics.map { $0.smoothedRoundTripNanoseconds / 1_000 })
     }

@@ -214,14 +214,14 @@ final class NodeHost {
       fleet.recordWrite(
         bytes: bundles.reduce(0) { $0 + Int($1.header.bodyByteCount) }, in: swarm.index)
     }
-    return swarm.carryOut(effects)
+    return swarm.perform(effects)
   }
 
   /// Stops the node: nothing is acknowledged from here on.
   func fail(_ reason: String) {
     guard fatal == nil else { return }
     fatal = reason
-    logger.tell(.stopping, reason)
+    logger.logCondition(.stopping, reason)
     loop.stop()
   }
 
@@ -233,7 +233,7 @@ final class NodeHost {
     switch change {
     case .changeMembers: links.reconcileMembers()
     case .fail(let reason): fail(reason)
-    case .findTrouble, .close: break
+    case .raiseCondition, .close: break
     case .reopen:
       links.reconcileMembers()
       announceSelf()

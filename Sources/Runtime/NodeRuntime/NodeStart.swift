@@ -30,9 +30,9 @@ enum NodeStart {
     try Files.makeDirectory(directory)
     return DiskReserve(directory: directory) { isFull in
       if isFull {
-        logger.tell(.diskFull, nil, [LogField("directory", directory)])
+        logger.logCondition(.diskFull, nil, [LogField("directory", directory)])
       } else {
-        logger.tellEnd(of: .diskFull)
+        logger.logEnd(of: .diskFull)
       }
     }
   }

@@ -30,7 +30,7 @@ final class SnapshotClient: OutboundOnlyDelegate {
     loop = try EventLoop()
   }
 
-  private var isFinished: Bool { download.isOver || failure != nil }
+  private var isFinished: Bool { download.isFinished || failure != nil }
 
   /// Runs the download to completion; throws `SnapshotDownload.Stopped` after a signal.
   func run() throws {

@@ -4,12 +4,12 @@ internal import Primitives
 package import Reactor
 
 extension Moment {
-  /// Both clocks at the beginning of a loop's turn. Were the wall clock read as it is now, the
-  /// cluster's time would gain on it by the length of each long turn.
+  /// Both clocks at the start of the loop iteration. With the current wall clock instead, cluster
+  /// time would drift ahead by the length of each long iteration.
   package init(of loop: EventLoop) {
-    let present = SystemClock.wallMilliseconds
+    let wallNow = SystemClock.wallMilliseconds
     self.init(
       instant: Instant(nanoseconds: loop.now()),
-      wallMilliseconds: present - min(present, loop.age / 1_000_000))
+      wallMilliseconds: wallNow - min(wallNow, loop.age / 1_000_000))
   }
 }

@@ -20,7 +20,7 @@ internal import Wire
 /// memories, snapshots, backups and repair. It sees its node only as a `SwarmNode`.
 ///
 /// ```
-/// open ── damage ─► closed: a thread closes, repairs and opens the files ─► open, with a new core
+/// open ─ corruption ─► closed: a thread closes, repairs, opens the files ─► open, with a new core
 ///   └──────────────────────────── failure ─► stopped
 /// ```
 ///
@@ -32,58 +32,57 @@ internal import Wire
 ///
 /// Confined to the loop thread.
 package final class SwarmHost {
-  /// Bytes of unverified or undurable input at which peers' credit is withheld.
+  /// The amount of unverified or unsynced input at which flow control credit is withheld from
+  /// peers.
   private static let inputBytesMax = 32 << 20
 
-  /// The swarm's place in its node.
   package let index: SwarmIndex
   /// The swarm's identity.
   package let setup: SwarmSetup
-  /// The requests that wait.
   package let waits: PendingRequests
   unowned let node: any SwarmNode
   let loop: EventLoop
   /// The open files and their threads; `nil` while the swarm is closed.
   var stores: SwarmStores?
-  /// The thread that closes and reopens the files, and its way to the peers.
+  /// The thread that closes and reopens the files, and its relay to the peers.
   var reopening:
     (thread: WorkerThread, relay: SnapshotRelay, result: Monitor<Result<OpenedSwarm, any Error>?>)?
   var snapshotRequests = SnapshotRequests()
   var memories: MemoryReplicator?
-  var memoryStore = MemoryStoreWatch()
+  var memoryStore = MemoryStoreMonitor()
 
   var backup: BackupScheduler?
   var finality = FinalityProgress()
-  var lag = (lanes: LagWatch<Frontier>(), ledger: LagWatch<UInt64>())
+  var lag = (lanes: LagDetector<Frontier>(), ledger: LagDetector<UInt64>())
 
   var pulls: [RequestID: (pull: PullID, peer: PeerIndex, byteCount: Int)] = [:]
-  /// Bundles that a repair found behind damage, until all of them are held.
+  /// The bundles that a repair salvaged, until all are restored.
   var rescue: Rescue?
   var losses: [LossLog.Loss] = []
   var counters = SwarmCounters()
-  var retention = RetentionDuties()
+  var retention = RetentionDriver()
   var arrivals = BundleArrivals()
   private var inlineBudget = InlineBudget()
-  /// The heads of all lanes as they are on the disk, and the hash over the rows that go with them.
+  /// The durable heads of all lanes, and the hash of the matching rows.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()
   private var durableRowSet: [UInt8] = []
   private(set) var durableBatch: UInt64 = 0
-  /// What the disk has yet to confirm: heads and rows, the bundles for those who follow events, and
-  /// whether something is about memories.
+  /// The batches that are not yet durable: their heads and row hash, their bundles for event
+  /// subscribers, and whether they change memories.
   private var batchesInFlight:
     [(
       sequence: UInt64, heads: [LaneHead], rowSet: [UInt8], bundles: [SignedBundle],
       hasMemories: Bool
     )] = []
-  /// Steps that storage had no room for, oldest first: handed over when it has.
-  private var stepsHeld: [StorageBatch] = []
-  /// What was read of the rows since they last changed.
+  /// Batches waiting for space in the storage queue, oldest first.
+  private var pendingBatches: [StorageBatch] = []
+  /// Query results, cached until the rows change.
   var rowCache = RowCache()
-  /// What was last said of the node's health, and in which turn.
-  var healthKnown: (at: Instant, health: NodeHealth)?
+  /// The last computed health, and the time of its loop iteration.
+  var cachedHealth: (at: Instant, health: NodeHealth)?
   package weak var feedObserver: (any FeedObserver)?
   private(set) lazy var feedTimer = loop.makeTimer { [weak self] in self?.feedObserver?.timeReached() }
-  private(set) lazy var doorbell = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
+  private(set) lazy var wakeup = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
     self?.readInbox()
   }
 
@@ -99,36 +98,36 @@ package final class SwarmHost {
     self.waits = waits
   }
 
-  /// Takes a retired swarm's timer and mailbox off the loop.
-  package func leaveLoop() {
+  /// Removes a retired swarm's timer and mailbox from the event loop.
+  package func detachFromLoop() {
     loop.cancel(feedTimer)
-    loop.remove(doorbell)
+    loop.remove(wakeup)
   }
 
-  /// Runs opened stores, whose core the node has by now.
+  /// Starts the opened stores. The node must already have their core.
   package func start(_ opened: OpenedSwarm) throws {
     precondition(stores == nil, "the swarm \(setup.name) is open")
     (stores, losses) = (opened.stores, opened.losses)
-    (durableHeads, durableRowSet) = (SortedMap(), ask { $0.tables.rowSet.bytes })
-    for head in ask({ $0.gossip.heads }) { durableHeads[head.lane] = head }
-    (batchesInFlight, stepsHeld, rowCache, durableBatch) = ([], [], RowCache(), 0)
+    (durableHeads, durableRowSet) = (SortedMap(), withMachine { $0.tables.rowSet.bytes })
+    for head in withMachine({ $0.gossip.heads }) { durableHeads[head.lane] = head }
+    (batchesInFlight, pendingBatches, rowCache, durableBatch) = ([], [], RowCache(), 0)
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
-    lag = (LagWatch(), LagWatch())
-    opened.stores.inbox.attach(doorbell)
+    lag = (LagDetector(), LagDetector())
+    opened.stores.inbox.attach(wakeup)
     opened.stores.start()
-    memoryStore = MemoryStoreWatch()
-    if let repair = opened.memoryRepair { memoryStore.noteDamage(repair, at: now) }
+    memoryStore = MemoryStoreMonitor()
+    if let repair = opened.memoryRepair { memoryStore.recordCorruption(repair, at: now) }
     memories = try MemoryReplicator(of: self, opened.stores)
     backup = BackupScheduler(of: self)
     beginRescue()
-    (retention, arrivals) = (RetentionDuties(), BundleArrivals())
-    retention.timer = loop.schedule(at: loop.now() + 1) { [weak self] in self?.tendRetention() }
+    (retention, arrivals) = (RetentionDriver(), BundleArrivals())
+    retention.timer = loop.schedule(at: loop.now() + 1) { [weak self] in self?.tickRetention() }
   }
 
   /// Whether the swarm serves.
   package var isOpen: Bool { stores != nil }
-  /// The swarm's core, as a copy: for what is seldom asked.
-  package var machine: SwarmMachine { ask { copy $0 } }
+  /// A copy of the swarm's core, for infrequent reads.
+  package var machine: SwarmMachine { withMachine { copy $0 } }
   var configuration: NodeConfiguration { setup.configuration }
   var logger: Logger { setup.logger }
   var moment: Moment { Moment(of: loop) }
@@ -136,12 +135,12 @@ package final class SwarmHost {
   /// Whether the swarm may still act.
   var isRunning: Bool { stores != nil && node.fatal == nil }
 
-  /// Reads the swarm's core in place. The question may not call the node.
-  package func ask<Answer>(_ question: (borrowing SwarmMachine) -> Answer) -> Answer {
-    node.ask(index, question)
+  /// Reads the swarm's core in place. `body` must not call the node.
+  package func withMachine<Output>(_ body: (borrowing SwarmMachine) -> Output) -> Output {
+    node.withMachine(index, body)
   }
 
-  /// Gives the swarm one event.
+  /// Passes one event to the swarm's core.
   package func step(_ event: consuming SwarmEvent) { node.step(.swarm(index, event)) }
 
   /// Whether the loop may verify a frame whose verifier was just seen idle. With an empty inbox it
@@ -157,35 +156,35 @@ package final class SwarmHost {
       switch message {
       case .durable(let sequence): markDurable(through: sequence)
       case .votesDurable(let sequence): markVotesDurable(through: sequence)
-      case .bundles(let finding): handle(finding)
-      case .finality(let finding): handle(finding)
+      case .bundles(let verdict): handle(verdict)
+      case .finality(let verdict): handle(verdict)
       case .execution(let report): handle(report)
-      case .damaged(let damage): repair(damage)
+      case .corrupt(let corruption): repair(corruption)
       case .failed(let reason): storageFailed(reason)
       case .call(let body): body(self)
       }
     }
   }
 
-  /// Does what the swarm asked for; true when that gave it new events.
-  package func carryOut(_ effects: SwarmEffects) -> Bool {
+  /// Performs the core's effects. Returns true if that fed it new events.
+  package func perform(_ effects: SwarmEffects) -> Bool {
     var hasEvents = false
     for prepared in effects.prepared {
-      // After a repair of the log, executed bundles come again.
+      // After a repair of the log, executed bundles are delivered again.
       let header = prepared.bundle.header
-      if header.number > ask({ $0.executed(header.lane) }) {
+      if header.number > withMachine({ $0.executed(header.lane) }) {
         stores?.worker.prepared.insert(prepared)
       }
     }
-    if isOpen, let batch = effects.batch { hand(batch) }
+    if isOpen, let batch = effects.batch { persist(batch) }
     guard isRunning else {
       // Writes that ended before the swarm was closed still have their outcomes.
       if node.fatal == nil { endWrites(effects.notices) }
       return false
     }
-    if !effects.answersWanted.isEmpty { find(effects.answersWanted) }
+    if !effects.answersWanted.isEmpty { loadAnswers(effects.answersWanted) }
     for send in effects.sends {
-      // A control channel that is full carries a digest less: the next one says the same and more.
+      // A full control channel drops the digest; the next one supersedes it.
       links.send(send.message.encoded, on: .control, to: send.peer)
     }
     for push in effects.pushes {
@@ -195,13 +194,13 @@ package final class SwarmHost {
       }
     }
     for pull in effects.pulls { hasEvents = start(pull) || hasEvents }
-    for wanted in effects.headersWanted { load(wanted) }
+    for request in effects.headersWanted { load(request) }
     if !effects.prune.isEmpty { prune(to: effects.prune) }
     for disconnect in effects.disconnects {
       links.drop(disconnect.peer, "disconnected a peer", "\(disconnect.reason)")
     }
-    carryOut(effects.finality)
-    for notice in effects.notices where node.fatal == nil { hear(notice) }
+    perform(effects.finality)
+    for notice in effects.notices where node.fatal == nil { handleNotice(notice) }
     return hasEvents
   }
 
@@ -211,85 +210,85 @@ package final class SwarmHost {
     }
   }
 
-  /// Whether peers are to be held back: too much of what they sent is not yet verified, applied or
-  /// durable.
+  /// Whether to apply backpressure to peers: too much of their input is not yet verified, applied
+  /// or durable.
   package var isBacklogged: Bool {
     guard let verifier = stores?.verifier else { return false }
-    return verifier.pendingBytes > SwarmHost.inputBytesMax || isStorageLoaded
-      || ask { $0.isBacklogged } || isDiskFull
+    return verifier.pendingBytes > SwarmHost.inputBytesMax || isStorageBacklogged
+      || withMachine { $0.isBacklogged } || isDiskFull
   }
 
-  /// Takes note that every batch up to `sequence` is on the disk.
+  /// Records that all batches through `sequence` are durable.
   func markDurable(through sequence: UInt64) {
     while let first = batchesInFlight.first, first.sequence <= sequence {
       for head in first.heads { durableHeads[head.lane] = head }
       if !first.rowSet.isEmpty { durableRowSet = first.rowSet }
       if !first.bundles.isEmpty { feedObserver?.becameDurable(first.bundles) }
       recordOwn(first.bundles, isDurable: true)
-      if first.hasMemories { memories?.noteChange() }
+      if first.hasMemories { memories?.recordChange() }
       batchesInFlight.removeFirst()
     }
     durableBatch = sequence
     if batchesInFlight.isEmpty { rowCache.resume() }
-    handHeld()
+    submitPendingBatches()
     step(.durable(through: sequence))
   }
 
   package func wakeFeed(at instant: Instant) {
-    // Not in this turn: who wrote what is told is answered at its end.
+    // Wait for the next iteration: the writer gets its response first, at the end of this one.
     loop.arm(feedTimer, at: max(instant.nanoseconds, loop.now() + 1))
   }
 
-  private func hand(_ batch: StorageBatch) {
+  private func persist(_ batch: StorageBatch) {
     rowCache.invalidate()
     recordOwn(batch.bundles, isDurable: false)
     let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
     batchesInFlight.append(
       (batch.sequence, batch.heads, batch.rowSet, batch.bundles, hasMemories))
-    stepsHeld.append(batch)
-    handHeld()
+    pendingBatches.append(batch)
+    submitPendingBatches()
   }
 
-  /// Hands over what storage has room for. A full queue ends in a durable step, which calls again.
+  /// Submits batches until the storage queue is full. The next durable batch calls this again.
   ///
-  /// One operation can change as many rows as a question has answers, so that a single turn fills
-  /// the queue whatever is held back by flow control.
-  private func handHeld() {
-    while let batch = stepsHeld.first, let storage = stores?.storage {
+  /// One operation can change as many rows as a question has answers, so a single loop iteration
+  /// can fill the queue despite flow control.
+  private func submitPendingBatches() {
+    while let batch = pendingBatches.first, let storage = stores?.storage {
       switch storage.submit(batch) {
-      case .accepted: stepsHeld.removeFirst()
+      case .accepted: pendingBatches.removeFirst()
       case .busy: return
       case .stopped: return storageFailed("storage has stopped")
       }
     }
   }
 
-  /// Whether storage holds so much that more must wait; well below where it refuses.
-  var isStorageLoaded: Bool {
+  /// Whether the storage queue is above its backpressure threshold, which is well below its limit.
+  var isStorageBacklogged: Bool {
     guard !batchesInFlight.isEmpty, let storage = stores?.storage else { return false }
-    guard stepsHeld.isEmpty else { return true }
+    guard pendingBatches.isEmpty else { return true }
     let statistics = storage.statistics
     return statistics.pendingBatches > storage.options.queuedBatchesMax / 4
       || statistics.pendingBytes > storage.options.queuedBytesMax / 2
   }
 
-  /// The ends of all lanes that `rowsDigest` goes with: while the tables are behind the lanes
-  /// or a batch is held, those on the disk.
-  package var shownHeads: [LaneHead] {
-    ask { $0.isApplying || $0.heldBatch != nil ? nil : $0.gossip.heads }
+  /// The lane heads that match `rowsDigest`: the durable ones while the tables lag the lanes or a
+  /// batch is held.
+  package var reportedHeads: [LaneHead] {
+    withMachine { $0.isApplying || $0.heldBatch != nil ? nil : $0.gossip.heads }
       ?? durableHeads.entries.map(\.value)
   }
 
   /// The digest of the live rows.
   package var rowsDigest: Digest {
-    guard ask({ $0.isApplying || $0.heldBatch != nil }), let durable = LatticeHash(durableRowSet)
+    guard withMachine({ $0.isApplying || $0.heldBatch != nil }), let durable = LatticeHash(durableRowSet)
     else {
-      return ask { $0.tables.rowsDigest }
+      return withMachine { $0.tables.rowsDigest }
     }
     return durable.digest
   }
 
-  private func hear(_ notice: SwarmNotice) {
+  private func handleNotice(_ notice: SwarmNotice) {
     switch notice {
     case .write(let write, let outcome):
       waits.end(WaitID(write.value), with: outcome)
@@ -307,9 +306,9 @@ package final class SwarmHost {
             + "data was rolled back; remove the data directory so that the node rejoins with a "
             + "new lane")
       }
-    case .snapshotNeeded(let lanes): joinAgain(lanes)
-    case .ownLaneInFuture(let milliseconds): leaveLane(endingAhead: milliseconds)
-    case .answersCorrupt: reportDamagedAnswers()
+    case .snapshotNeeded(let lanes): rejoin(lanes)
+    case .ownLaneInFuture(let milliseconds): startNewLane(aheadBy: milliseconds)
+    case .answersCorrupt: reportCorruptAnswers()
     case .ownLaneAhead(let position):
       fail(
         "a peer has bundle \(position.number) of this node's own lane, which this node has "
@@ -322,18 +321,17 @@ package final class SwarmHost {
 
 }
 
-/// What the host of a swarm counted since it started; for metrics.
+/// The metrics of a swarm's host since it started.
 struct SwarmCounters {
-  /// Bundles refused by the verifier: undecodable, forged or inconsistent.
+  /// Bundles rejected by the verifier: undecodable, forged or inconsistent.
   var bundlesRefused: UInt64 = 0
-  /// Pull requests served.
   var pullsServed: UInt64 = 0
-  /// Frames of agreement that came while too many waited to be judged.
+  /// BFT frames dropped because the verification queue was full.
   var finalityFramesDropped: UInt64 = 0
-  /// Messages of agreement of an epoch whose validators are not known here.
+  /// BFT messages for an epoch whose validators are unknown here.
   var finalityUnknownEpoch: UInt64 = 0
-  /// Wishes of peers for final blocks that came while too many waited.
+  /// Peers' requests for final blocks dropped because the read queue was full.
   var finalityReadsDropped: UInt64 = 0
-  /// Validators found to have signed votes that contradict each other.
+  /// Validators caught signing conflicting votes.
   var finalityEvidence: UInt64 = 0
 }

@@ -17,60 +17,59 @@ struct SwarmPaths {
 
   var finality: String { "\(root)/finality" }
   var votes: String { "\(finality)/votes" }
-  var memories: String { "\(swarm.own)/\(MemoryFile.directoryName)" }
+  var memories: String { "\(swarm.installed)/\(MemoryFile.directoryName)" }
   /// The progress of a `Rejoin`.
   var rejoin: String { "\(root)/rejoin" }
 
-  /// What this node serves.
+  /// The directory of the snapshots that this node serves.
   var served: String { "\(finality)/snapshots" }
-  /// One of these.
+  /// The directory of one served snapshot.
   func served(_ height: UInt64) -> String { "\(served)/\(height)" }
-  /// The heights of which something of a snapshot is there, oldest first.
+  /// The heights of all snapshots, including partial ones, oldest first.
   private var heights: [UInt64] {
     // Without the directory there is nothing to serve.
     let names = (try? Directory(served).names()) ?? []
     return names.compactMap { UInt64($0) }.sorted()
   }
-  /// The heights of what it serves, oldest first. A snapshot's manifest is written last and removed
-  /// first.
+  /// The heights of the complete snapshots, oldest first. A snapshot's manifest is written last and
+  /// removed first.
   var heightsServed: [UInt64] {
     heights.filter { Files.exists("\(served($0))/\(SwarmPaths.manifestName)") }
   }
-  /// What it is fetching.
+  /// The directory of the snapshot being downloaded.
   var incoming: String { "\(root)/incoming" }
-  /// What it makes of it, before it becomes its own.
+  /// The staging directory for databases built from a snapshot.
   var joining: String { "\(root)/joining" }
-  /// There once what stands in `joining` is whole.
+  /// The marker that the content of `joining` is complete.
   var ready: String { "\(joining)/ready" }
-  /// The lanes and live tables, as they are made and where they belong.
-  var swarm: (made: String, own: String) {
+  /// The staging and final directories of the lanes and live tables.
+  var swarm: (staged: String, installed: String) {
     ("\(joining)/\(lanesName)", "\(root)/\(lanesName)")
   }
-  /// The executed ledger, likewise.
-  var ledger: (made: String, own: String) {
+  /// The staging and final directories of the ledger.
+  var ledger: (staged: String, installed: String) {
     ("\(joining)/ledger", "\(finality)/ledger")
   }
 
-  /// The rows, where they belong.
-  var rows: String { "\(swarm.own)/\(DatabaseFile.state.name)" }
+  /// The final path of the row database.
+  var rows: String { "\(swarm.installed)/\(DatabaseFile.state.name)" }
 
-  /// Whether lanes and rows are there.
   var hasLanesAndRows: Bool {
-    Files.exists(rows) && Files.exists("\(swarm.own)/\(DatabaseFile.log.name)")
+    Files.exists(rows) && Files.exists("\(swarm.installed)/\(DatabaseFile.log.name)")
   }
-  /// Whether something of lanes, rows and ledger is not there.
-  var isIncomplete: Bool { !hasLanesAndRows || !Files.exists(ledger.own) }
+  /// Whether the lanes, the rows or the ledger are missing.
+  var isIncomplete: Bool { !hasLanesAndRows || !Files.exists(ledger.installed) }
 
-  /// Makes the names durable that a killed process has left in the page cache.
+  /// Syncs the directory entries that a killed process may have left in the page cache.
   func syncNames() throws(IOError) {
-    for directory in [swarm.own, finality, incoming, joining] {
+    for directory in [swarm.installed, finality, incoming, joining] {
       try Files.syncNames(below: directory)
     }
-    for name in [swarm.own, root] { try Files.syncName(name) }
+    for name in [swarm.installed, root] { try Files.syncName(name) }
   }
 
-  /// Removes what is there of snapshots of some heights. What cannot be removed stays; the first
-  /// reason is thrown in the end.
+  /// Removes obsolete snapshots, including partial ones. Continues after errors and throws the
+  /// first.
   func removeServed(where isObsolete: (UInt64) -> Bool) throws {
     var failure: (any Error)?
     for height in heights where isObsolete(height) {
@@ -83,11 +82,11 @@ struct SwarmPaths {
   static let partsName = "parts"
 
   /// Whether this node has neither lanes nor a ledger of its own.
-  var isFresh: Bool { !Files.exists(swarm.own) && !Files.exists(ledger.own) }
+  var isFresh: Bool { !Files.exists(swarm.installed) && !Files.exists(ledger.installed) }
 }
 
-/// Directories that are thrown away.
-enum Rubbish {
+/// Removal of directories that contain only files.
+enum FlatDirectory {
   /// Removes a directory with the files in it, `first` before the others.
   static func remove(_ directory: String, first: String? = nil) throws {
     guard Files.exists(directory) else { return }

@@ -10,7 +10,6 @@ internal import LaneStorage
 
 /// The identity and environment of one swarm at one node.
 package struct SwarmSetup: Sendable {
-  /// The swarm's name.
   package var name: String { configuration.genesis.swarm?.name ?? Genesis.swarmName }
   /// The maximum size of the largest page cache.
   package var cacheBytesMax = Int.max
@@ -18,7 +17,7 @@ package struct SwarmSetup: Sendable {
   package var niceness: Int32 = 0
   let configuration: NodeConfiguration
   let logger: Logger
-  /// Where writes wait when the disk is full.
+  /// The reserved disk space, on which writes wait when the disk is full.
   let reserve: DiskReserve?
   let volume: Volume
 
@@ -35,7 +34,7 @@ package struct SwarmSetup: Sendable {
 
   var isMain: Bool { configuration.genesis.swarm == nil }
   var paths: SwarmPaths { SwarmPaths(data: configuration.swarmDirectory) }
-  var repairLog: RepairLog { RepairLog(directory: paths.swarm.own) }
+  var repairLog: RepairLog { RepairLog(directory: paths.swarm.installed) }
 
   /// The swarm's identifier in the cluster.
   package let id: SwarmID
@@ -66,7 +65,7 @@ package struct SwarmSetup: Sendable {
     return Files.namesIfReadable(in: path).reduce(0) { $0 + size(of: "\(path)/\($1)") }
   }
 
-  /// Whether the node is a founder on its first start, so that no peer can have more.
+  /// Whether the node is an initial member on its first start, so that no peer can have more.
   var isFounding: Bool {
     let (genesis, node) = (configuration.genesis, configuration.node)
     if let swarm = genesis.swarm {
@@ -77,13 +76,13 @@ package struct SwarmSetup: Sendable {
         Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory))
   }
 
-  /// Makes the core that holds the swarm's place while its files are not open.
-  package func vacantMachine(at now: Moment) throws -> SwarmMachine {
+  /// Creates the core that stands in for the swarm while its files are closed.
+  package func placeholderMachine(at now: Moment) throws -> SwarmMachine {
     try .placeholder(SwarmStart.configuration(self, Identifier(high: 0, low: 0)), at: now)
   }
 
   /// The validators of the first epoch.
-  func founders() throws -> ValidatorSet {
+  func genesisValidators() throws -> ValidatorSet {
     guard let set = configuration.genesis.ledgerTrust?.validators else {
       throw StartError("\(Genesis.fileName) has no valid validator set")
     }

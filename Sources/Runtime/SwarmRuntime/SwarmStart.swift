@@ -41,14 +41,14 @@ package final class OpenedSwarm: Sendable {
   }
 }
 
-/// The blocking way from a swarm's files to open stores, through whatever repair they need.
+/// Opens a swarm's stores, repairing its files as needed. All of it blocks.
 package enum SwarmStart {
   static let clusterKey = "node.cluster"
-  /// Bundles whose rows are written as one step while the log is replayed.
-  private static let replayStep = 256
+  /// The number of bundles whose rows are written in one batch during log replay.
+  private static let replayBatchSize = 256
 
-  /// Opens a swarm, and repairs it as often as opening finds damage and `SwarmRepair` allows.
-  /// `fetch` runs a download until it is over, when a snapshot is wanted from peers.
+  /// Opens a swarm, repairing and retrying on corruption as often as `SwarmRepair` allows. If a
+  /// snapshot is needed from peers, `fetch` runs its download to completion.
   package static func open(_ setup: SwarmSetup, fetch: (SnapshotDownload) throws -> Void) throws
     -> OpenedSwarm
   {
@@ -56,14 +56,14 @@ package enum SwarmStart {
       do {
         try Files.makeDirectory(setup.paths.root)
         try setup.paths.syncNames()
-        try SwarmRepair.carryOut(setup)
+        try SwarmRepair.runIfMarked(setup)
         let isRejoining = try Rejoin.begin(setup)
-        if !Files.exists(setup.paths.swarm.own) { try LaneMark.retire(of: setup.paths.swarm.own) }
+        if !Files.exists(setup.paths.swarm.installed) { try LaneMark.retire(of: setup.paths.swarm.installed) }
         var state = SnapshotState.none
         let join = try SnapshotDownload.bootstrap(
-          setup, isNeeded: isRejoining, &state, fetch: fetch)
+          setup, isRequired: isRejoining, &state, fetch: fetch)
         if isRejoining { try Rejoin.finish(setup) }
-        return try openStores(setup, join, &state, memoryRepair: MemoryStoreWatch.repair(setup))
+        return try openStores(setup, join, &state, memoryRepair: MemoryStoreMonitor.repair(setup))
       } catch {
         try SwarmRepair.record(error, setup)
         try SwarmRepair.begin(after: error, setup)
@@ -71,15 +71,15 @@ package enum SwarmStart {
     }
   }
 
-  /// Opens storage, and restores and replays the tables. Takes from `joined` what the databases
-  /// hold, when they were just made.
+  /// Opens storage, and restores and replays the tables. If the databases were just built from a
+  /// snapshot, their content is moved out of `joined`.
   private static func openStores(
     _ setup: SwarmSetup, _ join: SnapshotJoin, _ joined: inout SnapshotState, memoryRepair: String?
   ) throws -> OpenedSwarm {
     let (inbox, logger) = (SwarmInbox(), setup.logger)
-    logger.tell(.restoring)
+    logger.logCondition(.restoring)
     let (storage, recovery) = try SwarmStorage.open(
-      directory: setup.paths.swarm.own, tables: LiveTables.storedSchemas,
+      directory: setup.paths.swarm.installed, tables: LiveTables.storedSchemas,
       options: storageOptions(setup),
       logger: logger,
       onDurable: { inbox.post(.durable($0)) },
@@ -96,21 +96,21 @@ package enum SwarmStart {
       try restore(
         &restored.tables, from: recovery, joined.tables.take(), cachedMax: cachedMax, logger)
     } catch {
-      ledger.abandon()
+      ledger.cancel()
       throw error
     }
     let finality = try FinalityStart.open(setup, ledger, lanes: storage, inbox: inbox)
     let stores = SwarmStores(storage, finality, join, inbox)
     restored.finality = finality.recovery
     swarm.finality = finality.configuration
-    // Otherwise what came with later rules would wait, and be missing for a while.
+    // Otherwise operations of later protocol versions would be deferred, and briefly missing.
     restored.tables.activate(finality.recovery.protocolVersion)
     restored.tables.keepsDisplacedAnswers = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
       restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
     } catch {
-      // The first error says what is wrong.
+      // The first error is the one to report.
       try? stores.close()
       throw error
     }
@@ -125,7 +125,7 @@ package enum SwarmStart {
     options.longReaderCount = ComputeLimits.concurrencyMax
     options.reserve = setup.reserve
     options.owner = (setup.configuration.node, NodeConfiguration.epochKey)
-    // A backup reads these from the file, also that of a node that has crashed.
+    // A backup reads these from the file, even after a crash.
     options.writeThroughTables = LiveTables.memoryTables + [LiveTables.memberSchema.number]
     options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)
     options.logCacheBytes = min(options.logCacheBytes, setup.cacheBytesMax / 4)
@@ -144,13 +144,13 @@ package enum SwarmStart {
     // Every message wakes two nodes, and there may be many idle swarms.
     if !setup.isMain { swarm.gossipLimits.fullDigestInterval = .seconds(5) }
     swarm.pruning = SwarmHost.pruning(settings)
-    // Where members may not be away for long, who lacks something has to find out soon.
+    // If members may be absent only briefly, a node must detect missing bundles quickly.
     swarm.gapCheckInterval = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))
     swarm.waitersMax = settings.limits.pendingWrites
     return swarm
   }
 
-  /// A data directory belongs to one cluster for ever.
+  /// Binds a data directory to one cluster permanently.
   private static func checkCluster(
     _ configuration: NodeConfiguration, _ storage: SwarmStorage
   ) throws {
@@ -166,7 +166,8 @@ package enum SwarmStart {
     }
   }
 
-  /// The life of this database: made with it, so that a node that lost it gets a new lane.
+  /// Returns the database's incarnation, which is created with it, so that a node that loses its
+  /// database gets a new lane.
   private static func epoch(
     _ storage: SwarmStorage
   ) throws -> Identifier<LaneEpoch> {
@@ -181,7 +182,7 @@ package enum SwarmStart {
     return epoch
   }
 
-  /// Reads the rows, unless the tables that they lead to are at hand.
+  /// Restores the tables from the rows, unless the `known` tables match them.
   static func restore(
     _ tables: inout LiveTables, from recovery: Recovery, _ known: consuming LiveTables? = nil,
     cachedMax: Int? = nil,
@@ -191,9 +192,9 @@ package enum SwarmStart {
       tables = known
       return
     }
-    tables = try SwarmRepair.findingDamagedRows {
+    tables = try SwarmRepair.detectingCorruptRows {
       try LiveTables(
-        restoring: ReportedRows(reader: recovery.reader, logger: logger),
+        restoring: ProgressReportingRows(reader: recovery.reader, logger: logger),
         rowSet: recovery.content.rowSet, cachedMax: cachedMax)
     }
   }
@@ -205,7 +206,7 @@ package enum SwarmStart {
   ) throws -> UInt64 {
     var applied = recovery.content.applied
     var batch = StorageBatch(sequence: 1)
-    // Rows that have no sums beside them yet get them now, so that the next start is a short one.
+    // Write missing aggregates now, so that the next startup is fast.
     var pending = tables.hasUnwrittenSums ? 1 : 0
     var total = 0
     func write(_ tables: inout LiveTables) throws {
@@ -217,13 +218,13 @@ package enum SwarmStart {
       pending = 0
     }
     try recovery.forEachUnappliedBundle { bundle in
-      try SwarmRepair.findingDamagedRows {
+      try SwarmRepair.detectingCorruptRows {
         try tables.apply(bundle, into: &batch.rows, reading: recovery.reader)
       }
       applied.advance(bundle.header.lane, to: bundle.header.number)
       pending += 1
       total += 1
-      if pending == replayStep { try write(&tables) }
+      if pending == replayBatchSize { try write(&tables) }
     }
     try write(&tables)
     try storage.flush()

@@ -2,7 +2,7 @@ import JSONText
 
 /// All single mutations of a JSON value, each labeled with its path and kind.
 struct JSONMutations {
-  private(set) var all: [(place: String, value: JSONValue)] = []
+  private(set) var all: [(index: String, value: JSONValue)] = []
 
   init(of value: JSONValue) {
     collect(value, "") { $0 }

@@ -99,7 +99,7 @@ extension LiveTables {
   mutating func locateAnswer(
     _ question: QuestionID, _ agent: AgentID, _ operation: @autoclosure () -> SwarmOperation,
     _ stamp: OperationStamp
-  ) -> (question: UInt32, agent: UInt32, place: ChunkedMap<UInt32, AnswerEntry>.Position)? {
+  ) -> (question: UInt32, agent: UInt32, index: ChunkedMap<UInt32, AnswerEntry>.Position)? {
     let index = index(of: question)
     guard questions[Int(index)].isResident else {
       loading.delayed = (operation(), stamp)

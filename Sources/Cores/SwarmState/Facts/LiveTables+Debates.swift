@@ -248,12 +248,12 @@ extension LiveTables {
     matching key: AnswerKey, to question: QuestionID
   ) -> [ColumnValue]? {
     guard let index = indexes.questions[question] else { return nil }
-    var first: (place: DebateEntryKey, stamp: CompactStamp)?
+    var first: (index: DebateEntryKey, stamp: CompactStamp)?
     for (slot, message) in questions[Int(index)].messages
     where slot.kind == .revision && message.key == key {
       if first.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true { first = (slot, message.stamp) }
     }
-    guard let slot = first?.place else { return nil }
+    guard let slot = first?.index else { return nil }
     var row = DebateRow()
     row.question = question
     row.round = slot.round

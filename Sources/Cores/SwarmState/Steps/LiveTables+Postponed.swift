@@ -15,13 +15,13 @@ struct PostponedOperations {
   /// The first remaining batch.
   var first: UInt32 = 0
   /// The slot for the next operation.
-  var next: (part: UInt32, place: UInt32) = (0, 0)
+  var next: (part: UInt32, index: UInt32) = (0, 0)
   /// The batches below `before` are due for replay once `stored` operations are persisted.
   var due: (before: UInt32, stored: Int) = (0, 0)
   /// The remainder of the batch being replayed, next operation last; `nil` between batches.
   var replaying: [PostponedRow]?
 
-  var isEmpty: Bool { first == next.part && next.place == 0 && replaying == nil }
+  var isEmpty: Bool { first == next.part && next.index == 0 && replaying == nil }
 }
 
 /// Postponing: a node may receive an operation before it has executed the block that activates the
@@ -59,7 +59,7 @@ extension LiveTables {
 
   /// Schedules all postponed operations for replay once they are persisted.
   private mutating func scheduleReplay() {
-    if postponed.next.place > 0 { postponed.next = (postponed.next.part + 1, 0) }
+    if postponed.next.index > 0 { postponed.next = (postponed.next.part + 1, 0) }
     postponed.due = (postponed.next.part, totals.appliedOperations)
   }
 

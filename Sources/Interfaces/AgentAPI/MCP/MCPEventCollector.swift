@@ -72,7 +72,7 @@ final class MCPEventCollector: EventSubscriber {
   private var done: ((Result<[UInt8], APIProblem>) -> Void)?
   private var events: [FeedEvent] = []
   private var byteCount = 0
-  private var resets: [(room: Topic, reason: String)] = []
+  private var resets: [(topic: Topic, reason: String)] = []
   /// Whether the last batch had a cursor, so that no delivery is partial.
   private var isAtCursor = true
   /// Whether the linger timer is running.
@@ -156,7 +156,7 @@ final class MCPEventCollector: EventSubscriber {
       writer.beginArray()
       for reset in resets {
         writer.beginObject()
-        writer.writeField("room", reset.room.name)
+        writer.writeField("room", reset.topic.name)
         writer.writeField("reason", reset.reason)
         writer.endObject()
       }

@@ -166,7 +166,7 @@ final class MCPOutcomeWait: EventSubscriber {
   /// Returns the instant just after the question's phase ends; `nil` if that has passed.
   private func phaseEnd(_ view: ConsensusView) -> Instant? {
     let now = service.backend.wallMilliseconds
-    guard case let end = view.state.life.ends, end >= now
+    guard case let end = view.state.lifecycle.ends, end >= now
     else { return nil }
     // Bounded, since a deadline may be a year away.
     return service.backend.now + .milliseconds(min(end - now + 1, 60_000))

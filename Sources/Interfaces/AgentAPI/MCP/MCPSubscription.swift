@@ -14,7 +14,7 @@ final class MCPSubscription: EventSubscriber {
   private static let stallsMax = 2
 
   private let id: JSONValue
-  private let resources: [(address: String, room: Topic)]
+  private let resources: [(address: String, topic: Topic)]
   private let sink: any EventSink
   private let finalMessage: [UInt8]
   private var subscription: EventSubscription?
@@ -23,7 +23,7 @@ final class MCPSubscription: EventSubscriber {
 
   /// Creates a subscription on a stream; `finalMessage` is sent when the node ends it.
   init(
-    _ id: JSONValue, _ resources: [(address: String, room: Topic)], on sink: any EventSink,
+    _ id: JSONValue, _ resources: [(address: String, topic: Topic)], on sink: any EventSink,
     finalMessage: [UInt8]
   ) {
     self.id = id
@@ -40,7 +40,7 @@ final class MCPSubscription: EventSubscriber {
     notify("notifications/subscriptions/acknowledged", [("notifications", accepted)])
     guard !resources.isEmpty else { return }
     var topics: [Topic] = []
-    for resource in resources where !topics.contains(resource.room) { topics.append(resource.room) }
+    for resource in resources where !topics.contains(resource.topic) { topics.append(resource.topic) }
     subscription = try service.events.subscribe(topics, after: nil, by: credentials, self)
     sink.onDrained = { [weak self] in self?.subscription?.resume() }
   }
@@ -72,7 +72,7 @@ final class MCPSubscription: EventSubscriber {
   func reset(_ topic: Topic, _ reason: String) { notifyOfChange(in: topic) }
 
   private func notifyOfChange(in topic: Topic) {
-    for resource in resources where resource.room == topic {
+    for resource in resources where resource.topic == topic {
       notify("notifications/resources/updated", [("uri", .string(resource.address))])
     }
   }
@@ -152,7 +152,7 @@ extension MCPExchange {
     }
     // Lists of tools, resources and prompts change only with the release.
     let resources = addresses.compactMap { address in
-      MCPResource(address).map { (address: address, room: $0.topic) }
+      MCPResource(address).map { (address: address, topic: $0.topic) }
     }
     let finalMessage = message(MCPResult { _ in }, endsSubscription: true)
     return .attempt { () throws(APIProblem) in

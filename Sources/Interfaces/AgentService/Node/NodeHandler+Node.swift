@@ -125,7 +125,7 @@ extension NodeHandler {
   /// Returns the conditions that prevent consensus right now, however briefly.
   private func quorumBlockers(_ conditions: [ConditionReport]) -> [ConditionReport] {
     let status = backend.status
-    var missing: [(trouble: HealthCondition, reason: String?)] = []
+    var missing: [(condition: HealthCondition, reason: String?)] = []
     if !status.isQuorumReachable { missing.append((.noQuorum, status.reachabilitySummary)) }
     if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
     return missing.map { condition, reason in

@@ -44,7 +44,7 @@ package final class WebhookDispatcher {
   private var isClosed = false
   /// The payloads of the latest batch, cached because many webhooks may share topics.
   private var latest:
-    (batch: EventBatch, payloads: [(type: String, parcel: WebhookDeliveryQueue.Payload)])?
+    (batch: EventBatch, payloads: [(type: String, payload: WebhookDeliveryQueue.Payload)])?
 
   package init(for events: EventFeed, at backend: any WebhookBackend) {
     self.events = events
@@ -165,10 +165,10 @@ package final class WebhookDispatcher {
   // MARK: Events
 
   /// Returns the payloads of a batch's deliverable events.
-  func payloads(of batch: EventBatch) -> [(type: String, parcel: WebhookDeliveryQueue.Payload)] {
+  func payloads(of batch: EventBatch) -> [(type: String, payload: WebhookDeliveryQueue.Payload)] {
     if let latest, latest.batch === batch { return latest.payloads }
     let payloads = batch.events.compactMap { event in
-      event.payload.map { (type: event.type, parcel: $0) }
+      event.payload.map { (type: event.type, payload: $0) }
     }
     latest = (batch, payloads)
     return payloads

@@ -111,7 +111,7 @@ final class WebhookSubscription: EventSubscriber {
   func receive(_ batch: EventBatch) -> Bool {
     let types = queue.terms.types
     let wanted = dispatcher.payloads(of: batch).filter { types.isEmpty || types.contains($0.type) }
-    isFull = !queue.enqueue(wanted.map(\.parcel), cursor: batch.cursor?.description)
+    isFull = !queue.enqueue(wanted.map(\.payload), cursor: batch.cursor?.description)
     advance()
     return !isFull
   }

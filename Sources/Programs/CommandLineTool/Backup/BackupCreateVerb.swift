@@ -53,7 +53,7 @@ enum BackupCreateVerb {
       answer = try AdminRequests.send(
         line, toNodeIn: directory, swarm: arguments.swarm, timeoutMilliseconds: patienceMilliseconds)
     } else {
-      var order = BackupOrder()
+      var order = BackupOptions()
       order.directory = target
       order.isFull = arguments.has("full")
       order.recipients = try recipients.map {
@@ -67,7 +67,7 @@ enum BackupCreateVerb {
   }
 
   /// Makes an archive of the data of a node that does not run.
-  private static func read(_ directory: String, _ swarm: String, _ order: BackupOrder) throws
+  private static func read(_ directory: String, _ swarm: String, _ order: BackupOptions) throws
     -> JSONValue
   {
     let configuration = try NodeConfiguration(loading: directory).hosting(named: swarm)
@@ -78,7 +78,7 @@ enum BackupCreateVerb {
     // One that starts has no socket yet.
     try DirectoryRepair.checkIsUnlocked(databases)
     let outcome = try BackupRun(configuration, order, at: SystemClock.wallMilliseconds, .silent)
-      .runStopped()
+      .runOffline()
     var writer = JSONWriter()
     writer.beginObject()
     outcome.write(into: &writer)

@@ -46,7 +46,7 @@ enum ClusterLogs {
 
   /// Sorts by timestamp; a line without one, as in a backtrace, stays behind its predecessor.
   private static func merged(_ logs: [[String]], _ labels: [String]) -> [String] {
-    var all: [(time: Substring, place: Int, text: String)] = []
+    var all: [(time: Substring, index: Int, text: String)] = []
     for (label, lines) in zip(labels, logs) {
       var time: Substring = ""
       for line in lines {
@@ -55,6 +55,6 @@ enum ClusterLogs {
         all.append((time, all.count, label + ScreenText.harmless(line)))
       }
     }
-    return all.sorted { ($0.time, $0.place) < ($1.time, $1.place) }.map(\.text)
+    return all.sorted { ($0.time, $0.index) < ($1.time, $1.index) }.map(\.text)
   }
 }

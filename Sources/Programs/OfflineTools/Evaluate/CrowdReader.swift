@@ -33,7 +33,7 @@ struct CrowdReader {
   init(_ form: AnswerFormat) { self.form = form }
 
   /// Reads one answer a row, or one agent a column; and truths when there is a column for them and
-  /// `takesTruths`.
+  /// `includesTruths`.
   mutating func readAnswers(_ path: String, takesTruths: Bool) throws {
     var table = try CrowdTable(path, .answers)
     guard table.has(.agent) else { return try readColumns(of: &table, prefix: "", takesTruths) }
@@ -58,8 +58,8 @@ struct CrowdReader {
     while let row = try table.next() {
       let question = questions.number(of: try table.question(in: row))
       // Spreadsheets leave out what is empty at the end of a row.
-      for sample in table.samples where sample.place < row.fields.count {
-        try note(row.fields[sample.place], by: prefix + sample.name, to: question, row, table)
+      for sample in table.samples where sample.index < row.fields.count {
+        try note(row.fields[sample.index], by: prefix + sample.name, to: question, row, table)
       }
       if takesTruths, table.has(.truth) { try noteTruth(of: question, row, table) }
     }

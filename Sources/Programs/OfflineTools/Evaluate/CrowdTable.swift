@@ -18,7 +18,7 @@ struct CrowdTable {
   private var table: TableReader
   private var places: [CrowdColumns.Role: Int] = [:]
   /// The places and names of the columns with samples.
-  let samples: [(place: Int, name: String)]
+  let samples: [(index: Int, name: String)]
   /// Which columns are taken for agents, where only their lack of a known name says so.
   let notice: String?
 

@@ -37,7 +37,7 @@ package struct ConditionDebouncer: Sendable {
   /// Records the conditions found at `now`, each at most once, and returns the transitions to
   /// report.
   package mutating func update(
-    _ found: [(trouble: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
+    _ found: [(condition: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
   ) -> [Change] {
     for (condition, reason) in found {
       guard let index = entries.firstIndex(where: { $0.report.condition == condition }) else {
@@ -55,7 +55,7 @@ package struct ConditionDebouncer: Sendable {
     for var entry in entries {
       let condition = entry.report.condition
       let delay = TimeSpan.seconds(UInt64(condition.debounceSeconds))
-      if !found.contains(where: { $0.trouble == condition }) {
+      if !found.contains(where: { $0.condition == condition }) {
         let absentSince = entry.absentSince ?? now
         entry.absentSince = absentSince
         guard entry.isReported else { continue }

@@ -12,7 +12,7 @@ extension HostedSwarm {
   /// Conditions that every start goes through.
   private static let routine: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
 
-  var troubles: [ConditionReport] {
+  var conditions: [ConditionReport] {
     checkHealth()
     return lastConditions
   }
@@ -33,15 +33,15 @@ extension HostedSwarm {
     // A removed node reaches no peer; that needs no conditions of its own.
     let isMember = !node.isRemoved
     var found =
-      (tenant?.environmentConditions ?? node.environmentConditions) + swarm.troubles(isMember: isMember)
+      (tenant?.environmentConditions ?? node.environmentConditions) + swarm.conditions(isMember: isMember)
     if isMember, swarm.isOpen { addReadinessConditions(to: &found) }
     for change in debouncer.update(found, at: now, milliseconds: wallMilliseconds) {
       switch change {
       case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
-        logger.tell(
+        logger.logCondition(
           report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil)
       case .ended(let condition) where !Self.loggedElsewhere.contains(condition):
-        logger.tellEnd(of: condition)
+        logger.logEnd(of: condition)
       case .began, .ended: break
       }
     }
@@ -49,7 +49,7 @@ extension HostedSwarm {
 
   /// Each of these is present until the node has checked, so that their absence means that it is
   /// safe to take down the next node.
-  private func addReadinessConditions(to found: inout [TroubleFinding]) {
+  private func addReadinessConditions(to found: inout [ConditionFinding]) {
     var (tracker, now) = (catchUp, node.moment.instant)
     let lag = node.withMachine { tracker.check(at: $0, now: now) }
     catchUp = tracker
@@ -57,10 +57,10 @@ extension HostedSwarm {
     if lag == .raftLog, tenant != nil { found.append((.noLeader, nil)) }
     let isExplained = lastConditions.contains { report in
       [.noQuorum, .noLeader, .alone].contains(report.condition)
-        && found.contains { $0.trouble == report.condition }
+        && found.contains { $0.condition == report.condition }
     }
     if let lag, !isExplained { found.append((.catchingUp, Self.reason(for: lag))) }
-    found += swarm.memoryTroubles
+    found += swarm.memoryConditions
   }
 
   private static func reason(for lag: CatchUpWatch.Lag) -> String {

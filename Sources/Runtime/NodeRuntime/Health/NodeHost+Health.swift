@@ -15,9 +15,9 @@ internal import Telemetry
 
 /// Detection of the node's health conditions.
 extension NodeHost {
-  typealias Finding = TroubleFinding
+  typealias Finding = ConditionFinding
 
-  var conditions: [ConditionReport] { fleet.main.troubles }
+  var conditions: [ConditionReport] { fleet.main.conditions }
   var isRemoved: Bool { withMachine { [configuration] in $0.control.isRemoved(configuration.node) } }
 
   /// The conditions of the node and of the cluster.
@@ -93,7 +93,7 @@ extension NodeHost {
       found.append(
         (
           .noQuorum,
-          NodeStatus.describeReachable(voters.count(where: links.isInReach), ofVoters: voters.count)
+          NodeStatus.describeReachable(voters.count(where: links.isReachable), ofVoters: voters.count)
         ))
     }
     if core.control.leaderNode == nil { found.append((.noLeader, lostLogOfSmallCluster)) }
@@ -131,7 +131,7 @@ extension NodeHost {
   private var brokenLinks: String? {
     guard links.isUp else { return nil }
     let name = { [links] (key: PeerKey) in links.names[NodeID(key: key)] ?? key.short }
-    let routes = links.transport.relayedPeers.filter { links.isInReach(NodeID(key: $0.peer)) }
+    let routes = links.transport.relayedPeers.filter { links.isReachable(NodeID(key: $0.peer)) }
     let texts = routes.map { "\(name($0.peer)) (relayed by \(name($0.relay)))" }
     return texts.isEmpty
       ? nil : "no direct link between \(configuration.settings.name) and \(NodeHost.list(texts))"

@@ -35,16 +35,16 @@ extension PeerLinks {
 
   func transport(_ transport: QUICTransport, receivedRequest frame: [UInt8], id: RequestID) {
     guard let kind = frame.first.flatMap(RequestKind.init(rawValue:)) else {
-      refuseRequest(id, "its kind is unknown")
+      rejectRequest(id, "its kind is unknown")
       return
     }
     let member = peer(of: id.connection).map { peers[Int($0.value)].node }
     guard kind == .join || member != nil else {
-      refuseRequest(id, "a non-member may only request to join")
+      rejectRequest(id, "a non-member may only request to join")
       return
     }
     let body = Array(frame.dropFirst())
-    if kind == .name { return answer(id, Array(configuration.settings.name.utf8)) }
+    if kind == .name { return respond(id, Array(configuration.settings.name.utf8)) }
     guard kind != .join, let member else { return node.admit(body, id) }
     do throws(WireError) {
       if [.scoped, .forward, .content, .usage, .credentials].contains(kind) {
@@ -52,13 +52,13 @@ extension PeerLinks {
       }
       try swarm.serve(kind, body, id, of: member)
     } catch {
-      refuseRequest(id, "\(error)")
+      rejectRequest(id, "\(error)")
     }
   }
 
   func cancel(_ id: RequestID) { transport.cancel(id) }
 
-  func refuseRequest(_ id: RequestID, _ reason: String) {
+  func rejectRequest(_ id: RequestID, _ reason: String) {
     counters.requestsRefused += 1
     logger.log(.warning, "rejected a request", ["reason": reason])
     transport.cancel(id)
@@ -68,15 +68,15 @@ extension PeerLinks {
   func key(of id: RequestID) -> PeerKey? { transport.statistics(id.connection)?.key }
 
   /// Responds with one frame.
-  func answer(_ id: RequestID, _ frame: [UInt8]) {
+  func respond(_ id: RequestID, _ frame: [UInt8]) {
     _ = transport.respond(to: id, frame: frame, last: true)
   }
 
   /// Registers a deferred response.
-  func beginAnswer(_ id: RequestID) { pendingResponses[id] = [] }
+  func beginResponse(_ id: RequestID) { pendingResponses[id] = [] }
 
   /// Streams a deferred response under flow control; false if the request is no longer pending.
-  func finishAnswer(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
+  func finishResponse(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
     guard pendingResponses[id] != nil else { return false }
     pendingResponses[id] = frames.reversed()
     continueResponse(id)
@@ -85,7 +85,7 @@ extension PeerLinks {
 
   /// Cancels a deferred response; false if the request is no longer pending.
   @discardableResult
-  func cancelAnswer(_ id: RequestID) -> Bool {
+  func cancelResponse(_ id: RequestID) -> Bool {
     guard pendingResponses.removeValue(forKey: id) != nil else { return false }
     transport.cancel(id)
     return true

@@ -83,7 +83,7 @@ final class PeerLinks: PeerNetwork {
 
   /// Cancels the responses that a closed swarm will not complete.
   func cancelResponses() {
-    for (id, frames) in pendingResponses where frames.isEmpty { cancelAnswer(id) }
+    for (id, frames) in pendingResponses where frames.isEmpty { cancelResponse(id) }
   }
 
   /// Attaches the transport whose delegate this is, and starts dialling.
@@ -101,7 +101,7 @@ final class PeerLinks: PeerNetwork {
     guard !isBanned(member) else { return false }
     return configuration.genesis.voter(member) != nil || member == configuration.node
       || savedPeers[member] != nil
-      || node.main.ask { $0.tables.members }.contains { $0.node == member }
+      || node.main.withMachine { $0.tables.members }.contains { $0.node == member }
   }
 
   /// Whether a node was removed and may not connect.
@@ -114,7 +114,7 @@ final class PeerLinks: PeerNetwork {
   func isConnected(_ member: NodeID) -> Bool { connection(to: member) != nil }
 
   /// Whether a node is connected and alive according to membership, or is this node.
-  func isInReach(_ member: NodeID) -> Bool {
+  func isReachable(_ member: NodeID) -> Bool {
     if member == configuration.node { return true }
     guard isConnected(member) else { return false }
     let members = node.withMachine { $0.control.membership.members }
@@ -170,7 +170,7 @@ final class PeerLinks: PeerNetwork {
 
   /// Sends a BFT message, unless the peer's channel is known to be full; false if it has just
   /// become full.
-  func agree(_ frame: [UInt8], with peer: PeerIndex) -> Bool {
+  func sendConsensus(_ frame: [UInt8], to peer: PeerIndex) -> Bool {
     guard frame.count <= FinalityMessage.bytesMax else {
       // Every peer would reject it.
       counters.consensusFramesDropped += 1
@@ -200,7 +200,7 @@ final class PeerLinks: PeerNetwork {
   // MARK: Rejecting peers
 
   /// Counts a malformed message, and disconnects the peer if that `isProof` of a fault.
-  func refuseMessage(
+  func rejectMessage(
     _ message: StaticString = "rejected a message", from peer: PeerIndex, _ reason: String,
     isProof: Bool = true
   ) {
@@ -364,7 +364,7 @@ extension PeerLinks: QUICTransportDelegate {
     case .bundles: swarm.receiveBundle(frame, from: peer)
     case .control where frame.first == RelayFrame.tag:
       if !transport.receive(relayFrame: frame, from: id) {
-        refuseMessage(from: peer, "a malformed relay frame")
+        rejectMessage(from: peer, "a malformed relay frame")
       }
     case .control: swarm.receiveMessage(frame, from: peer)
     case .consensus:

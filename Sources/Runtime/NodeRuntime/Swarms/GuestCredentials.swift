@@ -59,7 +59,7 @@ final class GuestCredentials {
       CredentialState(of: try cursor.readIdentifier(body.span.bytes), at: local).encode(
         into: &writer)
     }
-    fleet.node.links.answer(id, writer.bytes)
+    fleet.node.links.respond(id, writer.bytes)
   }
 
   /// The swarm, if this node serves its clients.

@@ -50,7 +50,7 @@ final class HostDuties {
     guard let budget = service.shared.budget else { return }
     measure(budget)
     wait = nil
-    if let event = swarm.ask({ [record] in HostChangeWatch.consent(for: record, in: $0) }) {
+    if let event = swarm.withMachine({ [record] in HostChangeWatch.consent(for: record, in: $0) }) {
       swarm.step(.finality(event))
     }
     if tenant.replica?.hasConfirmed == false, !running.contains(.confirming) {
@@ -60,7 +60,7 @@ final class HostDuties {
         advanceHostChange()
       }
     }
-    guard record.activeHosts.first(where: tenant.peers.isInReach) == tenant.configuration.node
+    guard record.activeHosts.first(where: tenant.peers.isReachable) == tenant.configuration.node
     else {
       (autoscaler, status) = (Autoscaler(), nil)
       return
@@ -79,7 +79,7 @@ final class HostDuties {
 
   /// Measures once a second while something changes, and otherwise once per sample.
   private func measure(_ budget: SwarmBudget) {
-    let operations = swarm.ask { $0.tables.counts.operations }
+    let operations = swarm.withMachine { $0.tables.counts.operations }
     let isChanging =
       operations != measured?.operations || record.drainingMilliseconds != nil
       || record.settings[.autoscale] == 1
@@ -118,8 +118,8 @@ final class HostDuties {
     }
     tenant.hosted.checkHealth(force: true)
     report.isReady =
-      tenant.hosted.troubles.blockers.isEmpty
-      && !tenant.hosted.troubles.contains { $0.condition == .catchingUp }
+      tenant.hosted.conditions.blockers.isEmpty
+      && !tenant.hosted.conditions.contains { $0.condition == .catchingUp }
     (report.isValidator, report.validatorQuorum) = (
       finality.engine.isValidator, UInt64(finality.engine.validators.quorum)
     )
@@ -128,8 +128,8 @@ final class HostDuties {
     report.copiesBackups = tenant.configuration.settings.backup?.command != nil
     report.freeBytes = ProcessUsage.freeBytes
     // A new swarm has no memories, so they cannot be lagging.
-    let isNew = swarm.ask { $0.tables.counts.agents == 0 }
-    report.reasons = tenant.hosted.troubles.filter { !isNew || $0.condition != .memoriesBehind }.map(
+    let isNew = swarm.withMachine { $0.tables.counts.agents == 0 }
+    report.reasons = tenant.hosted.conditions.filter { !isNew || $0.condition != .memoriesBehind }.map(
       \.reason)
     if let wait {
       let remedy =
@@ -148,8 +148,8 @@ final class HostDuties {
     let (record, isCaughtUp, arePlaced) = (
       record, tenant.hosted.catchUp.isCaughtUp, swarm.areMemoriesPlaced
     )
-    let reachable = record.hosts.map(\.node).filter(tenant.peers.isInReach)
-    wait = swarm.ask {
+    let reachable = record.hosts.map(\.node).filter(tenant.peers.isReachable)
+    wait = swarm.withMachine {
       change.wait(
         for: record, in: $0, isCaughtUp: isCaughtUp, areMemoriesPlaced: arePlaced,
         isReachable: reachable.contains)
@@ -166,7 +166,7 @@ final class HostDuties {
     guard swarm.backupAgeSeconds != nil else { return confirm() }
     running.insert(.confirming)
     // A failure is logged, and the files remain in the trash.
-    swarm.backUp(BackupOrder()) { [self] _ in confirm() }
+    swarm.backUp(BackupOptions()) { [self] _ in confirm() }
   }
 
   private func confirm() {

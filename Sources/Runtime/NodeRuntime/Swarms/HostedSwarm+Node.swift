@@ -17,7 +17,7 @@ extension HostedSwarm: SwarmNode {
   var isDeparting: Bool { tenant?.isDeparting ?? false }
   var settings: ControlSettings { tenant?.settings ?? node.settings }
   var fatal: String? { node.fatal }
-  var ledSince: Instant? { node.leaderKnownSince }
+  var leaderKnownSince: Instant? { node.leaderKnownSince }
   var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var version: String { NodeProgram.version }
   var members: [MemberStatus] { node.members }
@@ -30,15 +30,15 @@ extension HostedSwarm: SwarmNode {
     guard let tenant, case let record = tenant.record else { return status }
     status.peers.removeAll { record.host($0.node) == nil }
     (status.voters, status.votersReachable) = (
-      record.activeHosts.count, record.activeHosts.count(where: links.isInReach)
+      record.activeHosts.count, record.activeHosts.count(where: links.isReachable)
     )
-    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumReachable, troubles)
+    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumReachable, conditions)
     return status
   }
 
-  func ask<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output { node.withMachine(body) }
+  func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output { node.withMachine(body) }
 
-  func ask<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output) -> Output {
+  func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output) -> Output {
     node.withMachine(swarm, body)
   }
 
@@ -56,7 +56,7 @@ extension HostedSwarm: SwarmNode {
     swarm.waits.writeMetrics(into: &text)
   }
 
-  func makeTicket(
+  func makeJoinToken(
     _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) { cluster.makeJoinToken(request, completion: completion) }
 

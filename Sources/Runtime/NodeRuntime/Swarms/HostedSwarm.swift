@@ -71,7 +71,7 @@ final class HostedSwarm {
 
   /// Replaces the core by an empty one.
   func resetCore() throws {
-    node.install(try setup.vacantMachine(at: node.moment), as: index, number: tenant?.record.number)
+    node.install(try setup.placeholderMachine(at: node.moment), as: index, number: tenant?.record.number)
   }
 
   func host(_ machine: consuming SwarmMachine, as _: SwarmIndex) {
@@ -84,7 +84,7 @@ final class HostedSwarm {
 
   func swarm(_: SwarmHost, did change: SwarmChange) {
     switch change {
-    case .changeMembers, .findTrouble, .fail: break
+    case .changeMembers, .raiseCondition, .fail: break
     case .close:
       links.cancelResponses()
       webhooks?.suspend()
@@ -94,7 +94,7 @@ final class HostedSwarm {
     if let tenant { tenant.swarmDid(change) } else { node.mainDid(change) }
     switch change {
     case .changeMembers, .fail: break
-    case .close, .reopen, .findTrouble: checkHealth(force: true)
+    case .close, .reopen, .raiseCondition: checkHealth(force: true)
     }
   }
 

@@ -83,7 +83,7 @@ final class RequestForwarder {
       }
     }
     let hosts = fleet.reachableHosts(of: swarm)
-    let isPreferred = { [links = fleet.node.links] in !isReadOnly($0) && links.isInReach($0) }
+    let isPreferred = { [links = fleet.node.links] in !isReadOnly($0) && links.isReachable($0) }
     attempt((hosts.filter(isPreferred) + hosts.filter { !isPreferred($0) })[...])
   }
 
@@ -139,12 +139,12 @@ final class RequestForwarder {
         isHead: head.first == "HEAD")
     else { throw .invalid("a malformed HTTP request") }
     guard let api, !api.service.shared.isStopping else {
-      return fleet.node.links.answer(id, [Part.declined.rawValue])
+      return fleet.node.links.respond(id, [Part.declined.rawValue])
     }
     if api.service.isReadOnly,
       request.headers.values(EntryPolicy.header).contains(RequestForwarder.preference.value)
     {
-      return fleet.node.links.answer(id, [Part.readOnly.rawValue])
+      return fleet.node.links.respond(id, [Part.readOnly.rawValue])
     }
     let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in serving[id] = nil }
     if serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
@@ -219,8 +219,8 @@ final class ForwardedResponse: EventSink {
   private func finish(_ frames: [[UInt8]]?) {
     guard isOpen else { return }
     isOpen = false
-    links.beginAnswer(id)
-    _ = frames.map { links.finishAnswer(id, $0) } ?? links.cancelAnswer(id)
+    links.beginResponse(id)
+    _ = frames.map { links.finishResponse(id, $0) } ?? links.cancelResponse(id)
     onEnd()
     links.loop.schedule(at: links.loop.now()) { [self] in
       onClosed?(frames == nil ? .clientLeft : .finished)

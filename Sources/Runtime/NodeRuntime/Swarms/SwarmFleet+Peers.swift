@@ -31,7 +31,7 @@ extension SwarmFleet: SwarmDirectory {
     let hosts = swarm.activeHosts.filter(node.links.isConnected).sorted {
       $0.key.words.0 ^ localNode.key.words.0 < $1.key.words.0 ^ localNode.key.words.0
     }
-    return hosts.filter(node.links.isInReach) + hosts.filter { !node.links.isInReach($0) }
+    return hosts.filter(node.links.isReachable) + hosts.filter { !node.links.isReachable($0) }
   }
 
   func reports(
@@ -110,7 +110,7 @@ extension SwarmFleet: SwarmDirectory {
       let (number, frame) = try SwarmFleet.split(envelope)
       try swarm(number)?.peers.receive(frame, on: channel, from: peer)
     } catch {
-      node.links.refuseMessage(from: peer, "\(error)")
+      node.links.rejectMessage(from: peer, "\(error)")
     }
   }
 
@@ -121,14 +121,14 @@ extension SwarmFleet: SwarmDirectory {
   {
     let ((number, body), links) = (try SwarmFleet.split(frame), node.links)
     if kind == .usage {
-      return links.answer(id, report(on: number, withHistory: body == [1]).encoded)
+      return links.respond(id, report(on: number, withHistory: body == [1]).encoded)
     }
     if kind == .credentials { return try credentials.serve(body, id, in: number) }
     if kind == .forward { return try forwarder.serve(body, id, at: swarm(number)?.servingAPI) }
     if kind == .content {
-      links.beginAnswer(id)
+      links.beginResponse(id)
       return readContent(of: number, after: String(decoding: body, as: UTF8.self), for: member) {
-        _ = $0.map { links.finishAnswer(id, [$0]) } ?? links.cancelAnswer(id)
+        _ = $0.map { links.finishResponse(id, [$0]) } ?? links.cancelResponse(id)
       }
     }
     guard let inner = body.first.flatMap(RequestKind.init(rawValue:)) else {

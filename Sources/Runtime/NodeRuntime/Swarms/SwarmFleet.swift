@@ -214,7 +214,7 @@ final class SwarmFleet {
     while let (swarm, until) = retired.first, until <= now, !swarm.hosted.isInUse {
       // Creating an empty core has already succeeded for this swarm.
       try? swarm.hosted.resetCore()
-      swarm.swarm.leaveLoop()
+      swarm.swarm.detachFromLoop()
       node.loop.cancel(swarm.hosted.watchTimer)
       node.swarms.removeAll { $0 === swarm.swarm }
       retired.removeFirst()

@@ -140,8 +140,8 @@ final class SwarmNetwork: SwarmLinks {
   }
   var arePaused: Bool { swarm.isBacklogged }
 
-  func isInReach(_ member: NodeID) -> Bool {
-    links.isInReach(member) && (links.index(of: member).map(isUp) ?? true)
+  func isReachable(_ member: NodeID) -> Bool {
+    links.isReachable(member) && (links.index(of: member).map(isUp) ?? true)
   }
 
   func send(_ frame: [UInt8], on channel: Channel, to peer: PeerIndex) -> Bool {
@@ -152,8 +152,8 @@ final class SwarmNetwork: SwarmLinks {
     !isUp(peer) || links.push(wrap(bundle), to: peer)
   }
 
-  func agree(_ frame: [UInt8], with peer: PeerIndex) -> Bool {
-    !isUp(peer) || links.agree(wrap(frame), with: peer)
+  func sendConsensus(_ frame: [UInt8], to peer: PeerIndex) -> Bool {
+    !isUp(peer) || links.sendConsensus(wrap(frame), to: peer)
   }
 
   func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID? {
@@ -165,28 +165,28 @@ final class SwarmNetwork: SwarmLinks {
   }
 
   func cancel(_ id: RequestID) { links.cancel(id) }
-  func refuseRequest(_ id: RequestID, _ reason: String) { links.refuseRequest(id, reason) }
-  func answer(_ id: RequestID, _ frame: [UInt8]) { links.answer(id, frame) }
+  func rejectRequest(_ id: RequestID, _ reason: String) { links.rejectRequest(id, reason) }
+  func respond(_ id: RequestID, _ frame: [UInt8]) { links.respond(id, frame) }
 
-  func beginAnswer(_ id: RequestID) {
-    links.beginAnswer(id)
+  func beginResponse(_ id: RequestID) {
+    links.beginResponse(id)
     pendingResponses.insert(id)
   }
 
-  func finishAnswer(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
+  func finishResponse(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
     pendingResponses.remove(id)
-    return links.finishAnswer(id, frames)
+    return links.finishResponse(id, frames)
   }
 
-  func cancelAnswer(_ id: RequestID) -> Bool {
+  func cancelResponse(_ id: RequestID) -> Bool {
     pendingResponses.remove(id)
-    return links.cancelAnswer(id)
+    return links.cancelResponse(id)
   }
 
-  func cancelResponses() { for id in pendingResponses { _ = cancelAnswer(id) } }
+  func cancelResponses() { for id in pendingResponses { _ = cancelResponse(id) } }
 
-  func refuseMessage(_ message: StaticString, from peer: PeerIndex, _ reason: String, isProof: Bool)
-  { links.refuseMessage(message, from: peer, reason, isProof: isProof) }
+  func rejectMessage(_ message: StaticString, from peer: PeerIndex, _ reason: String, isProof: Bool)
+  { links.rejectMessage(message, from: peer, reason, isProof: isProof) }
 
   func drop(_ peer: PeerIndex, _ message: StaticString, _ reason: String) {
     links.drop(peer, message, reason)

@@ -45,15 +45,15 @@ final class Tenant {
   var servingAPI: AgentAPI? { swarm.isOpen && replica?.state == .active ? hosted.api : nil }
   var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
   var isQuorumReachable: Bool {
-    record.voterSets.allSatisfy { 2 * $0.count(where: peers.isInReach) > $0.count }
+    record.voterSets.allSatisfy { 2 * $0.count(where: peers.isReachable) > $0.count }
   }
 
   /// The conditions of the disk and of the other hosts.
-  var environmentConditions: [TroubleFinding] {
-    var found: [TroubleFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
+  var environmentConditions: [ConditionFinding] {
+    var found: [ConditionFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
     if swarm.isOpen, !isQuorumReachable, case let hosts = record.activeHosts {
       found.append(
-        (.noQuorum, "\(hosts.count(where: peers.isInReach)) of \(hosts.count) hosts are reachable"))
+        (.noQuorum, "\(hosts.count(where: peers.isReachable)) of \(hosts.count) hosts are reachable"))
     }
     if let writes = swarm.missingWrites.first {
       found.append((.dataLost, "this node has lost \(writes)"))
@@ -109,7 +109,7 @@ final class Tenant {
 
   func swarmDid(_ change: SwarmChange) {
     switch change {
-    case .changeMembers, .findTrouble: return
+    case .changeMembers, .raiseCondition: return
     case .fail(let reason):
       failure = (reason, node.moment.instant)
       logger.log(.error, "a swarm has stopped", ["reason": reason])

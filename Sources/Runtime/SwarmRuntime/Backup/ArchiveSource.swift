@@ -5,18 +5,18 @@ internal import LedgerStorage
 internal import Primitives
 internal import Records
 
-/// Final blocks and their bundles in a node's data directory, read beside the node.
+/// Reads final blocks and their bundles from a data directory, concurrently with its node.
 final class ArchiveSource {
-  /// Something that an archive needs is not held any more.
+  /// The error that data needed for an archive is no longer stored.
   struct Gap: Error, CustomStringConvertible {
     let description: String
   }
 
-  /// What follows in the order of heights.
-  enum News {
-    /// How the epoch of the next block was handed over to.
+  /// An element of the chain, in height order.
+  enum Item {
+    /// The handover to the next block's epoch.
     case handover(EpochHandover)
-    /// A block and the bundles that it takes.
+    /// A block and the bundles that it finalizes.
     case block(FinalBlock, [SignedBundle])
   }
 
@@ -26,7 +26,7 @@ final class ArchiveSource {
     var handovers: [(epoch: UInt64, handover: EpochHandover)] = []
   }
 
-  /// Few, so that the moment is a short one.
+  /// Small, to keep read transactions short.
   private static let pageBlocks: UInt64 = 16
 
   private let ledger: LedgerReader
@@ -34,13 +34,13 @@ final class ArchiveSource {
 
   init(_ configuration: NodeConfiguration) throws {
     ledger = try LedgerReader(
-      directory: SwarmSetup(configuration).paths.ledger.own,
+      directory: SwarmSetup(configuration).paths.ledger.installed,
       chain: SwarmSetup(configuration).chain, tables: Ledger.schemas)
-    lanes = try Reader(reading: SwarmSetup(configuration).paths.swarm.own)
+    lanes = try Reader(reading: SwarmSetup(configuration).paths.swarm.installed)
   }
 
-  /// The height of the last block above another that a quorum has signed by itself, and to whose
-  /// epoch handovers lead from there; `nil` when there is none yet.
+  /// Returns the height of the last block above `height` that has its own certificate and an
+  /// unbroken sequence of handovers to its epoch; `nil` if there is none yet.
   func finalHeight(above height: UInt64) throws -> UInt64? {
     let found = try ledger.snapshot { (reads) throws(LedgerError) -> Result<UInt64?, Gap> in
       guard let tip = try reads.tip()?.height, tip > height else { return .success(nil) }
@@ -52,19 +52,19 @@ final class ArchiveSource {
     return try found.get().flatMap { $0 > height ? $0 : nil }
   }
 
-  /// Whether everything is held that the chain has led to, from its first block on.
-  func hasBeginning() throws -> Bool {
-    let isWhole = try ledger.snapshot { (reads) throws(LedgerError) in
+  /// Whether all blocks and bundles since genesis are stored.
+  func hasFullHistory() throws -> Bool {
+    let startsAtGenesis = try ledger.snapshot { (reads) throws(LedgerError) in
       guard try reads.firstHeight() == 1 else { return false }
-      // A chain that began with a state has one at height 0.
+      // A chain that started from an imported state has an executed state at height 0.
       return try reads.executed(at: 0) == nil
     }
-    return try isWhole && !lanes.hasBases
+    return try startsAtGenesis && !lanes.hasBases
   }
 
-  /// Gives the blocks above a height in their order.
+  /// Visits the blocks above `height` in order.
   func forEachBlock(
-    above height: UInt64, through end: UInt64, _ body: (News) throws -> Void
+    above height: UInt64, through end: UInt64, _ body: (Item) throws -> Void
   ) throws {
     guard height < end else { return }
     let start = try ledger.snapshot { (reads) throws(LedgerError) in
@@ -104,12 +104,12 @@ final class ArchiveSource {
       let last = page.blocks.last?.block.header.epoch ?? epoch
       var number = epoch + 1
       while number <= last {
-        if let begun = try reads.epoch(number), let certificate = begun.handover {
+        if let stored = try reads.epoch(number), let certificate = stored.handover {
           page.handovers.append(
             (
               number,
               EpochHandover(
-                boundary: begun.parent.hash, validators: begun.validators, certificate: certificate)
+                boundary: stored.parent.hash, validators: stored.validators, certificate: certificate)
             ))
         }
         number += 1
@@ -118,7 +118,7 @@ final class ArchiveSource {
     }
   }
 
-  /// The bundles by which a block moves the cut, which follows.
+  /// Returns the bundles that a block finalizes, and advances `cut` past them.
   private func bundles(below body: BlockBody, _ cut: inout Frontier) throws -> [SignedBundle] {
     var bundles: [SignedBundle] = []
     for advance in body.advances where advance.number > cut[advance.lane] {

@@ -3,7 +3,7 @@ internal import Configuration
 internal import ControlCore
 internal import Records
 
-/// What making a backup needs to know of the cluster, and the way to its other members.
+/// The cluster state that a backup needs, and its access to other members.
 struct BackupCluster: Sendable {
   /// The setting `backupRecipients`.
   let recipients: [ArchiveRecipient]
@@ -16,12 +16,12 @@ struct BackupCluster: Sendable {
   var hosts: [SwarmReplica]? { swarm?.hosts }
   /// Whether the setting is known to be current; otherwise no leader confirmed it.
   var isCurrent = true
-  /// Asks another member, blocking; `nil` when it does not respond.
-  var ask: @Sendable (NodeID, BackupRequest) -> BackupResponse? = { _, _ in nil }
-  /// Why no other member can be asked, if that is so.
-  var isolation: String?
+  /// Sends a blocking request to another member; `nil` if it does not respond.
+  var fetch: @Sendable (NodeID, BackupRequest) -> BackupResponse? = { _, _ in nil }
+  /// The reason why other members cannot be queried, if any.
+  var isolationReason: String?
 
-  /// Describes a cluster whose other members cannot be asked.
+  /// Describes a cluster whose other members cannot be queried.
   init(_ state: ControlState) {
     recipients = state.settings.backupRecipients.map(ArchiveRecipient.init(key:))
     revision = state.revision

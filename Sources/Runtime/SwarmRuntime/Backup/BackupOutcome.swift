@@ -8,28 +8,28 @@ package struct BackupOutcome: Sendable {
   private static let listedMax = 1_000
 
   /// The archive that was made; `nil` when nothing is new.
-  package var made: ArchiveSummary?
-  /// Whether it is too young for another one, so that nobody looked for what is new.
-  package var isTooYoung = false
+  package var created: ArchiveSummary?
+  /// Whether the run was skipped because the newest archive is too recent.
+  package var isTooSoon = false
   /// Whether the directory is that of the scheduled backups.
-  package var isOwnDirectory = false
-  /// All archives in the directory, in the order in which they follow each other.
-  package var marks: [ArchiveSummary] = []
+  package var isScheduledDirectory = false
+  /// All archives in the directory, in chain order.
+  package var archives: [ArchiveSummary] = []
   /// The spaces that the newest chain could not include, ascending.
   package var missingSpaces: [SpaceID] = []
-  /// Why it could not, and what helps; `nil` when no space is missing.
+  /// The cause and remedy of the missing spaces; `nil` when there are none.
   package var missingReason: String?
 
-  /// The newest one in the directory; `nil` when there is none.
-  package var newest: ArchiveSummary? { marks.last }
+  /// The newest archive in the directory; `nil` when there is none.
+  package var newest: ArchiveSummary? { archives.last }
 
   /// Writes the result as fields of an object: `file` and `bytes` are null when nothing is new.
   package func write(into writer: inout JSONWriter) {
-    let last = made ?? newest
-    let inventory = made?.inventory
+    let last = created ?? newest
+    let inventory = created?.inventory
     let fields: [(String, JSONValue)] = [
-      ("file", made.map { .string($0.path) } ?? .null), ("bytes", Self.number(made?.bytes)),
-      ("full", made.map { .bool($0.isFull) } ?? .null),
+      ("file", created.map { .string($0.path) } ?? .null), ("bytes", Self.number(created?.bytes)),
+      ("full", created.map { .bool($0.isFull) } ?? .null),
       ("height", Self.number(last?.link.height ?? 0)),
       ("encrypted", last.map { .bool($0.isEncrypted) } ?? .null),
       ("texts", Self.number(inventory?.texts)), ("keys", Self.number(inventory?.keys)),

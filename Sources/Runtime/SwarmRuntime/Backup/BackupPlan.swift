@@ -1,77 +1,76 @@
 package import Archives
 package import Configuration
 
-/// What a node's next archive follows, and which older ones may go. Time is an argument, in
-/// milliseconds since 1970.
+/// The backup schedule and retention policy. Time is an argument, in Unix milliseconds.
 ///
-/// - P1: what stays of a chain has no gap: whoever has an increment has all that it needs.
-/// - P2: the two newest chains stay whole, whatever their age: one of them may turn out damaged.
+/// - P1: a retained chain has no gap: each incremental archive has all its predecessors.
+/// - P2: the two newest chains are kept in full regardless of age, since one may prove corrupt.
 package struct BackupPlan: Sendable {
   private static let day: UInt64 = 86_400_000
 
-  private let everyMilliseconds: UInt64
-  private let fullMilliseconds: UInt64
+  private let intervalMilliseconds: UInt64
+  private let fullIntervalMilliseconds: UInt64
   private let keepDays: UInt64
   private let keepWeeks: UInt64
 
-  /// Goes by the operator's settings.
   package init(_ settings: BackupSettings) {
-    everyMilliseconds = UInt64(settings.everySeconds) * 1_000
-    fullMilliseconds = UInt64(settings.fullSeconds) * 1_000
+    intervalMilliseconds = UInt64(settings.everySeconds) * 1_000
+    fullIntervalMilliseconds = UInt64(settings.fullSeconds) * 1_000
     keepDays = UInt64(settings.keepDays)
     keepWeeks = UInt64(settings.keepWeeks)
   }
 
-  /// Whether a time has passed since a moment. One that lies ahead is of a clock that was wrong.
-  static func hasPassed(_ span: UInt64, since moment: UInt64, at now: UInt64) -> Bool {
-    now < moment || now - moment >= span
+  /// Whether `interval` has elapsed since `start`. A future `start` came from a wrong clock, and
+  /// counts as elapsed.
+  static func hasPassed(_ interval: UInt64, since start: UInt64, at now: UInt64) -> Bool {
+    now < start || now - start >= interval
   }
 
   /// Whether it is time for another archive.
-  package func isDue(after marks: [ArchiveSummary], at now: UInt64) -> Bool {
-    !marks.contains {
-      !BackupPlan.hasPassed(everyMilliseconds, since: $0.createdMilliseconds, at: now)
+  package func isDue(after archives: [ArchiveSummary], at now: UInt64) -> Bool {
+    !archives.contains {
+      !BackupPlan.hasPassed(intervalMilliseconds, since: $0.createdMilliseconds, at: now)
     }
   }
 
-  /// The archive that the next one follows; `nil` when it is to be a full one.
-  package func previous(in marks: [ArchiveSummary], at now: UInt64) -> ArchiveSummary? {
-    guard let chain = ArchiveChain.chains(of: marks).last,
-      !BackupPlan.hasPassed(fullMilliseconds, since: chain.full.createdMilliseconds, at: now)
+  /// Returns the base of the next archive; `nil` if a full one is due.
+  package func previous(in archives: [ArchiveSummary], at now: UInt64) -> ArchiveSummary? {
+    guard let chain = ArchiveChain.chains(of: archives).last,
+      !BackupPlan.hasPassed(fullIntervalMilliseconds, since: chain.full.createdMilliseconds, at: now)
     else { return nil }
     return chain.last
   }
 
-  /// The greatest height to which archives lead.
-  func height(of marks: [ArchiveSummary]) -> UInt64 {
-    ArchiveChain.chains(of: marks).map(\.last.link.height).max() ?? 0
+  /// Returns the greatest restorable height.
+  func height(of archives: [ArchiveSummary]) -> UInt64 {
+    ArchiveChain.chains(of: archives).map(\.last.link.height).max() ?? 0
   }
 
-  /// The archives that are kept no longer. Increments stay for a day, and with them all that their
-  /// chain has; of full archives the last one of each day and week stays for as many of these as
-  /// the operator says.
-  package func obsolete(in marks: [ArchiveSummary], at now: UInt64) -> [ArchiveSummary] {
-    func isYoung(_ mark: ArchiveSummary) -> Bool {
-      now < mark.createdMilliseconds || now - mark.createdMilliseconds < BackupPlan.day
+  /// Returns the archives to delete. Incremental ones are kept for a day, with their whole chain.
+  /// The last full archive of each day and week is kept for the configured number of days and
+  /// weeks.
+  package func obsolete(in archives: [ArchiveSummary], at now: UInt64) -> [ArchiveSummary] {
+    func isRecent(_ archive: ArchiveSummary) -> Bool {
+      now < archive.createdMilliseconds || now - archive.createdMilliseconds < BackupPlan.day
     }
-    let chains = ArchiveChain.chains(of: marks)
+    let chains = ArchiveChain.chains(of: archives)
     var kept = chains.suffix(2).flatMap(\.archives)
-    for chain in chains.dropLast(2) where chain.archives.contains(where: isYoung) {
+    for chain in chains.dropLast(2) where chain.archives.contains(where: isRecent) {
       kept += chain.archives
     }
     let fulls = chains.map(\.full)
     kept += BackupPlan.last(ofEach: BackupPlan.day, of: fulls, count: keepDays, at: now)
     kept += BackupPlan.last(ofEach: 7 * BackupPlan.day, of: fulls, count: keepWeeks, at: now)
     let paths = Set(kept.map(\.path))
-    // Increments that follow nothing stay for a day, too: what they need may be brought back.
-    return marks.filter { !isYoung($0) && !paths.contains($0.path) }
+    // Orphaned incremental archives are also kept for a day: their base may be copied back.
+    return archives.filter { !isRecent($0) && !paths.contains($0.path) }
   }
 
-  /// Of each of the latest `count` periods the archive that was made last in it.
+  /// Returns the last archive of each of the latest `count` periods.
   private static func last(
     ofEach period: UInt64, of fulls: [ArchiveSummary], count: UInt64, at now: UInt64
   ) -> [ArchiveSummary] {
-    func number(_ mark: ArchiveSummary) -> UInt64 { min(mark.createdMilliseconds, now) / period }
+    func number(_ archive: ArchiveSummary) -> UInt64 { min(archive.createdMilliseconds, now) / period }
     var kept: [ArchiveSummary] = []
     for full in fulls where now / period - number(full) < count {
       if let last = kept.last, number(last) == number(full) { kept.removeLast() }

@@ -1,6 +1,6 @@
 package import Configuration
 
-/// Who can decrypt a backup, given the three places that can name recipients.
+/// The recipients of a backup, combined from the three sources that can name them.
 ///
 /// | Named by | Decrypts the archive | Decrypts the keys of spaces |
 /// |---|---|---|

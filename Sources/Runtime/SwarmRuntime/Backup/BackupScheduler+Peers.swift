@@ -15,33 +15,32 @@ internal import Wire
 
 /// The exchange of texts and keys between a node that makes a backup and the other members.
 extension BackupScheduler {
-  /// How long to wait for the leader, or for a revision of the control state.
+  /// The time to wait for the leader, or for a revision of the control state.
   private static let settingTimeout = TimeSpan.seconds(3)
-  /// How long a member may take to respond.
   private static let responseTimeout = TimeSpan.seconds(10)
-  /// How often a member is asked before it counts as unreachable.
+  /// The number of attempts after which a member counts as unreachable.
   private static let attemptsMax = 2
   private static let retryNanoseconds: UInt64 = 1_000_000_000
 
   /// Brings this node's control state up to date, so that a backup made right after a change of
   /// `backupRecipients` is encrypted to the new ones. Without a leader it uses the state as it is.
-  func lookUpCluster(_ completion: @escaping (Result<BackupCluster, ArchiveLack>) -> Void) {
+  func lookUpCluster(_ completion: @escaping (Result<BackupCluster, BackupUnavailable>) -> Void) {
     readSettings(.linearizable) { [self] settings in
-      var cluster = node.ask { BackupCluster($0.control.state) }
+      var cluster = node.withMachine { BackupCluster($0.control.state) }
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
       guard swarm.protocolVersion >= BackupRequest.protocolVersion else {
-        let finalRules = swarm.machine.finality?.protocolVersion.current ?? 0
-        if !cluster.isCurrent, finalRules >= BackupRequest.protocolVersion {
+        let finalVersion = swarm.machine.finality?.protocolVersion.current ?? 0
+        if !cluster.isCurrent, finalVersion >= BackupRequest.protocolVersion {
           return completion(.failure(.recipientsUnknown))
         }
-        cluster.isolation =
+        cluster.isolationReason =
           "fetching from other nodes requires all of them to run version "
           + ProtocolVersion.firstRelease(supporting: BackupRequest.protocolVersion)
         return completion(.success(cluster))
       }
       let (handle, host, isStopping) = (swarm.loop.handle, LoopBound(self), isStopping)
-      cluster.ask = { member, request in
+      cluster.fetch = { member, request in
         BackupScheduler.wait(unless: isStopping) { deliver in
           let body = request.encoded
           _ = handle.post { _ in host.value?.send(body, to: member, deliver) }
@@ -54,11 +53,11 @@ extension BackupScheduler {
   /// Responds to a member that makes a backup. Keys are encrypted to this node's own copy of the
   /// setting: nothing in the request can add a recipient.
   func serve(_ request: BackupRequest, _ id: RequestID) {
-    swarm.links.beginAnswer(id)
+    swarm.links.beginResponse(id)
     let level: ControlReadLevel = request.keys.isEmpty ? .local : .after(revision: request.revision)
     readSettings(level) { [self] settings in
       guard let settings, let memories = swarm.memories else {
-        swarm.links.cancelAnswer(id)
+        swarm.links.cancelResponse(id)
         return
       }
       let recipients = settings.backupRecipients.map(ArchiveRecipient.init(key:))
@@ -66,8 +65,8 @@ extension BackupScheduler {
         try BackupResponse(for: request, from: engine.store, to: recipients).encoded
       } completion: { [weak swarm] result in
         switch result {
-        case .success(let frame): _ = swarm?.links.finishAnswer(id, [frame])
-        case .failure: swarm?.links.cancelAnswer(id)
+        case .success(let frame): _ = swarm?.links.finishResponse(id, [frame])
+        case .failure: swarm?.links.cancelResponse(id)
         }
       }
     }
@@ -89,8 +88,8 @@ extension BackupScheduler {
   private func send(_ body: [UInt8], to member: NodeID, _ deliver: @escaping ([UInt8]?) -> Void) {
     guard let memories = swarm.memories else { return deliver(nil) }
     let deadline = swarm.moment.instant + BackupScheduler.responseTimeout
-    memories.inquire(.backup, body, of: member, until: deadline) { result in
-      // Why there is no response makes no difference.
+    memories.sendRequest(.backup, body, of: member, until: deadline) { result in
+      // All failures count as no response.
       deliver(try? result.get())
     }
   }

@@ -11,53 +11,52 @@ internal import Records
 internal import ServiceKit
 internal import Telemetry
 
-/// Has archives made of what is final: as often as the settings say, and when the operator asks.
+/// Runs backups of the final state, on schedule and at the operator's request.
 ///
-/// ```
-/// every second: due or asked for? ─► thread: makes an archive ─┬─► book, answers
-///                                                              └─► thread: has it copied
-/// ```
+/// Every second it checks whether one is due or requested, and writes the archive on a thread. It
+/// then records the result and responds to the operator, or runs the copy command on another
+/// thread.
 final class BackupScheduler {
   typealias Outcome = BackupOutcome
 
-  /// What was done in this run of the node.
+  /// The backup metrics of this run.
   struct Counters {
-    var made: UInt64 = 0
+    var completed: UInt64 = 0
     var failed: UInt64 = 0
     var bytes: UInt64 = 0
     var copyFailures: UInt64 = 0
-    /// The last one made.
+    /// The size and duration of the last backup.
     var lastBytes: UInt64 = 0
     var lastNanoseconds: UInt64 = 0
-    /// The height that archives have.
+    /// The greatest archived height.
     var height: UInt64 = 0
     /// The spaces that the last scheduled archive could not include.
     var missingSpaces: UInt64 = 0
   }
 
   private struct PendingBackup {
-    let order: BackupOrder
+    let options: BackupOptions
     let reply: (Result<Outcome, any Error>) -> Void
   }
 
-  private static let lookNanoseconds: UInt64 = 1_000_000_000
+  private static let tickNanoseconds: UInt64 = 1_000_000_000
   private static let finalityTimeout = TimeSpan.seconds(5)
 
   unowned let swarm: SwarmHost
   var node: any SwarmNode { swarm.node }
   private(set) var counters = Counters()
-  /// How archives stand; `nil` when the settings ask for none.
-  private var book: BackupProgress?
-  private let program: BackupProgram?
+  /// The state of scheduled backups; `nil` if none are configured.
+  private var progress: BackupProgress?
+  private let copyCommand: BackupCopyCommand?
   private var timer: TimerToken?
-  /// What operators wait for, the one that is under way first.
-  private var errands: [PendingBackup] = []
-  private var maker: WorkerThread?
-  private var copier: WorkerThread?
-  /// Whether an archive is under way, from the look at the cluster's setting to its result.
-  private var isMaking = false
-  /// Which spaces the scheduled archives lack and why, if they lack any.
-  private(set) var incompleteness: String?
+  /// The operators' requests, the running one first.
+  private var pendingBackups: [PendingBackup] = []
+  private var backupThread: WorkerThread?
+  private var copyThread: WorkerThread?
+  /// Whether a backup is in progress, from reading the cluster's setting to its result.
+  private var isBackingUp = false
+  /// A description of the spaces that the scheduled archives lack, if any.
+  private(set) var incompleteReason: String?
   private(set) var status = BackupStatus()
   let isStopping = StopFlag()
 
@@ -65,50 +64,50 @@ final class BackupScheduler {
     self.swarm = swarm
     let configuration = swarm.backupConfiguration
     let settings = configuration.settings.backup
-    program = settings?.command.map {
-      BackupProgram(Files.resolve($0, in: configuration.directory))
+    copyCommand = settings?.command.map {
+      BackupCopyCommand(Files.resolve($0, in: configuration.directory))
     }
     guard let settings else { return }
     status.directory = Files.resolve(settings.directory, in: configuration.directory)
     status.intervalSeconds = settings.everySeconds
-    book = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
-    let timer = swarm.loop.makeTimer { [weak self] in self?.look() }
+    progress = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
+    let timer = swarm.loop.makeTimer { [weak self] in self?.tick() }
     // A restored chain cannot be backed up before its first snapshot is certified.
     let delay = swarm.setup.base == nil ? .zero : BackupScheduler.finalityTimeout
     swarm.loop.arm(timer, at: swarm.loop.now() + delay.nanoseconds)
     self.timer = timer
   }
 
-  private func look() {
+  private func tick() {
     if let timer {
-      swarm.loop.arm(timer, at: swarm.loop.now() + BackupScheduler.lookNanoseconds)
+      swarm.loop.arm(timer, at: swarm.loop.now() + BackupScheduler.tickNanoseconds)
     }
-    guard !isMaking, !isStopping.isSet else { return }
+    guard !isBackingUp, !isStopping.isSet else { return }
     let now = SystemClock.wallMilliseconds
-    if book != nil, let seconds = node.swarmRecord?.settings[.backupEverySeconds],
+    if progress != nil, let seconds = node.swarmRecord?.settings[.backupEverySeconds],
       Int(seconds) != status.intervalSeconds
     {
       status.intervalSeconds = Int(seconds)
-      book = BackupProgress(everySeconds: Int(seconds), at: now)
+      progress = BackupProgress(everySeconds: Int(seconds), at: now)
     }
-    if let errand = errands.first {
-      begin(errand.order, at: now)
-    } else if book?.isDue(at: now) ?? false {
+    if let pending = pendingBackups.first {
+      begin(pending.options, at: now)
+    } else if progress?.isDue(at: now) ?? false {
       begin(nil, at: now)
     }
   }
 
-  /// Makes an archive once what this node has now is final, and the one under way is done. Where
-  /// finality has stopped, it archives what is final.
-  func make(_ order: BackupOrder, reply: @escaping (Result<Outcome, any Error>) -> Void) {
+  /// Starts a backup once this node's current writes are final and any running backup is done. If
+  /// finality has stalled, it archives only the final state.
+  func requestBackup(_ options: BackupOptions, reply: @escaping (Result<Outcome, any Error>) -> Void) {
     let heads = swarm.durableHeads.entries.map(\.value)
     let isFinal = { [unowned swarm] in
       heads.allSatisfy { swarm.machine.finality?.executed($0.lane) ?? .max >= $0.number }
     }
     let enqueue = { [weak self] in
       guard let self, !isStopping.isSet else { return reply(.failure(BackupScheduler.closed)) }
-      errands.append(PendingBackup(order: order, reply: reply))
-      look()
+      pendingBackups.append(PendingBackup(options: options, reply: reply))
+      tick()
     }
     if isFinal() { return enqueue() }
     swarm.wait(for: .level, until: swarm.moment.instant + BackupScheduler.finalityTimeout) {
@@ -118,56 +117,56 @@ final class BackupScheduler {
     }
   }
 
-  /// Why an operator should look at the archives, if that is so.
-  var lateness: String? { book?.lateness(at: SystemClock.wallMilliseconds) }
+  /// The reason to alert the operator about backups, if any.
+  var overdueReason: String? { progress?.overdueReason(at: SystemClock.wallMilliseconds) }
 
-  fileprivate static let closed = ArchiveLack("the swarm is closed: retry")
+  fileprivate static let closed = BackupUnavailable("the swarm is closed: retry")
 
-  /// Gives up what is under way, and returns the function that waits for the threads.
+  /// Cancels the work in progress, and returns a function that joins the threads.
   func stop() -> @Sendable () -> Void {
     isStopping.set()
     if let timer { swarm.loop.cancel(timer) }
     timer = nil
-    program?.stop()
-    for errand in errands { errand.reply(.failure(BackupScheduler.closed)) }
-    errands = []
-    return { [maker, copier] in
-      maker?.join()
-      copier?.join()
+    copyCommand?.stop()
+    for pending in pendingBackups { pending.reply(.failure(BackupScheduler.closed)) }
+    pendingBackups = []
+    return { [backupThread, copyThread] in
+      backupThread?.join()
+      copyThread?.join()
     }
   }
 
-  // MARK: Making
+  // MARK: Writing archives
 
-  private func begin(_ order: BackupOrder?, at now: UInt64) {
-    isMaking = true
+  private func begin(_ options: BackupOptions?, at now: UInt64) {
+    isBackingUp = true
     lookUpCluster { [self] cluster in
-      if !isStopping.isSet { begin(order, in: cluster, at: now) }
+      if !isStopping.isSet { begin(options, in: cluster, at: now) }
     }
   }
 
   private func begin(
-    _ order: BackupOrder?, in cluster: Result<BackupCluster, ArchiveLack>, at now: UInt64
+    _ options: BackupOptions?, in cluster: Result<BackupCluster, BackupUnavailable>, at now: UInt64
   ) {
     let start = swarm.loop.now()
     let waiting = swarm.machine.finality?.waitingSince
     let waited = waiting.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
-    // The thread lets go of it soon: until then each change of the state copies a part of it.
+    // The thread releases it early: until then, each change to the state triggers copy-on-write.
     let state = Monitor(
-      Optional(node.ask { $0.control.state }.archived(for: node.swarmRecord?.number)))
+      Optional(node.withMachine { $0.control.state }.archived(for: node.swarmRecord?.number)))
     let (configuration, logger, isStopping) = (swarm.backupConfiguration, swarm.logger, isStopping)
     let handle = swarm.loop.handle
     let host = LoopBound(self)
-    maker = WorkerThread(isBackground: true) {
+    backupThread = WorkerThread(isBackground: true) {
       let result = Result {
-        try BackupRun(configuration, order, at: now, logger).run(in: cluster.get()) {
+        try BackupRun(configuration, options, at: now, logger).run(in: cluster.get()) {
           BackupScheduler.encode(state)
         } unless: {
           isStopping.isSet
         }
       }
       _ = handle.post { _ in
-        host.value?.take(result, isOrdered: order != nil, begun: (now, start), waited: waited)
+        host.value?.finish(result, isManual: options != nil, started: (now, start), waited: waited)
       }
     }
   }
@@ -180,68 +179,68 @@ final class BackupScheduler {
     return taken?.snapshotBytes
   }
 
-  private func take(
-    _ result: Result<Outcome, any Error>, isOrdered: Bool,
-    begun: (milliseconds: UInt64, loop: UInt64), waited: UInt64
+  private func finish(
+    _ result: Result<Outcome, any Error>, isManual: Bool,
+    started: (milliseconds: UInt64, loop: UInt64), waited: UInt64
   ) {
-    maker?.join()
-    maker = nil
-    isMaking = false
+    backupThread?.join()
+    backupThread = nil
+    isBackingUp = false
     guard !isStopping.isSet else { return }
     switch result {
     case .success(let outcome):
-      note(outcome, nanoseconds: swarm.loop.now() - begun.loop)
-      if outcome.isTooYoung, let newest = outcome.newest {
-        book?.noteFound(madeMilliseconds: newest.createdMilliseconds)
-      } else if !isOrdered {
-        book?.noteCovered(at: begun.milliseconds, waitedMilliseconds: waited)
+      record(outcome, nanoseconds: swarm.loop.now() - started.loop)
+      if outcome.isTooSoon, let newest = outcome.newest {
+        progress?.recordExisting(createdMilliseconds: newest.createdMilliseconds)
+      } else if !isManual {
+        progress?.recordSuccess(at: started.milliseconds, waitedMilliseconds: waited)
       }
       // An operator's backup into the directory of the scheduled ones counts for them.
-      if outcome.isOwnDirectory {
-        noteMissing(outcome)
-        list(outcome.marks)
+      if outcome.isScheduledDirectory {
+        recordMissing(outcome)
+        updateStatus(outcome.archives)
       }
-      if !isOrdered { copy(outcome.marks.map(\.fileName)) }
+      if !isManual { copy(outcome.archives.map(\.fileName)) }
     case .failure(let error):
       counters.failed += 1
-      if !isOrdered { book?.note(failure: "\(error)", at: begun.milliseconds) }
+      if !isManual { progress?.record(failure: "\(error)", at: started.milliseconds) }
       swarm.logger.log(.error, "backup failed", ["reason": "\(error)"])
     }
-    if isOrdered { errands.removeFirst().reply(result) }
-    look()
+    if isManual { pendingBackups.removeFirst().reply(result) }
+    tick()
   }
 
-  private func note(_ outcome: Outcome, nanoseconds: UInt64) {
+  private func record(_ outcome: Outcome, nanoseconds: UInt64) {
     counters.height = max(counters.height, outcome.newest?.link.height ?? 0)
-    guard let made = outcome.made else { return }
-    counters.made += 1
-    counters.bytes += made.bytes
-    counters.lastBytes = made.bytes
+    guard let created = outcome.created else { return }
+    counters.completed += 1
+    counters.bytes += created.bytes
+    counters.lastBytes = created.bytes
     counters.lastNanoseconds = nanoseconds
     swarm.logger.log(
       .info, "backup completed",
       [
-        "file": made.path, "height": "\(made.link.height)", "bytes": "\(made.bytes)",
+        "file": created.path, "height": "\(created.link.height)", "bytes": "\(created.bytes)",
         "milliseconds": "\(nanoseconds / 1_000_000)",
-        "memories": made.inventory.map {
+        "memories": created.inventory.map {
           "\($0.texts) texts, \($0.keys) keys, \($0.lostTexts) texts lost"
         }
           ?? "omitted: the backup is not encrypted; set backupRecipients",
       ])
   }
 
-  private func list(_ marks: [ArchiveSummary]) {
-    status.backups = marks.suffix(BackupStatus.listedMax).reversed().map {
+  private func updateStatus(_ archives: [ArchiveSummary]) {
+    status.backups = archives.suffix(BackupStatus.listedMax).reversed().map {
       BackupStatus.Backup(
         file: $0.fileName, isFull: $0.isFull, createdMilliseconds: $0.createdMilliseconds,
         height: $0.link.height, bytes: $0.bytes)
     }
   }
 
-  private func noteMissing(_ outcome: Outcome) {
+  private func recordMissing(_ outcome: Outcome) {
     let spaces = outcome.missingSpaces
     counters.missingSpaces = UInt64(spaces.count)
-    incompleteness = outcome.missingReason.map { reason in
+    incompleteReason = outcome.missingReason.map { reason in
       let names = spaces.prefix(3).map { "\($0)" } + (spaces.count > 3 ? ["..."] : [])
       return "backups lack memories of \(spaces.count) spaces (\(names.joined(separator: ", "))): "
         + reason
@@ -250,32 +249,32 @@ final class BackupScheduler {
 
   // MARK: Copying
 
-  /// Has the operator's program take what it has not taken yet.
+  /// Runs the copy command for the archives that have not been copied yet.
   private func copy(_ names: [String]) {
-    guard let program, copier == nil, let directory = status.directory else { return }
+    guard let copyCommand, copyThread == nil, let directory = status.directory else { return }
     let handle = swarm.loop.handle
     let host = LoopBound(self)
-    copier = WorkerThread(isBackground: true) {
-      let result = Result { try program.take(names, in: directory) }
-      _ = handle.post { _ in host.value?.takeCopied(result) }
+    copyThread = WorkerThread(isBackground: true) {
+      let result = Result { try copyCommand.copy(names, in: directory) }
+      _ = handle.post { _ in host.value?.finishCopy(result) }
     }
   }
 
-  private func takeCopied(_ result: Result<Void, any Error>) {
-    copier?.join()
-    copier = nil
+  private func finishCopy(_ result: Result<Void, any Error>) {
+    copyThread?.join()
+    copyThread = nil
     guard !isStopping.isSet else { return }
     switch result {
-    case .success: book?.copyFailure = nil
+    case .success: progress?.copyFailure = nil
     case .failure(let error):
       counters.copyFailures += 1
-      book?.copyFailure = "\(error)"
+      progress?.copyFailure = "\(error)"
       swarm.logger.log(.error, "the backup copy command failed", ["reason": "\(error)"])
     }
   }
 }
 
-/// Tells threads that their work is not wanted any more.
+/// A cancellation flag for threads.
 final class StopFlag: Sendable {
   private let flag = Monitor(false)
 
@@ -283,14 +282,14 @@ final class StopFlag: Sendable {
 
   func set() { flag.update { $0 = true } }
 
-  /// Pauses the calling thread, no longer than until the flag is set.
+  /// Blocks until the flag is set, for at most `nanoseconds`.
   func wait(nanoseconds: UInt64) { _ = flag.wait(nanoseconds: nanoseconds) { $0 ? true : nil } }
 }
 
 extension BackupScheduler: MetricSource {
-  /// For how long things have been written of which no archive has everything, in seconds.
+  /// The time since the recovery point.
   fileprivate var ageSeconds: UInt64 {
-    (book?.ageMilliseconds(at: SystemClock.wallMilliseconds) ?? 0) / 1_000
+    (progress?.ageMilliseconds(at: SystemClock.wallMilliseconds) ?? 0) / 1_000
   }
 
   static let metrics: Metrics<BackupScheduler> = [
@@ -306,7 +305,7 @@ extension BackupScheduler: MetricSource {
       "Duration of the last backup.", \.counters.lastNanoseconds),
     "swarmoracle_backup_bytes_total": Metric(
       "Total size of all backups written.", \.counters.bytes),
-    "swarmoracle_backups_total": Metric("Backups completed.", \.counters.made),
+    "swarmoracle_backups_total": Metric("Backups completed.", \.counters.completed),
     "swarmoracle_backups_failed_total": Metric(
       "Backups that failed.", \.counters.failed),
     "swarmoracle_backup_copies_failed_total": Metric(
@@ -332,9 +331,9 @@ extension SwarmHost {
 
   /// Makes a backup at the operator's request.
   package func backUp(
-    _ order: BackupOrder, reply: @escaping (Result<BackupOutcome, any Error>) -> Void
+    _ options: BackupOptions, reply: @escaping (Result<BackupOutcome, any Error>) -> Void
   ) {
     guard let backup else { return reply(.failure(BackupScheduler.closed)) }
-    backup.make(order, reply: reply)
+    backup.requestBackup(options, reply: reply)
   }
 }

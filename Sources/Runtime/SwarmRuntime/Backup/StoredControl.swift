@@ -5,31 +5,31 @@ internal import ControlStorage
 internal import Records
 internal import Wire
 
-/// The control state of a node that does not run.
+/// The control state of a stopped node.
 enum StoredControl {
-  /// The state after the last command that the node holds; `nil` when no control log was ever
-  /// begun. How far a majority holds it is written down later than clients hear of it, so all of
-  /// them count: of the last ones nobody may have been told.
+  /// Returns the state after the last command in the log; `nil` if there is no Raft log. The commit
+  /// index is persisted only after clients are acknowledged, so all entries are applied, even
+  /// though the last ones may be unacknowledged.
   static func state(of configuration: NodeConfiguration) throws -> ControlState? {
     let directory = "\(configuration.dataDirectory)/control"
     guard Files.isDirectory(directory) else { return nil }
     guard let recovery = try ControlStorage.recovery(in: directory) else {
       guard try ControlStorage.inspect(directory).corruptions.isEmpty else {
-        throw ArchiveLack("the Raft log in \(directory) is corrupt: see 'swarmoracle verify'")
+        throw BackupUnavailable("the Raft log in \(directory) is corrupt: see 'swarmoracle verify'")
       }
       return nil
     }
-    let founders = configuration.genesis.voters.map(\.node)
-    var state = ControlState(founders: founders)
+    let initialMembers = configuration.genesis.voters.map(\.node)
+    var state = ControlState(founders: initialMembers)
     if let snapshot = recovery.snapshot {
       state = try ControlState(
-        snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: founders)
+        snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: initialMembers)
     }
-    let reflected = recovery.snapshot?.metadata.index ?? 0
+    let snapshotIndex = recovery.snapshot?.metadata.index ?? 0
     var notices: [ControlNotice] = []
     for entry in recovery.entries
-    where entry.kind == .command && entry.index > reflected {
-      // What no member understands, every member passes over.
+    where entry.kind == .command && entry.index > snapshotIndex {
+      // Every member skips commands that are undecodable or not allowed.
       guard let command = try? ControlCommand(decoding: entry.payload),
         state.allows(command.operation)
       else { continue }

@@ -21,29 +21,29 @@ final class StoredMemories: MemorySource {
   private let configuration: NodeConfiguration
   private let cluster: BackupCluster
   private let logger: Logger
-  private let isGivenUp: () -> Bool
+  private let isCancelled: () -> Bool
   private let reader: Reader
   private let facts: FactReader
   private var store: MemoryStore?
 
   init(
     of configuration: NodeConfiguration, in cluster: BackupCluster,
-    keyRecipients: [ArchiveRecipient], _ logger: Logger, unless isGivenUp: @escaping () -> Bool
+    keyRecipients: [ArchiveRecipient], _ logger: Logger, unless isCancelled: @escaping () -> Bool
   ) throws {
     self.configuration = configuration
     self.cluster = cluster
     self.keyRecipients = keyRecipients
     self.logger = logger
-    self.isGivenUp = isGivenUp
-    let reader = try Reader(reading: SwarmSetup(configuration).paths.swarm.own)
+    self.isCancelled = isCancelled
+    let reader = try Reader(reading: SwarmSetup(configuration).paths.swarm.installed)
     self.reader = reader
     facts = FactReader { try reader.rows($0, parameters: $1, limit: $2) }
   }
 
   func members() throws -> [(node: NodeID, isReplica: Bool)] {
     if let hosts = cluster.hosts {
-      let own = configuration.node
-      return (hosts.filter { $0.node == own } + hosts.filter { $0.node != own }).map {
+      let localNode = configuration.node
+      return (hosts.filter { $0.node == localNode } + hosts.filter { $0.node != localNode }).map {
         ($0.node, !$0.isLeaving)
       }
     }
@@ -72,13 +72,14 @@ final class StoredMemories: MemorySource {
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision
-    let share = member == configuration.node ? ownShare(request) : cluster.ask(member, request)
-    if isGivenUp() { throw ArchiveMaker.GivenUp() }
+    let share = member == configuration.node ? localShare(request) : cluster.fetch(member, request)
+    if isCancelled() { throw ArchiveBuilder.Cancelled() }
     return share
   }
 
-  /// What this node has; `nil` when its store cannot be read, so that other replicas are asked.
-  private func ownShare(_ request: BackupRequest) -> BackupResponse? {
+  /// Returns this node's share; `nil` if its store is unreadable, so that other replicas are
+  /// queried.
+  private func localShare(_ request: BackupRequest) -> BackupResponse? {
     do {
       let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
       let store = try store ?? MemoryStore(reading: files.directory, secret: files.secret)

@@ -2,7 +2,7 @@ internal import ExecutionCore
 internal import Merkle
 internal import Synchronization
 
-/// The tree over the rows after the last commit, for threads beside the one that executes.
+/// The ledger's Merkle tree as of the last commit, for threads other than the execution thread.
 final class CommittedTree: Sendable {
   private let newest: Mutex<(height: UInt64, tree: SparseMerkleTrie)>
 
@@ -10,12 +10,11 @@ final class CommittedTree: Sendable {
     newest = Mutex((ledger.height, ledger.trie))
   }
 
-  /// Takes the place of the one before.
+  /// Publishes the ledger's current tree.
   func update(_ ledger: borrowing Ledger) {
     let next = (ledger.height, ledger.trie)
     newest.withLock { $0 = next }
   }
 
-  /// The tree and its height.
   var value: (height: UInt64, tree: SparseMerkleTrie) { newest.withLock { $0 } }
 }

@@ -3,53 +3,53 @@ internal import ExecutionCore
 internal import LedgerStorage
 internal import Records
 
-/// A state, and what shows that it is final.
-struct LedgerSeal: Sendable {
-  let seal: CertifiedHeader
+/// A state with its proof of finality.
+struct CertifiedState: Sendable {
+  let certified: CertifiedHeader
   let links: HandoverLinks
-  /// The state that the header vouches for.
+  /// The state that the header certifies.
   let roots: LedgerHistory.Roots
 
-  /// The proof of something under the roots of the state.
+  /// Returns the proof of a subject under the state's roots.
   func proof(_ subject: LedgerProofSubject) -> LedgerProof {
     LedgerProof(
-      chain: seal.header.chain, height: roots.height, rowsRoot: roots.rows, lanesRoot: roots.lanes,
-      headers: [seal.header], certificate: seal.certificate, handovers: seal.handovers,
+      chain: certified.header.chain, height: roots.height, rowsRoot: roots.rows, lanesRoot: roots.lanes,
+      headers: [certified.header], certificate: certified.certificate, handovers: certified.handovers,
       links: links, subject: subject)
   }
 }
 
-/// What is known when a proof is asked for.
-enum SealAnswer {
-  case sealed(LedgerSeal)
-  /// No final block vouches for what was asked for.
+/// The result of looking up a certified state for a proof.
+enum CertifiedStateLookup {
+  case certified(CertifiedState)
+  /// No final block certifies the requested height.
   case notFinal
-  /// One does, for a height that is not remembered any more.
+  /// The certified height is no longer in the history.
   case overtaken
 }
 
 /// Proofs from the executed ledger.
 extension ExecutionState {
-  /// The newest state that a final block vouches for, if it is that of `height` or a later one.
-  func seal(atLeast height: UInt64, _ links: HandoverLinks) throws -> SealAnswer {
+  /// Returns the newest state that a final block certifies, if it is at or above `height`.
+  func certifiedState(atLeast height: UInt64, _ links: HandoverLinks) throws -> CertifiedStateLookup {
     guard let newest = try database.reads.latestCertifiedHeader(handovers, links),
       newest.header.executedHeight >= max(height, 1)
     else { return .notFinal }
     guard let roots = history.roots(at: newest.header.executedHeight) else { return .overtaken }
-    return .sealed(LedgerSeal(seal: newest, links: links, roots: roots))
+    return .certified(CertifiedState(certified: newest, links: links, roots: roots))
   }
 
   /// The lane heads of a state.
-  func laneHeads(of seal: LedgerSeal) -> [LaneHead] {
-    history.laneHeads(atHeight: seal.roots.height, in: ledger) ?? []
+  func laneHeads(of state: CertifiedState) -> [LaneHead] {
+    history.laneHeads(atHeight: state.roots.height, in: ledger) ?? []
   }
 
-  /// The way to a row of a state, or to its absence.
+  /// Returns the Merkle proof of a row's inclusion in a state, or of its absence.
   func rowPath(
-    table: UInt16, key: [ColumnValue], of seal: LedgerSeal
+    table: UInt16, key: [ColumnValue], of state: CertifiedState
   ) throws -> FinalRowPath? {
     try history.prove(
-      table: table, key: key, atHeight: seal.roots.height, in: ledger
+      table: table, key: key, atHeight: state.roots.height, in: ledger
     ) { try unflushed.row(table: table, key: key, over: database.reads).map(lanes.complete) }
   }
 

@@ -13,7 +13,7 @@ internal import Records
 internal import Telemetry
 internal import Wire
 
-/// Why final blocks could not be executed.
+/// A failure to execute final blocks.
 struct ExecutionFailure: Error, CustomStringConvertible {
   let description: String
 
@@ -22,7 +22,7 @@ struct ExecutionFailure: Error, CustomStringConvertible {
   }
 }
 
-/// A bundle below a final block that the log does not hold.
+/// The error that the log lacks a bundle in a final block's cut.
 private struct BundleNotHeld: Error, CustomStringConvertible {
   let position: LanePosition
 
@@ -33,17 +33,16 @@ private struct BundleNotHeld: Error, CustomStringConvertible {
 
 /// A final block that names another version of a bundle than the log holds.
 struct Contradiction: Error, Hashable {
-  /// The bundle.
   let position: LanePosition
-  /// How far its lane is executed.
+  /// The number of the lane's last executed bundle.
   let after: UInt64
 }
 
-/// Who has the bundles that blocks take.
+/// A source of the bundles that blocks finalize.
 protocol BundleSource {
-  /// One bundle, its operations checked against its header; `nil` when it is not held.
+  /// Returns a bundle with its operations checked against its header; `nil` if it is not stored.
   func bundle(at position: LanePosition) throws -> SignedBundle?
-  /// A stored row with all its texts.
+  /// Returns a stored row with its text filled in.
   func complete(_ row: Row) throws -> Row
 }
 
@@ -51,29 +50,28 @@ extension Reader: BundleSource {}
 
 /// The executed ledger, in memory and on disk, with the lanes that it reads.
 ///
-/// A block is executed in memory, and is durable with its result codes before anybody hears of it.
-/// At a running node its rows follow later (`UnflushedRows`).
+/// A block is executed in memory, and is durable with its result codes before it is reported. At a
+/// running node its rows follow later (`UnflushedRows`).
 struct ExecutionState {
-  /// Blocks of one transaction.
   static let blocksPerCommit = 64
   /// Bytes of bundles after which no more blocks join a transaction.
   private static let bytesPerCommit = 32 << 20
-  /// Bytes that a row of an earlier height takes beside its own, with its way in the tree.
-  private static let rowWeight = 1_024
-  /// Bytes of earlier heights that are freed at once, at least.
-  private static let sweptWeightMin = 256 << 10
+  /// The memory overhead of a row in the history, including its Merkle path.
+  private static let rowOverheadBytes = 1_024
+  /// The minimum amount of trimmed history that is freed at once.
+  private static let freeBatchBytesMin = 256 << 10
   /// The tree's caches are freed when it gets fewer edits than these in this time.
-  private static let quiet = (edits: 4_096, nanoseconds: UInt64(10_000_000_000))
+  private static let idleThreshold = (edits: 4_096, nanoseconds: UInt64(10_000_000_000))
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
   private(set) var history: LedgerHistory
-  /// Heights that have left it, until they are worth waking the thread that frees them.
-  private var forgotten: LedgerHistory.Discarded?
-  private let sweeper = BackgroundDeallocator(weightMax: LedgerHistory.bytesMax)
-  /// How the validators followed each other.
+  /// Trimmed heights, collected until they are worth waking the thread that frees them.
+  private var trimmed: LedgerHistory.Discarded?
+  private let deallocator = BackgroundDeallocator(weightMax: LedgerHistory.bytesMax)
+  /// The history of validator sets.
   private(set) var handovers = HandoverHistory()
-  /// An epoch up to which there is a certificate of every end.
+  /// The epoch up to which every handover has a certificate.
   private var confirmed = LedgerTrust.firstEpoch
   let database: LedgerDatabase
   let lanes: any BundleSource
@@ -83,26 +81,25 @@ struct ExecutionState {
   var writesThrough = false
   /// The settled questions that stay in memory.
   var cachedQuestions = NodeLimits().cachedQuestions
-  private var isShortOfRoom: Bool
-  /// The commits of rows so far.
+  private var isLowOnSpace: Bool
+  /// The number of row commits so far.
   private(set) var flushCount: UInt64 = 0
   /// The height whose root the last block certifies.
   private var certifiedHeight: UInt64 = 0
-  /// Why nothing more is executed in this life, if that is so.
+  /// The conflict that has halted execution until the swarm is reopened, if any.
   private(set) var contradiction: Contradiction?
-  /// Whether a row that was replaced could not be read: earlier heights are not known then.
-  private var isHistoryTorn = false
-  /// The version of the ledger's summary that was asked for last.
-  private var toldSummary = 0
+  /// Whether a replaced row could not be read, which makes earlier heights unprovable.
+  private var isHistoryInvalid = false
+  private var reportedSummaryVersion = 0
   private var tree: TreeCheckpointer
   private var eviction: (edits: Int, dueNanoseconds: UInt64?) = (0, nil)
-  /// The tree after the last commit, for who compares rows with it.
+  /// The tree as of the last commit, which the scrubber checks rows against.
   let committedTree: CommittedTree
-  /// Makes snapshots, and what may become the next one; a look from outside has none.
+  /// The snapshot service; `nil` in offline tools.
   private let snapshots: SnapshotService?
   private(set) var candidates = SnapshotService.Candidates()
-  /// What the blocks of the last transaction have led to.
-  private(set) var news = LedgerEventBuffer()
+  /// The events of the blocks in the last transaction.
+  private(set) var eventBuffer = LedgerEventBuffer()
 
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
@@ -111,7 +108,7 @@ struct ExecutionState {
     let written = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
       directory: database.directory,
-      changeCount: try database.reads.treeChangeCount(after: written), options: .ofNode,
+      changeCount: try database.reads.treeChangeCount(after: written), options: .fromEnvironment,
       logger: snapshots?.logger ?? .silent)
     committedTree = CommittedTree(ledger)
     self.snapshots = snapshots
@@ -119,23 +116,23 @@ struct ExecutionState {
     history = LedgerHistory(at: ledger)
     self.database = database
     self.lanes = lanes
-    isShortOfRoom = WriteBehind.isLowOnSpace(database.directory)
+    isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
   }
 
-  /// What readers ask for most, if that changed since it was asked for.
+  /// Returns the ledger's summary if it has changed since the last call.
   mutating func takeNewSummary() -> FinalSummary? {
-    guard toldSummary != ledger.summary.version else { return nil }
-    toldSummary = ledger.summary.version
+    guard reportedSummaryVersion != ledger.summary.version else { return nil }
+    reportedSummaryVersion = ledger.summary.version
     return ledger.summary
   }
 
   // MARK: Executing
 
-  /// Executes blocks and makes them durable with what they led to; fewer than given when they hold
-  /// much, and none once one contradicts the log.
+  /// Executes blocks and makes them durable with their results. Stops early at the transaction's
+  /// size limit, and permanently once a block contradicts the log.
   mutating func execute(_ blocks: ArraySlice<FinalizedBlock>) throws -> [ExecutionReport] {
     var transaction = LedgerTransaction()
-    news = LedgerEventBuffer()
+    eventBuffer = LedgerEventBuffer()
     var reports: [ExecutionReport] = []
     var byteCount = 0
     for final in blocks
@@ -148,7 +145,7 @@ struct ExecutionState {
         contradiction = found
         break
       }
-      // What names another block than this one is kept beside it.
+      // A certificate for a descendant is stored separately from the block.
       let certificate = final.descendants.isEmpty ? final.certificate : nil
       transaction.blocks.append(FinalBlock(block: final.block, certificate: certificate))
       if let value = ExecutionState.boundaryValue(final) { transaction.values.append(value) }
@@ -160,10 +157,10 @@ struct ExecutionState {
     return reports
   }
 
-  /// How many of the next blocks may be committed at once.
-  func batch(_ count: Int) -> Int {
-    let most = min(count, ExecutionState.blocksPerCommit)
-    return snapshots?.batch(after: ledger.height, count: most) ?? most
+  /// Returns how many of the next blocks may share a commit.
+  func batchSize(_ count: Int) -> Int {
+    let limit = min(count, ExecutionState.blocksPerCommit)
+    return snapshots?.batchSize(after: ledger.height, count: limit) ?? limit
   }
 
   /// Closes the database once nothing else works on the ledger.
@@ -174,12 +171,12 @@ struct ExecutionState {
     try database.close()
   }
 
-  /// Executes again what an earlier program had executed in another way.
+  /// Executes stored blocks again whose results are missing or came from an older release.
   mutating func executeStored(through height: UInt64) throws {
     let boundaries = try database.reads.epochs().map(\.parent.height)
     while ledger.height < height {
       var transaction = LedgerTransaction()
-      news = LedgerEventBuffer()
+      eventBuffer = LedgerEventBuffer()
       var byteCount = 0
       for final in try database.reads.blocks(
         from: ledger.height + 1, count: UInt64(ExecutionState.blocksPerCommit))
@@ -188,12 +185,13 @@ struct ExecutionState {
           _ = try execute(
             final.block, endsEpoch: boundaries.contains(final.height), into: &transaction,
             &byteCount)
-        } catch let lacking as BundleNotHeld {
-          // A repair of the log gave it up. From peers the blocks come again, and it before them.
-          throw LedgerDamage(finding: "\(lacking), and block \(final.height) depends on it")
+        } catch let missing as BundleNotHeld {
+          // A log repair dropped the bundle. Rebuilding the ledger fetches it from peers, and then
+          // the blocks.
+          throw LedgerCorruption(finding: "\(missing), and block \(final.height) depends on it")
         }
       }
-      guard !news.events.isEmpty else {
+      guard !eventBuffer.events.isEmpty else {
         throw ExecutionFailure("block \(ledger.height + 1) is not stored")
       }
       // The epochs are known, with the certificates of their handovers.
@@ -220,12 +218,12 @@ struct ExecutionState {
     } catch {
       throw try failure(error, at: header.height)
     }
-    remember(executed, changes)
-    news.add(executed)
+    recordHistory(executed, changes)
+    eventBuffer.add(executed)
     unflushed.add(executed, changes)
     eviction.edits += changes.edits.count
-    if eviction.edits >= Self.quiet.edits {
-      eviction = (0, SystemClock.nanoseconds + Self.quiet.nanoseconds)
+    if eviction.edits >= Self.idleThreshold.edits {
+      eviction = (0, SystemClock.nanoseconds + Self.idleThreshold.nanoseconds)
     }
     certifiedHeight = header.executedHeight
     transaction.outcomes += ExecutionState.outcomes(executed, bundles)
@@ -234,8 +232,8 @@ struct ExecutionState {
       transaction.epochs.append(
         LedgerEpoch(
           epoch: number, parent: block.nextEpochParent, validators: next,
-          handover: try ending(before: number)))
-      transaction.values.append((ExecutionState.endingName(number), nil))
+          handover: try earlyHandover(before: number)))
+      transaction.values.append((ExecutionState.earlyHandoverKey(number), nil))
     }
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
@@ -256,7 +254,7 @@ struct ExecutionState {
     let loaded = BlockToExecute(
       epoch: header.epoch, height: header.height, timestamp: header.timestamp, endsEpoch: endsEpoch,
       body: block.body, prepared: bundles)
-    // Only expiry reads or changes rows of questions that are not at rest in the database.
+    // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
       hasUnflushedExpiry || !loaded.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
     let count = try reads.inTransaction {
@@ -273,12 +271,12 @@ struct ExecutionState {
     unflushed.executed.first?.height ?? .max <= ledger.summary.retention.lastExpiryHeight
   }
 
-  /// What is wrong, and what to do about it.
+  /// Converts an execution error to one that states the cause and the remedy.
   private func failure(_ error: ExecutionError, at height: UInt64) throws -> any Error {
     if case .unreadable(let fault) = error { return fault }
-    if case .unknownRules(let rules) = error {
+    if case .unknownRules(let protocolVersion) = error {
       return ExecutionFailure(
-        "block \(height) uses protocol version \(rules), but this binary supports up to "
+        "block \(height) uses protocol version \(protocolVersion), but this binary supports up to "
           + "\(ProtocolVersion.latest): install the release that the other nodes run")
     }
     guard case .mismatch(let position) = error else {
@@ -315,10 +313,10 @@ struct ExecutionState {
     }
   }
 
-  // MARK: Looking back
+  // MARK: History
 
-  /// Finds what a restart has lost: how the epochs followed, and the heights over which nothing but
-  /// time has passed.
+  /// Restores in-memory history after a restart: the handovers, and the recent heights at which
+  /// only the timestamp changed.
   mutating func resume() throws {
     try handovers.update(from: database.reads)
     var height = history.first
@@ -334,8 +332,8 @@ struct ExecutionState {
     }
   }
 
-  private mutating func remember(_ executed: ExecutedBlock, _ changes: LedgerChanges) {
-    guard !isHistoryTorn else { return }
+  private mutating func recordHistory(_ executed: ExecutedBlock, _ changes: LedgerChanges) {
+    guard !isHistoryInvalid else { return }
     do {
       try database.reads.inTransaction {
         try history.record(executed, changes, of: ledger) { [database, unflushed] table, key in
@@ -343,30 +341,30 @@ struct ExecutionState {
         }
       }
     } catch {
-      // Proofs of earlier heights are given up, execution is not: it needs no stored row.
-      isHistoryTorn = true
+      // Give up proofs of earlier heights but keep executing, which needs no stored row.
+      isHistoryInvalid = true
     }
   }
 
   /// Makes blocks durable, and with them the buffered rows if these are due.
   private mutating func commit(_ transaction: inout LedgerTransaction) throws {
-    let events = try news.complete(with: unflushed, database.reads)
+    let events = try eventBuffer.complete(with: unflushed, database.reads)
     unflushed.events += events
     let isDue =
-      writesThrough || isAlone || hasUnflushedExpiry || isShortOfRoom || unflushed.isFull
+      writesThrough || hasSingleValidator || hasUnflushedExpiry || isLowOnSpace || unflushed.isFull
       || !transaction.epochs.isEmpty
       || unflushed.dueNanoseconds ?? 0 <= SystemClock.nanoseconds
       || snapshots?.isCandidate(ledger.height, candidates) ?? true
     if isDue { return try flush(with: &transaction) }
     try database.commit(transaction, durable: true)
-    try noteStored(transaction)
+    try didCommit(transaction)
   }
 
   /// Whether there is one validator. Its ledger must not depend on the log, which no peer can
   /// repair.
-  private var isAlone: Bool { ledger.validatorStatuses.count { $0.status == .active } < 2 }
+  private var hasSingleValidator: Bool { ledger.validatorStatuses.count { $0.status == .active } < 2 }
 
-  /// Does what is due by the monotonic clock, and returns the next such time.
+  /// Runs the work that is due by the monotonic clock, and returns the next deadline.
   mutating func runTimers() throws -> UInt64? {
     if unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try flush() }
     if eviction.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
@@ -383,31 +381,31 @@ struct ExecutionState {
     if unflushed.dueNanoseconds != nil { try flush(with: &transaction) }
   }
 
-  /// Makes durable what blocks led to, with what a start needs to know of the rows.
+  /// Makes the buffered results durable, with the row metadata that startup needs.
   private mutating func flush(with transaction: inout LedgerTransaction) throws {
-    let (buffer, rules) = (unflushed, ledger.activeVersions)
+    let (buffer, protocolVersion) = (unflushed, ledger.activeVersions)
     unflushed = UnflushedRows(expecting: buffer.rows.count)
-    let abridges = snapshots != nil && !isAlone
+    let abridges = snapshots != nil && !hasSingleValidator
     transaction.rows =
-      abridges ? buffer.rows.map { LiveTables.abridged($0, under: rules) ?? $0 } : buffer.rows
+      abridges ? buffer.rows.map { LiveTables.abridged($0, under: protocolVersion) ?? $0 } : buffer.rows
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
     transaction.rowHeights = buffer.heights
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
-    transaction.values.append(LedgerReads.rowsWanted(ledger.restoreRowCount, at: ledger.height))
+    transaction.values.append(LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
-    try noteStored(transaction)
+    try didCommit(transaction)
     let moved = try tree.committed(
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)
     if let moved { replaceTree(moved) }
     ledger.evictAnswers()
     ledger.unload(keeping: cachedQuestions)
     flushCount += 1
-    isShortOfRoom = WriteBehind.isLowOnSpace(database.directory)
+    isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
     committedTree.update(ledger)
   }
 
-  /// Takes up a file of the tree that was written, and hears of the next ones.
-  mutating func takeUpTree(_ onWritten: @escaping @Sendable () -> Void) throws {
+  /// Switches to a newly written tree checkpoint, and registers `onWritten` for later ones.
+  mutating func adoptCheckpoint(_ onWritten: @escaping @Sendable () -> Void) throws {
     tree.onWritten = onWritten
     // The checkpointer knows only of committed edits.
     try flush()
@@ -421,34 +419,34 @@ struct ExecutionState {
     history.rebase(ledger)
   }
 
-  /// Takes note that a transaction is on the disk.
-  private mutating func noteStored(_ transaction: LedgerTransaction) throws {
-    if isHistoryTorn { history.reset(at: ledger) }
-    isHistoryTorn = false
+  /// Updates the history and the handovers after a commit.
+  private mutating func didCommit(_ transaction: LedgerTransaction) throws {
+    if isHistoryInvalid { history.reset(at: ledger) }
+    isHistoryInvalid = false
     trimHistory()
     if !transaction.epochs.isEmpty { try handovers.update(from: database.reads) }
   }
 
-  /// Lets go of earlier heights. Freeing those of large blocks here would hold up the small ones
-  /// that follow them by 64.
+  /// Drops old heights from the history. Freeing a large block's data on this thread would delay a
+  /// small block 64 heights later.
   private mutating func trimHistory() {
-    var gathered = forgotten.take() ?? LedgerHistory.Discarded()
+    var gathered = trimmed.take() ?? LedgerHistory.Discarded()
     history.trim(certified: certifiedHeight, into: &gathered)
     // Every block writes a row, so that this bounds the heights, too.
-    let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowWeight
-    forgotten = consume gathered
-    if weight >= ExecutionState.sweptWeightMin { sweeper.take(&forgotten, weight: weight) }
+    let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowOverheadBytes
+    trimmed = consume gathered
+    if weight >= ExecutionState.freeBatchBytesMin { deallocator.take(&trimmed, weight: weight) }
   }
 
-  // MARK: The end of an epoch
+  // MARK: Epoch handovers
 
-  /// Keeps the certificate by which an epoch was handed over.
+  /// Stores an epoch's handover certificate.
   mutating func store(handover certificate: Certificate) throws {
     let next = certificate.statement.epoch + 1
     var transaction = LedgerTransaction()
     guard let epoch = try database.reads.epoch(next) else {
-      // The others were there sooner: it is kept until execution is.
-      transaction.values = [(ExecutionState.endingName(next), certificate.encoded)]
+      // The certificate arrived early; keep it until execution reaches the end of the epoch.
+      transaction.values = [(ExecutionState.earlyHandoverKey(next), certificate.encoded)]
       return try database.commit(transaction, durable: false)
     }
     guard epoch.handover == nil else { return }
@@ -457,32 +455,32 @@ struct ExecutionState {
         epoch: next, parent: epoch.parent, validators: epoch.validators, handover: certificate)
     ]
     try database.commit(transaction, durable: false)
-    try noteStored(transaction)
+    try didCommit(transaction)
   }
 
-  /// The earliest epoch whose end no certificate shows, if there is one.
+  /// Returns the end of the earliest epoch without a handover certificate, if any.
   mutating func unconfirmed() throws -> EpochEnd? {
-    guard let begun = try database.reads.unconfirmedEpoch(after: confirmed),
-      let ended = try database.reads.epoch(begun.epoch - 1)
+    guard let next = try database.reads.unconfirmedEpoch(after: confirmed),
+      let ended = try database.reads.epoch(next.epoch - 1)
     else { return nil }
     confirmed = ended.epoch
     let boundary = BlockReference(
-      epoch: ended.epoch, view: 0, height: begun.parent.height, hash: begun.parent.hash)
+      epoch: ended.epoch, view: 0, height: next.parent.height, hash: next.parent.hash)
     return EpochEnd(
       chain: database.reads.chain, boundary: boundary, validators: ended.validators,
-      next: begun.validators)
+      next: next.validators)
   }
 
-  private static func endingName(_ epoch: UInt64) -> String { "ending.\(epoch)" }
+  private static func earlyHandoverKey(_ epoch: UInt64) -> String { "ending.\(epoch)" }
 
-  /// A quorum's word on the end of the epoch before, if it came before execution was there.
-  private func ending(before epoch: UInt64) throws -> Certificate? {
-    guard let bytes = try database.reads.value(ExecutionState.endingName(epoch)) else { return nil }
+  /// Returns the previous epoch's handover certificate, if it arrived ahead of execution.
+  private func earlyHandover(before epoch: UInt64) throws -> Certificate? {
+    guard let bytes = try database.reads.value(ExecutionState.earlyHandoverKey(epoch)) else { return nil }
     return try? Certificate(decoding: bytes)
   }
 
-  /// What finalizes an epoch's last block when a descendant does: a segment as peers exchange it,
-  /// without the block itself.
+  /// Encodes the finality proof of an epoch's last block that a descendant finalized: a segment in
+  /// wire format, without the block itself.
   private static func boundaryValue(
     _ final: FinalizedBlock
   ) -> (name: String, bytes: [UInt8]?)? {

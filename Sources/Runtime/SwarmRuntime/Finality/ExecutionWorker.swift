@@ -9,44 +9,43 @@ internal import Synchronization
 
 /// Executes final blocks and reads stored ones, on a thread of its own.
 final class ExecutionWorker: Sendable {
-  /// What the loop asks for.
+  /// A request from the event loop.
   enum Job: Sendable {
     /// Blocks to execute after all earlier ones.
     case execute([FinalizedBlock])
-    /// The certificate by which an epoch was handed over.
+    /// An epoch's handover certificate.
     case handover(Certificate)
-    /// Something that needs the ledger as it is between two batches of blocks.
-    case look(@Sendable (borrowing ExecutionState) -> Void)
-    /// A file of the tree over the rows was written.
-    case takeUpTree
+    /// A read of the ledger between two batches of blocks.
+    case inspect(@Sendable (borrowing ExecutionState) -> Void)
+    /// A checkpoint of the Merkle tree was written.
+    case adoptCheckpoint
     /// A reader waits for the buffered rows.
     case flush
 
-    fileprivate var isRead: Bool { if case .look = self { true } else { false } }
+    fileprivate var isRead: Bool { if case .inspect = self { true } else { false } }
   }
 
-  /// What is handed to the loop.
+  /// A result posted to the event loop.
   enum Report: Sendable {
-    /// Blocks were executed, and are durable with what they led to; the events are for whoever
-    /// follows the ledger.
+    /// Blocks were executed and are durable with their results. The events are for subscribers.
     case executed([ExecutionReport], events: [FinalEvent])
-    /// What readers ask for most is no more what was told last.
+    /// The ledger's summary has changed.
     case summary(FinalSummary)
     /// The earliest epoch whose end no quorum has confirmed, if there is one.
     case unconfirmed(EpochEnd?)
     /// A snapshot waits for a header that certifies the root at this height.
-    case rootWanted(UInt64)
+    case certificationNeeded(UInt64)
     /// The oldest snapshot that is served has this cut.
-    case snapshotKept(Frontier)
-    /// The log holds another version of a bundle than the final one; reads go on.
+    case snapshotRetained(Frontier)
+    /// The log holds another version of a bundle than the final one; reads continue.
     case contradicted(Contradiction)
-    /// The ledger on the disk is not what was written.
-    case damaged(LedgerDamage)
+    /// The stored ledger is corrupt.
+    case corrupt(LedgerCorruption)
     /// Execution has stopped, and why.
     case failed(String)
   }
 
-  /// Reads that may wait; more are dropped, since peers ask again.
+  /// The limit on queued reads; further ones are rejected, and their callers retry.
   static let readsMax = 256
 
   /// The time after a read of buffered rows for which rows are committed with their blocks.
@@ -65,21 +64,21 @@ final class ExecutionWorker: Sendable {
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Mutex<ExecutionState>
 
-  private let onDamage: @Sendable (StorageCorruption) -> Void
+  private let onCorruption: @Sendable (StorageCorruption) -> Void
 
-  /// Takes what it works on; `onCorruption` hears of damage to the lanes, whose owner repairs them.
+  /// Takes ownership of `state`. `onCorruption` reports corrupt lanes to their owner for repair.
   init(
-    _ state: sending ExecutionState, onDamage: @escaping @Sendable (StorageCorruption) -> Void
+    _ state: sending ExecutionState, onCorruption: @escaping @Sendable (StorageCorruption) -> Void
   ) {
     prepared = state.prepared
     self.state = Mutex(state)
-    self.onDamage = onDamage
+    self.onCorruption = onCorruption
   }
 
-  /// Queues a job; false after `stop`, and for a read when too many wait.
+  /// Queues a job; false after `stop`, and for a read when the queue is full.
   func submit(_ job: Job) -> Bool { queue.submit(job, isEssential: !job.isRead) == .accepted }
 
-  /// The commits of rows so far.
+  /// The number of row commits so far.
   var flushCount: UInt64 { flushing.withLock { $0.count } }
 
   /// Calls `body`, on any thread, once the database has the rows of every reported block. The
@@ -94,8 +93,8 @@ final class ExecutionWorker: Sendable {
     if waiting == 1 { _ = submit(.flush) }
   }
 
-  /// Waits until the queued jobs are done, but for blocks: the next start executes them, and they
-  /// may take longer than a shutdown may.
+  /// Waits for the queued jobs, except blocks: they could delay shutdown too long, and the next
+  /// startup executes them.
   func stop() { queue.finish() }
 
   /// Closes the database, after `stop`.
@@ -104,7 +103,7 @@ final class ExecutionWorker: Sendable {
   }
 
   func start(reporting report: @escaping @Sendable (Report) -> Void) {
-    _ = submit(.takeUpTree)
+    _ = submit(.adoptCheckpoint)
     queue.start { _ in self.run(report) }
   }
 
@@ -125,9 +124,9 @@ final class ExecutionWorker: Sendable {
       // Not after a failure, which may have left a block half executed.
       try state.withLock { try $0.flush() }
     } catch {
-      if let damage = LedgerDamage(error) { return report(.damaged(damage)) }
+      if let corruption = LedgerCorruption(error) { return report(.corrupt(corruption)) }
       // The swarm is then closed and its log repaired, instead of failing at it again.
-      if let damage = StorageCorruption(error) { return onDamage(damage) }
+      if let corruption = StorageCorruption(error) { return onCorruption(corruption) }
       report(.failed("\(error)"))
     }
   }
@@ -148,17 +147,18 @@ final class ExecutionWorker: Sendable {
     case .execute(let blocks):
       var start = 0
       while start < blocks.count, !queue.isClosed {
-        let end = start + state.batch(blocks.count - start)
+        let end = start + state.batchSize(blocks.count - start)
         guard state.contradiction == nil else { return }
         state.writesThrough = flushing.withLock {
           !$0.waiters.isEmpty || SystemClock.nanoseconds < $0.writeThroughUntil
         }
         let executed = try state.execute(blocks[start..<end])
         publishFlushing(state)
-        // First, so that whoever hears that a write is final reads what it led to.
+        // Report the summary first, so that a client that learns of a final write can read its
+        // effects.
         if let summary = state.takeNewSummary() { report(.summary(summary)) }
-        report(.executed(executed, events: state.news.events))
-        if let height = state.candidates.uncertified { report(.rootWanted(height)) }
+        report(.executed(executed, events: state.eventBuffer.events))
+        if let height = state.candidates.uncertified { report(.certificationNeeded(height)) }
         if executed.contains(where: { $0.nextValidators != nil }) {
           report(.unconfirmed(try state.unconfirmed()))
         }
@@ -168,12 +168,12 @@ final class ExecutionWorker: Sendable {
     case .handover(let certificate):
       try state.store(handover: certificate)
       report(.unconfirmed(try state.unconfirmed()))
-    case .look(let body): body(state)
+    case .inspect(let body): body(state)
     case .flush:
       try state.flush()
       publishFlushing(state)
-    case .takeUpTree:
-      try state.takeUpTree { [weak self] in _ = self?.submit(.takeUpTree) }
+    case .adoptCheckpoint:
+      try state.adoptCheckpoint { [weak self] in _ = self?.submit(.adoptCheckpoint) }
       publishFlushing(state)
       if let summary = state.takeNewSummary() { report(.summary(summary)) }
     }

@@ -11,24 +11,24 @@ internal import Records
 internal import Telemetry
 internal import VoteStorage
 
-/// Brings what is final from its files to where agreement goes on.
+/// The recovery of the vote journal and the ledger at startup, from which BFT consensus resumes.
 enum FinalityStart {
-  /// Heights of an epoch: part of the protocol, every node of a chain must have the same.
+  /// The number of heights per epoch. Part of the protocol: all nodes of a chain must agree on it.
   static let epochLength: UInt64 = 10_000
 
-  /// What a node's files lead to.
+  /// The recovered state, with the open stores and their workers.
   struct Opened {
     let configuration: FinalityPlaneConfiguration
     let recovery: FinalityRecovery
     let journal: VoteJournal
-    let gate: FinalityVerifierWorker
+    let verifier: FinalityVerifierWorker
     /// The last executed height and its root.
     let executed: (height: UInt64, root: Digest)
-    /// What answers readers beside the thread that executes.
+    /// Serves reads concurrently with the execution thread.
     let reader: LedgerReader
-    /// Another one, for the loop.
+    /// The event loop's own reader.
     let loopReader: LedgerReader
-    /// One for evicted answers, which must not wait for clients' reads.
+    /// The reader for evicted answers, which must not wait for clients' reads.
     let urgentReader: LedgerReader
     let snapshots: SnapshotService
     let scrubber: LedgerScrubber
@@ -36,34 +36,34 @@ enum FinalityStart {
     let worker: ExecutionWorker
   }
 
-  /// Opens the vote journal and the ledger, and makes the threads' parts ready to run.
+  /// Opens the vote journal and the ledger, and creates the workers without starting them.
   static func open(
     _ setup: SwarmSetup, _ opening: sending LedgerOpening,
     lanes storage: SwarmStorage, inbox: SwarmInbox
   ) throws -> Opened {
     let chain = setup.chain
-    let founders = try setup.founders()
+    let genesisValidators = try setup.genesisValidators()
     let (paths, logger) = (setup.paths, setup.logger)
     let (journal, votes) = try openVotes(setup, inbox)
     let snapshots = SnapshotService(
-      paths, ledgerDirectory: paths.ledger.own, chain: chain,
+      paths, ledgerDirectory: paths.ledger.installed, chain: chain,
       interval: UInt64(setup.configuration.settings.limits.snapshotBlocks),
-      isFirstWanted: try setup.base != nil || storage.makeReader().hasBases, logger
+      needsInitialSnapshot: try setup.base != nil || storage.makeReader().hasBases, logger
     ) { try storage.makeReader(cacheBytes: 8 << 20) }
-    // A failed attempt must leave no thread that writes: the next one follows in this process.
+    // A failed attempt must leave no writer thread behind: the retry runs in this process.
     var isOpen = false
     defer { if !isOpen { snapshots.stop() } }
-    var state = try execution(
-      chain, founders, opening, base: setup.base, rules: setup.configuration.genesis.chainProtocolVersion,
+    var state = try makeExecutionState(
+      chain, genesisValidators, opening, base: setup.base, protocolVersion: setup.configuration.genesis.chainProtocolVersion,
       lanes: storage.makeReader(),
       snapshots: snapshots)
 
     state.cachedQuestions = setup.configuration.settings.limits.cachedQuestions
     var engine = BFTConfiguration(
-      chain: chain, genesis: founders, key: setup.configuration.nodeKey.signingKey)
+      chain: chain, genesis: genesisValidators, key: setup.configuration.nodeKey.signingKey)
     engine.epochLength = epochLength
     if !setup.isMain { engine.idleStatusInterval = .seconds(30) }
-    let gate = FinalityVerifierWorker(chain: chain)
+    let verifier = FinalityVerifierWorker(chain: chain)
     let recovery: FinalityRecovery
     do {
       try LedgerMark(root: paths.root)?.retireIfAhead()
@@ -71,36 +71,36 @@ enum FinalityStart {
       try state.resume()
       try snapshots.findCuts(in: state.database.reads)
       recovery = try self.recovery(state, votes)
-      try loadEpochs(into: gate, founders, state.database.reads)
+      try loadEpochs(into: verifier, genesisValidators, state.database.reads)
     } catch {
-      // The first error says what is wrong.
+      // The first error is the one to report.
       try? state.close()
       throw error
     }
-    if let end = recovery.engine.unconfirmed { gate.lack(end.validators, epoch: end.epoch) }
+    if let end = recovery.engine.unconfirmed { verifier.pin(end.validators, epoch: end.epoch) }
     let readers = try (0..<3).map { _ in try makeReader(setup) }
     isOpen = true
     return Opened(
       configuration: FinalityPlaneConfiguration(engine: engine), recovery: recovery,
-      journal: journal, gate: gate, executed: (state.ledger.height, state.ledger.root),
+      journal: journal, verifier: verifier, executed: (state.ledger.height, state.ledger.root),
       reader: readers[0], loopReader: readers[1], urgentReader: readers[2], snapshots: snapshots,
       scrubber: LedgerScrubber(
-        directory: paths.ledger.own, chain: chain, tree: state.committedTree, snapshots: snapshots,
+        directory: paths.ledger.installed, chain: chain, tree: state.committedTree, snapshots: snapshots,
         isUnchecked: state.database.isUnchecked,
         roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
         logger: logger),
-      worker: ExecutionWorker(state, onDamage: inbox.report))
+      worker: ExecutionWorker(state, onCorruption: inbox.report))
   }
 
   private static func makeReader(_ setup: SwarmSetup) throws -> LedgerReader {
-    try LedgerReader(directory: setup.paths.ledger.own, chain: setup.chain, tables: Ledger.schemas)
+    try LedgerReader(directory: setup.paths.ledger.installed, chain: setup.chain, tables: Ledger.schemas)
   }
 
   private static func loadEpochs(
-    into gate: FinalityVerifierWorker, _ founders: ValidatorSet, _ reads: LedgerReads
+    into verifier: FinalityVerifierWorker, _ genesisValidators: ValidatorSet, _ reads: LedgerReads
   ) throws {
-    gate.learn(founders, epoch: 1)
-    for epoch in try reads.epochs() { gate.learn(epoch.validators, epoch: epoch.epoch) }
+    verifier.learn(genesisValidators, epoch: 1)
+    for epoch in try reads.epochs() { verifier.learn(epoch.validators, epoch: epoch.epoch) }
   }
 
   private static func openVotes(_ setup: SwarmSetup, _ inbox: SwarmInbox) throws -> (
@@ -128,18 +128,18 @@ enum FinalityStart {
 
   // MARK: The ledger
 
-  /// Begins opening the ledger of a node; `known` is what was executed, when that is at hand.
+  /// Starts opening a node's ledger. `known` is the executed state, if it is already in memory.
   static func beginOpening(_ setup: SwarmSetup, _ known: Ledger?) throws -> LedgerOpening {
     try Files.makeDirectory(setup.paths.finality)
     return try LedgerOpening(
-      setup.chain, setup.paths.ledger.own, repair: LedgerRepair(setup), known: known,
+      setup.chain, setup.paths.ledger.installed, repair: LedgerRepair(setup), known: known,
       reserve: setup.reserve)
   }
 
-  /// Begins a ledger, or goes on with a restored one; a chain with a `base` never begins here.
-  static func execution(
-    _ chain: ChainID, _ founders: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
-    rules: UInt16 = ProtocolVersion.initial,
+  /// Resumes a restored ledger or creates a new one. A chain with a `base` is never created here.
+  static func makeExecutionState(
+    _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
+    protocolVersion: UInt16 = ProtocolVersion.initial,
     lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()
@@ -156,13 +156,13 @@ enum FinalityStart {
           description: "the ledger is missing, and the start of the lanes has been pruned",
           scope: .ledger)
       }
-      return try executing(
-        from: begun(chain, founders, rules: rules, in: database), database, lanes, snapshots)
+      return try executeStoredBlocks(
+        from: createGenesisLedger(chain, genesisValidators, protocolVersion: protocolVersion, in: database), database, lanes, snapshots)
     }
-    return try executing(from: ledger, database, lanes, snapshots)
+    return try executeStoredBlocks(from: ledger, database, lanes, snapshots)
   }
 
-  private static func executing(
+  private static func executeStoredBlocks(
     from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader, _ snapshots: SnapshotService?
   ) throws -> ExecutionState {
     var state = try ExecutionState(
@@ -170,29 +170,29 @@ enum FinalityStart {
     do {
       try state.executeStored(through: database.reads.tip()?.height ?? 0)
     } catch {
-      // The first error says what is wrong.
+      // The first error is the one to report.
       try? state.close()
       throw error
     }
     return state
   }
 
-  /// The ledger with which a chain begins that has no base, once it is stored.
-  static func begun(
-    _ chain: ChainID, _ founders: ValidatorSet, rules: UInt16, in database: LedgerDatabase
+  /// Creates and stores the initial ledger of a chain without a base.
+  static func createGenesisLedger(
+    _ chain: ChainID, _ genesisValidators: ValidatorSet, protocolVersion: UInt16, in database: LedgerDatabase
   ) throws -> Ledger {
     var changes = LedgerChanges()
-    // What genesis mints is a function of its validators alone; every block is later than it.
+    // The genesis allocation depends only on the validators; every block has a later timestamp.
     let ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: rules, into: &changes)
+      chain: chain, epoch: 1, validators: genesisValidators, timestamp: 0, protocolVersion: protocolVersion, into: &changes)
     var transaction = LedgerTransaction()
     transaction.rows = changes.rows
-    transaction.epochs = [LedgerEpoch(first: founders, of: chain)]
+    transaction.epochs = [LedgerEpoch(first: genesisValidators, of: chain)]
     try database.commit(transaction, durable: true)
     return ledger
   }
 
-  // MARK: Agreement
+  // MARK: Consensus
 
   private static func recovery(
     _ state: ExecutionState, _ votes: VoteRecovery
@@ -201,7 +201,7 @@ enum FinalityStart {
     let height = state.ledger.height
     var chain = StoredChain()
     chain.epochs = try reads.epochs()
-    // Height 0 has one where the chain began with a state.
+    // Height 0 has a root if the chain started from an imported state.
     for earlier in (height - min(height, StoredChain.rootsMax - 1))...height {
       if let executed = try reads.executed(at: earlier) {
         chain.roots.append((earlier, executed.root))
@@ -227,7 +227,7 @@ enum FinalityStart {
 }
 
 extension LedgerEpoch {
-  /// The epoch with which a chain begins.
+  /// Creates the first epoch of a chain.
   init(first validators: ValidatorSet, of chain: ChainID) {
     let epoch = LedgerTrust.firstEpoch
     self.init(

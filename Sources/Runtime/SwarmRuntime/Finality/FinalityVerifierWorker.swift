@@ -6,31 +6,30 @@ internal import Records
 internal import Synchronization
 internal import Wire
 
-/// Decodes what peers say of blocks and checks its signatures, on a thread of its own: the input of
-/// agreement. What leaves it is `Verified`.
+/// The thread that decodes BFT messages from peers and verifies their signatures. Only `Verified`
+/// messages reach consensus.
 final class FinalityVerifierWorker: Sendable {
-  /// The first byte of a frame that carries a message of agreement; the control plane's messages
-  /// begin with other numbers.
+  /// The first byte of a frame that carries a BFT message. Control plane messages use other tags.
   static let frameTag: UInt8 = 7
-  /// Bytes of frames that may wait. More is dropped like a packet: all that matters is said again.
+  /// The limit on queued bytes. Excess frames are dropped; the protocol retransmits what it needs.
   static let pendingBytesMax = 32 << 20
-  /// Bytes of frames of one peer that may wait: nobody can keep the others' votes out.
+  /// The limit on queued bytes per peer, so that no peer can crowd out the others' votes.
   static let pendingBytesPerPeerMax = 4 << 20
 
-  /// What was found of a frame.
-  enum Finding: Sendable {
-    /// A message that holds what it claims.
+  /// The result of verifying a frame.
+  enum Verdict: Sendable {
+    /// A valid message.
     case message(Verified<FinalityMessage>, from: PeerIndex)
-    /// A message of an epoch whose validators are not known here: not a lie, but no use.
+    /// A message for an epoch whose validators are unknown here: unusable, but no proof of a fault.
     case unknownEpoch(from: PeerIndex)
     /// A message that an honest peer does not send.
-    case refused(from: PeerIndex, reason: String)
+    case rejected(from: PeerIndex, reason: String)
   }
 
   private enum Job {
     case frame([UInt8], from: PeerIndex)
     case learn(ValidatorSet, epoch: UInt64)
-    case lack(ValidatorSet, epoch: UInt64)
+    case pin(ValidatorSet, epoch: UInt64)
   }
 
   /// Never contended: the loop takes it only while the thread is idle.
@@ -41,7 +40,7 @@ final class FinalityVerifierWorker: Sendable {
   /// Bytes that each peer has submitted since the thread last emptied the queue.
   private let byteCounts = Mutex<[PeerIndex: Int]>([:])
 
-  /// Own votes that the verifier learns before the next frame.
+  /// This node's votes, which the verifier marks as trusted before the next frame.
   private let ownVotes = Mutex<[Vote]>([])
 
   init(chain: ChainID) {
@@ -55,13 +54,13 @@ final class FinalityVerifierWorker: Sendable {
     _ = worker.submit(.learn(set, epoch: epoch), isEssential: true)
   }
 
-  /// Lets pass what this node lacks of an earlier epoch, from now on.
-  func lack(_ set: ValidatorSet, epoch: UInt64) {
-    _ = worker.submit(.lack(set, epoch: epoch), isEssential: true)
+  /// Keeps accepting messages of an earlier epoch that this node still needs.
+  func pin(_ set: ValidatorSet, epoch: UInt64) {
+    _ = worker.submit(.pin(set, epoch: epoch), isEssential: true)
   }
 
-  /// Takes note of a message that this node sends.
-  func noteSent(_ message: FinalityMessage) {
+  /// Records this node's vote in an outgoing message, so that it needs no verification.
+  func recordSent(_ message: FinalityMessage) {
     let vote: Vote
     if case .vote(let own) = message {
       vote = own
@@ -73,17 +72,17 @@ final class FinalityVerifierWorker: Sendable {
     ownVotes.withLock { if $0.count < 16, $0.last != vote { $0.append(vote) } }
   }
 
-  /// Hands over a frame without its tag; false when too much waits.
+  /// Queues a frame without its tag. Returns false if the queue or the peer's quota is full.
   func submit(_ bytes: [UInt8], from peer: PeerIndex) -> Bool {
-    let isWithinShare = byteCounts.withLock { counts in
-      let own = counts[peer, default: 0] + Self.weight(bytes)
-      guard own <= Self.pendingBytesPerPeerMax else { return false }
-      counts[peer] = own
+    let isWithinQuota = byteCounts.withLock { counts in
+      let total = counts[peer, default: 0] + Self.weight(bytes)
+      guard total <= Self.pendingBytesPerPeerMax else { return false }
+      counts[peer] = total
       return true
     }
-    // Outside the lock: the thread that this wakes takes it first, and would spin. A refused frame
-    // stays counted only until the full queue is emptied.
-    return isWithinShare && worker.submit(.frame(bytes, from: peer)) == .accepted
+    // Outside the lock: the woken thread acquires it first, and would spin. A rejected frame stays
+    // counted only until the full queue is drained.
+    return isWithinQuota && worker.submit(.frame(bytes, from: peer)) == .accepted
   }
 
   /// Whether everything that was submitted has been reported.
@@ -98,9 +97,9 @@ final class FinalityVerifierWorker: Sendable {
         for job in jobs {
           switch job {
           case .learn(let set, let epoch): verifier.withLock { $0.learn(set, epoch: epoch) }
-          case .lack(let set, let epoch): verifier.withLock { $0.pin(set, epoch: epoch) }
+          case .pin(let set, let epoch): verifier.withLock { $0.pin(set, epoch: epoch) }
           case .frame(let bytes, let peer):
-            for finding in judge(bytes, from: peer) { inbox.post(.finality(finding)) }
+            for verdict in verify(bytes, from: peer) { inbox.post(.finality(verdict)) }
           }
         }
       }
@@ -108,16 +107,16 @@ final class FinalityVerifierWorker: Sendable {
   }
 
   /// Decodes and checks one frame on the calling thread.
-  func judge(_ bytes: [UInt8], from peer: PeerIndex) -> [Finding] {
+  func verify(_ bytes: [UInt8], from peer: PeerIndex) -> [Verdict] {
     verifier.withLock { verifier in
       for vote in ownVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
-      return Self.judge(bytes, from: peer, &verifier)
+      return Self.verify(bytes, from: peer, &verifier)
     }
   }
 
-  private static func judge(
+  private static func verify(
     _ bytes: [UInt8], from peer: PeerIndex, _ verifier: inout FinalityVerifier
-  ) -> [Finding] {
+  ) -> [Verdict] {
     do throws(WireError) {
       guard bytes.count <= FinalityMessage.bytesMax else { throw .overLimit }
       return verifier.screen(try FinalityMessage(decoding: bytes), from: peer).map {
@@ -126,10 +125,10 @@ final class FinalityVerifierWorker: Sendable {
         if let epoch = message.statedEpoch, !verifier.knows(epoch: epoch) {
           return .unknownEpoch(from: peer)
         }
-        return .refused(from: peer, reason: "it is not signed by the validators")
+        return .rejected(from: peer, reason: "it is not signed by the validators")
       }
     } catch {
-      return [.refused(from: peer, reason: "\(error)")]
+      return [.rejected(from: peer, reason: "\(error)")]
     }
   }
 }

@@ -5,29 +5,29 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// What the blocks of one transaction have led to, for whoever follows the ledger.
+/// The events of the blocks in one transaction, for subscribers to the ledger.
 struct LedgerEventBuffer {
-  /// Everything, in the order of execution.
+  /// In execution order.
   private(set) var events: [FinalEvent] = []
-  /// Rows with words that events are to say.
-  private var wanted: [(words: TextLookup, event: Int)] = []
+  /// The rows whose text must still be copied into events.
+  private var lookups: [(words: TextLookup, event: Int)] = []
 
   mutating func add(_ block: ExecutedBlock) {
-    for words in block.textLookups {
-      wanted.append((words, events.count + words.index))
+    for lookup in block.textLookups {
+      lookups.append((lookup, events.count + lookup.index))
     }
     events += block.events
   }
 
-  /// Puts words into events; gives what is to be stored.
+  /// Fills in the events' text and returns them encoded for storage.
   mutating func complete(with rows: UnflushedRows, _ reads: LedgerReads) throws -> [BlockEvents] {
-    for (words, event) in wanted {
-      guard let row = try rows.row(table: words.table, key: words.key, over: reads),
-        let said = try LiveTables.answerText(in: row)
+    for (lookup, event) in lookups {
+      guard let row = try rows.row(table: lookup.table, key: lookup.key, over: reads),
+        let content = try LiveTables.answerText(in: row)
       else { continue }
-      events[event].setWinnerText(said)
+      events[event].setWinnerText(content)
     }
-    wanted = []
+    lookups = []
     return stored
   }
 
@@ -44,22 +44,22 @@ struct LedgerEventBuffer {
 }
 
 extension LedgerReads {
-  /// What the blocks above a height led to, as `LedgerBackend` gives it.
+  /// Returns the events of the blocks above `height`, as specified by `LedgerBackend`.
   func finalEvents(
     after height: UInt64, limit: Int
   ) throws(LedgerError) -> (events: [FinalEvent], through: UInt64, isComplete: Bool) {
     var found = (events: [FinalEvent](), through: height, isComplete: true)
     while found.isComplete, found.events.count < max(limit, 1) {
       guard let block = try events(after: found.through) else {
-        // What an older program has executed, or a snapshot brought, has left no events.
+        // Blocks executed by an older release, or covered by a snapshot, have no stored events.
         let executed = try executedTip()?.height ?? 0
         if executed > found.through { (found.through, found.isComplete) = (executed, false) }
         break
       }
-      // A later program may have stored kinds that are unknown here: they count as let go of.
-      let told = try? FinalEvent.decode(block.bytes, at: block.height)
-      if told == nil || block.height - found.through > 1 { found.isComplete = false }
-      found.events += told ?? []
+      // A newer release may have stored unknown kinds of events; treat them as pruned.
+      let decoded = try? FinalEvent.decode(block.bytes, at: block.height)
+      if decoded == nil || block.height - found.through > 1 { found.isComplete = false }
+      found.events += decoded ?? []
       found.through = block.height
     }
     return found

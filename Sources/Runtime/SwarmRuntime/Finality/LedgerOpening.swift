@@ -7,8 +7,8 @@ internal import Primitives
 internal import Records
 internal import Telemetry
 
-/// Opens a ledger, and restores what was executed on a thread of its own: a node has its live
-/// tables to restore meanwhile.
+/// A ledger that is being opened. Its executed state is restored on a separate thread while the
+/// node restores its live tables.
 struct LedgerOpening {
 
   private let chain: ChainID
@@ -18,8 +18,8 @@ struct LedgerOpening {
   private let database: LedgerDatabase
   private let restoring: Computation<Ledger?>
 
-  /// Opens the files. With a `repair` damaged ones are set aside: blocks come from peers again, and
-  /// what they lead to from executing them. What was executed is not read when it is `known`.
+  /// Opens the files. With a `repair`, corrupt files are set aside, and blocks are fetched from
+  /// peers and executed again. The executed state is not read if it is `known`.
   init(
     _ chain: ChainID, _ directory: String, repair: LedgerRepair? = nil, known: Ledger? = nil,
     reserve: DiskReserve? = nil
@@ -30,17 +30,17 @@ struct LedgerOpening {
     var options = LedgerOptions()
     options.reserve = reserve
     self.options = options
-    try repair?.carryOut()
+    try repair?.runIfMarked()
     do {
       database = try LedgerOpening.open(chain, directory, options)
     } catch {
-      database = try LedgerOpening.begunAnew(chain, directory, after: error, repair, options)
+      database = try LedgerOpening.repairAndReopen(chain, directory, after: error, repair, options)
     }
     let executed = known == nil ? nil : try database.reads.executedTip()
     let logger = repair?.logger ?? .silent
     restoring = Computation {
       if let known, known.root == executed?.root { return known }
-      return try LedgerOpening.restored(chain, directory, logger)
+      return try LedgerOpening.restore(chain, directory, logger)
     }
   }
 
@@ -49,17 +49,17 @@ struct LedgerOpening {
     do {
       return (database, try restoring.value())
     } catch {
-      // The directory is let go, whatever its file says to that, before it is opened again.
+      // Closing releases the directory for reopening, even if it fails.
       try? database.close()
-      let anew = try LedgerOpening.begunAnew(chain, directory, after: error, repair, options)
-      // Where only the tree over the rows was damaged, these are still there.
-      return (anew, try LedgerOpening.restored(chain, directory, repair?.logger ?? .silent))
+      let reopened = try LedgerOpening.repairAndReopen(chain, directory, after: error, repair, options)
+      // If only the Merkle tree was corrupt, the rows are still there.
+      return (reopened, try LedgerOpening.restore(chain, directory, repair?.logger ?? .silent))
     }
   }
 
-  /// Ends the thread and releases the directory when something else has failed.
-  func abandon() {
-    // The next opening meets the same errors.
+  /// Joins the thread and releases the directory after an unrelated failure.
+  func cancel() {
+    // The next open reports the same errors.
     _ = try? restoring.value()
     try? database.close()
   }
@@ -71,89 +71,89 @@ struct LedgerOpening {
       directory: directory, chain: chain, tables: Ledger.schemas, options: options)
   }
 
-  private static func begunAnew(
+  private static func repairAndReopen(
     _ chain: ChainID, _ directory: String, after error: any Error, _ repair: LedgerRepair?,
     _ options: LedgerOptions
   ) throws -> LedgerDatabase {
-    guard let repair, let damage = LedgerDamage(error) else { throw error }
-    try repair.note(damage)
-    try repair.carryOut()
+    guard let repair, let corruption = LedgerCorruption(error) else { throw error }
+    try repair.record(corruption)
+    try repair.runIfMarked()
     return try open(chain, directory, options)
   }
 
-  /// Reads what was executed, through a connection of its own. The tree over the rows comes from
-  /// its file, if it is large, or is put there.
-  private static func restored(
+  /// Reads the executed state over a separate connection. A large ledger's Merkle tree is loaded
+  /// from its checkpoint file, or written to one.
+  private static func restore(
     _ chain: ChainID, _ directory: String, _ logger: Logger
   ) throws -> Ledger? {
-    let moment = try LedgerReadView(directory: directory, chain: chain, tables: Ledger.schemas)
-    guard let moment else { return nil }
-    var ledger = try kept(at: moment, directory, logger) ?? whole(at: moment, logger)
-    guard ledger.height == moment.executed.height, ledger.root == moment.executed.root else {
-      throw LedgerDamage(
-        finding: "its rows do not match the root at height \(moment.executed.height)")
+    let view = try LedgerReadView(directory: directory, chain: chain, tables: Ledger.schemas)
+    guard let view else { return nil }
+    var ledger = try restoreFromCheckpoint(at: view, directory, logger) ?? restoreFromRows(at: view, logger)
+    guard ledger.height == view.executed.height, ledger.root == view.executed.root else {
+      throw LedgerCorruption(
+        finding: "its rows do not match the root at height \(view.executed.height)")
     }
     LedgerOpening.moveTree(of: &ledger, to: directory)
     return ledger
   }
 
-  /// Reads all rows, which lead to the tree over them.
-  private static func whole(at moment: LedgerReadView, _ logger: Logger) throws -> Ledger {
-    var restoring = StateRestorer(chain: moment.reads.chain)
-    try moment.reads.forEachPage { rows in
+  /// Reads all rows and rebuilds the Merkle tree from them.
+  private static func restoreFromRows(at view: LedgerReadView, _ logger: Logger) throws -> Ledger {
+    var restoring = StateRestorer(chain: view.reads.chain)
+    try view.reads.forEachPage { rows in
       for row in rows { try restoring.add(row) }
       logger.report(.advanced)
     }
     let ledger = try restoring.finish()
-    // They were read as they stand; whoever wants one finds it by the index.
-    guard try moment.reads.rowCount() == ledger.rowCount else { throw LedgerDamage.ofIndex }
+    // The scan bypassed the index, which lookups depend on.
+    guard try view.reads.rowCount() == ledger.rowCount else { throw LedgerCorruption.incompleteIndex }
     return ledger
   }
 
-  /// Reads the rows that are not at rest; `nil` when there is no file of the tree, or when the rows
-  /// are not those that it has, or fewer than there were after the last commit: a disk that lost a
-  /// page of their index hides some. Reading all of them tells what is wrong.
-  private static func kept(
-    at moment: LedgerReadView, _ directory: String, _ logger: Logger
+  /// Reads only the resident rows. Returns `nil` if there is no tree file, if the rows do not match
+  /// it, or if there are fewer than at the last commit, as when the disk has lost an index page. A
+  /// full scan then identifies the fault.
+  private static func restoreFromCheckpoint(
+    at view: LedgerReadView, _ directory: String, _ logger: Logger
   ) throws -> Ledger? {
-    let reads = moment.reads
-    guard let tree = try TreeCheckpointer.tree(in: directory, moment.executed, reads) else {
+    let reads = view.reads
+    guard let tree = try TreeCheckpointer.tree(in: directory, view.executed, reads) else {
       return nil
     }
     var restoring = StateRestorer(chain: reads.chain, tree: tree)
     restoring.skipsSettled = true
     let states = Ledger.questionStateSchema.number
-    for others in [
+    for excluded in [
       Ledger.schemas.map(\.number).filter { $0 != states }, StateRestorer.evictableTables + [states],
     ] {
-      try reads.forEachRow(excluding: others) { try restoring.add($0) }
+      try reads.forEachRow(excluding: excluded) { try restoring.add($0) }
     }
     for question in restoring.openQuestions {
       for row in try reads.rows(of: question) { try restoring.add(row) }
       logger.report(.advanced)
     }
-    let wanted = LedgerReads.rowsWanted(restoring.rowCount, at: moment.executed.height)
-    // A file that cannot be read is wrong, too.
-    guard try reads.value(wanted.name) == wanted.bytes, let fits = try? restoring.matchesTree(), fits
+    let expected = LedgerReads.expectedRowCount(restoring.rowCount, at: view.executed.height)
+    // An unreadable file counts as a mismatch.
+    guard try reads.value(expected.name) == expected.bytes, let matches = try? restoring.matchesTree(), matches
     else { return nil }
     return try restoring.finish()
   }
 
-  /// Puts the tree over the rows of a large ledger into a file, unless it is there.
+  /// Moves the Merkle tree of a large ledger into a file, unless it is in one already.
   static func moveTree(of ledger: inout Ledger, to directory: String) {
-    guard ledger.rowCount >= TreeCheckpointer.Options.ofNode.rowsMin,
+    guard ledger.rowCount >= TreeCheckpointer.Options.fromEnvironment.rowsMin,
       !(ledger.trie.file is TreeFile)
     else { return }
-    // The next commit tries again: until then it stands in memory.
+    // On failure the tree stays in memory, and the next commit retries.
     let tree = try? TreeFile.write(ledger.trie, height: ledger.height, in: directory)
     if let tree { ledger.replaceTree(tree) }
   }
 }
 
 extension TreeCheckpointer.Options {
-  /// When a node writes files. `SWARMORACLE_TREE_ROWS` says from how many rows on, so that tests
-  /// need not write as many as there usually are.
-  static var ofNode: TreeCheckpointer.Options {
+  /// A node's checkpoint options. `SWARMORACLE_TREE_ROWS` overrides the minimum row count, so that
+  /// tests can use small ledgers.
+  static var fromEnvironment: TreeCheckpointer.Options {
     var options = TreeCheckpointer.Options()
     if let text = getenv("SWARMORACLE_TREE_ROWS"), let rows = Int(String(cString: text)) {
       options.rowsMin = rows

@@ -4,7 +4,7 @@ internal import Records
 internal import SwarmQueries
 internal import SwarmState
 
-/// The finding that the live rows lack the texts of a final answer, as they do until a repaired log
+/// The error that the live rows lack the text of a final answer, as they do until a repaired log
 /// has caught up.
 struct TextMissing: Error, CustomStringConvertible {
   var description: String {
@@ -13,21 +13,21 @@ struct TextMissing: Error, CustomStringConvertible {
 }
 
 extension Reader {
-  /// A row of the ledger with all its texts.
+  /// Returns a ledger row with its text filled in.
   func complete(_ row: Row) throws -> Row {
     guard
-      let whole = try complete(
+      let completed = try complete(
         row, of: LiveTables.answerSchema, archive: LiveTables.displacedAnswerSchema)
     else { throw TextMissing() }
-    return whole
+    return completed
   }
 }
 
 extension LedgerReads {
-  /// Lookups of answers from which on reading all answers to their question is cheaper.
+  /// The number of answer lookups at which reading all answers to the question becomes cheaper.
   private static let bulkLookupsMin = 8
 
-  /// The rows that answer each query; those of answers may be abridged.
+  /// Returns the rows that match each query. Answer rows may be abridged.
   func rows(for queries: [FinalRowQuery]) throws(LedgerError) -> [[Row]] {
     let answers = LiveTables.answerSchema.number
     let isBulk =
@@ -49,12 +49,12 @@ extension LedgerReads {
         return try row(table: table, key: key).map { [$0] } ?? []
       case .rows(let table, let prefix, let limit, let after):
         let start = Row.encoded(table: table, prefix)
-        let whole = try rows(table: table, after: prefix + after, limit: limit).prefix {
+        let unpacked = try rows(table: table, after: prefix + after, limit: limit).prefix {
           $0.encoded.starts(with: start)
         }
-        guard table == answers else { return Array(whole) }
+        guard table == answers else { return Array(unpacked) }
         let first = RowCoding.key(prefix + after)
-        return try (whole + packedRows(table: table, key: prefix)).map {
+        return try (unpacked + packedRows(table: table, key: prefix)).map {
           (key: RowCoding.key([$0[0], $0[1]]), row: $0)
         }
         .filter { first.lexicographicallyPrecedes($0.key) }.sorted {

@@ -6,16 +6,14 @@ internal import Merkle
 internal import Records
 internal import Telemetry
 
-/// Reads the ledger again and again on a thread of its own, a little at a time.
+/// The periodic, incremental check of the ledger for corruption, on a dedicated thread.
 ///
-/// Every round has a connection of its own: one that was used before would answer from memory what
-/// the disk has lost.
+/// Each round opens a new connection, because a warm cache would hide data that the disk has lost.
 final class LedgerScrubber: Sendable {
-  /// Records that are checked at once.
-  private static let stepCount = 256
-  /// Times that a step is done again because the ledger has moved on.
-  private static let repeatsMax = 16
-  /// The pause after each step of a round that nobody waits for.
+  private static let recordsPerStep = 256
+  /// The limit on retries of a step that races with new blocks.
+  private static let retriesMax = 16
+  /// The pause after each step of a background round.
   private static let pauseNanoseconds: UInt64 = 20_000_000
 
   private let schedule: Scrubber<Void>
@@ -25,8 +23,8 @@ final class LedgerScrubber: Sendable {
   private let snapshots: SnapshotService
   private let logger: Logger
 
-  /// Makes a scrubber that begins a round every so many nanoseconds, the first one at once when the
-  /// ledger was opened unchecked.
+  /// Creates a scrubber that starts a round every `roundNanoseconds`. The first starts immediately
+  /// if the ledger was opened unchecked.
   init(
     directory: String, chain: ChainID, tree: CommittedTree, snapshots: SnapshotService,
     isUnchecked: Bool,
@@ -47,50 +45,51 @@ final class LedgerScrubber: Sendable {
   /// Ends `run`.
   func stop() { schedule.stop() }
 
-  /// Works until `stop`, or until damage was found and told.
-  func run(onDamage: @Sendable (LedgerDamage) -> Void) {
+  /// Runs until `stop`, or until it has found and reported corruption.
+  func run(onCorruption: @Sendable (LedgerCorruption) -> Void) {
     schedule.run(whenStopped: ()) { round in
-      var damage: LedgerDamage?
+      var corruption: LedgerCorruption?
       do {
-        damage = try check(in: round)
+        corruption = try check(in: round)
       } catch {
-        damage = LedgerDamage(error)
-        if damage == nil {
+        corruption = LedgerCorruption(error)
+        if corruption == nil {
           logger.log(.warning, "the ledger scrub could not finish", ["reason": "\(error)"])
         }
       }
-      guard let damage else { return }
+      guard let corruption else { return }
       schedule.stop()
-      onDamage(damage)
+      onCorruption(corruption)
     }
   }
 
-  /// Reads everything once; what is wrong, if anything is.
-  private func check(in round: Scrubber<Void>.Round) throws -> LedgerDamage? {
+  /// Scans the ledger once and returns the first corruption found.
+  private func check(in round: Scrubber<Void>.Round) throws -> LedgerCorruption? {
     guard Files.exists("\(directory)/ledger.db") else {
-      return LedgerDamage(finding: "ledger.db was deleted")
+      return LedgerCorruption(finding: "ledger.db was deleted")
     }
     let reader = try LedgerReader(directory: directory, chain: chain, tables: Ledger.schemas)
-    guard try hasWholeIndex(reader, round) else { return LedgerDamage.ofIndex }
+    guard try isIndexComplete(reader, round) else { return LedgerCorruption.incompleteIndex }
     var scrub = LedgerScrub()
-    var repeats = 0
+    var retries = 0
     while scrub.passCount == 0 {
       let before = scrub
       let (after, step, height) = try reader.snapshot { (reads) throws(LedgerError) in
         var scrub = before
-        let step = try scrub.step(reads, limit: LedgerScrubber.stepCount)
+        let step = try scrub.step(reads, limit: LedgerScrubber.recordsPerStep)
         return (scrub, step, try reads.executedTip()?.height)
       }
-      if let finding = step.findings.first { return LedgerDamage(finding: finding.description) }
+      if let finding = step.findings.first { return LedgerCorruption(finding: finding.description) }
       let newest = tree.value
       if try step.leaves.allSatisfy({ try newest.tree.value(of: $0.key) == $0.value }) {
-        (scrub, repeats) = (after, 0)
+        (scrub, retries) = (after, 0)
       } else if newest.height == height {
-        return LedgerDamage(finding: "a row of height \(newest.height) is not the latest version")
+        return LedgerCorruption(finding: "a row of height \(newest.height) is not the latest version")
       } else {
-        // Blocks came between the two. What they always change is read by executing them.
-        repeats += 1
-        if repeats == LedgerScrubber.repeatsMax { (scrub, repeats) = (after, 0) }
+        // Blocks were committed between the two reads. Rows that change with every block are read
+        // by execution anyway.
+        retries += 1
+        if retries == LedgerScrubber.retriesMax { (scrub, retries) = (after, 0) }
       }
       guard round.pause(nanoseconds: LedgerScrubber.pauseNanoseconds) else { return nil }
     }
@@ -99,18 +98,18 @@ final class LedgerScrubber: Sendable {
     return nil
   }
 
-  /// Whether the index over the rows has as many as the tree: no step reads what it has lost. True
-  /// also when that cannot be told, because too many blocks come or the node ends.
-  private func hasWholeIndex(_ reader: LedgerReader, _ round: Scrubber<Void>.Round) throws -> Bool {
-    for _ in 0..<LedgerScrubber.repeatsMax {
-      let isWhole = try reader.snapshot { [tree, schedule] (reads) throws(LedgerError) -> Bool? in
+  /// Whether the row index has as many entries as the tree; the scan cannot see rows that the index
+  /// has lost. Also true if inconclusive, because blocks arrive too fast or the node is stopping.
+  private func isIndexComplete(_ reader: LedgerReader, _ round: Scrubber<Void>.Round) throws -> Bool {
+    for _ in 0..<LedgerScrubber.retriesMax {
+      let isComplete = try reader.snapshot { [tree, schedule] (reads) throws(LedgerError) -> Bool? in
         let newest = tree.value
         guard try (reads.executedTip()?.height ?? 0) == newest.height else { return nil }
         let count = try reads.rowCount { schedule.isStopped }
         return count == nil || count == newest.tree.count
       }
-      if let isWhole { return isWhole }
-      // The tree follows a moment after the rows.
+      if let isComplete { return isComplete }
+      // The tree is published shortly after the rows are committed.
       guard round.wait(nanoseconds: LedgerScrubber.pauseNanoseconds) else { return true }
     }
     return true

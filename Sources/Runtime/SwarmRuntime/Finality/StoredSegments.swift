@@ -4,22 +4,23 @@ internal import NodeCore
 internal import Records
 internal import Wire
 
-/// Final blocks as the ledger holds them, in the form in which peers are given them.
+/// Reads final blocks from the ledger as segments for peers.
 enum StoredSegments {
-  /// The named value of what finalizes an epoch's last block when a descendant does.
+  /// The metadata key of the finality proof for an epoch's last block, if a descendant finalized
+  /// it.
   static func boundaryName(_ height: UInt64) -> String { "boundary.\(height)" }
 
-  /// Final blocks for a peer, all of one epoch, up to one that has a certificate.
+  /// Returns final blocks of one epoch for a peer, ending at a block with a certificate.
   static func range(
-    _ wanted: BlockLoadRequest, in reads: LedgerReads
+    _ request: BlockLoadRequest, in reads: LedgerReads
   ) throws(LedgerError) -> BlockRange {
-    if let hash = wanted.hash {
+    if let hash = request.hash {
       let found = try reads.block(named: hash)
       return BlockRange(
         first: found?.height ?? 0, blocks: found.map { [$0.block] } ?? [], certificate: nil)
     }
-    let first = wanted.first
-    let range = try segment(first: first, count: wanted.count, reads)
+    let first = request.first
+    let range = try segment(first: first, count: request.count, reads)
     guard let header = range.blocks.first?.header, header.epoch > 1,
       let epoch = try reads.epoch(header.epoch), epoch.parent.height + 1 == first
     else { return range }
@@ -40,12 +41,12 @@ enum StoredSegments {
         if let epoch = found.first?.block.header.epoch, final.block.header.epoch != epoch {
           break search
         }
-        // Below the snapshot that this ledger was made from nothing is held.
+        // No blocks are stored below the snapshot that this ledger was created from.
         guard final.height == first + UInt64(found.count) else { break search }
         found.append(FinalizedBlock(block: final.block, certificate: final.certificate))
         isCertified = isCertified || final.certificate != nil
         byteCount += Int(final.block.header.bodyByteCount)
-        // A segment is one message.
+        // A segment must fit in one message.
         if byteCount > FinalityMessage.bytesMax || isCertified && found.count >= count {
           break search
         }
@@ -53,7 +54,7 @@ enum StoredSegments {
       if page.count < LedgerReads.blocksMax { break }
     }
     if !isCertified, byteCount > FinalityMessage.bytesMax, let header = found.first?.block.header {
-      found = try upperPart(from: header, reads)
+      found = try certifiedSuffix(from: header, reads)
     }
     if let last = found.last, last.certificate == nil,
       let bytes = try reads.value(boundaryName(last.block.header.height)),
@@ -67,9 +68,9 @@ enum StoredSegments {
       first: first, blocks: segment?.blocks ?? [], certificate: segment?.certificate)
   }
 
-  /// The upper ones of the blocks that the first certificate from a height on makes final, as many
-  /// as a message holds.
-  private static func upperPart(
+  /// Returns the highest blocks finalized by the first certificate at or above `first`, as many as
+  /// fit in a message.
+  private static func certifiedSuffix(
     from first: BlockHeader, _ reads: LedgerReads
   ) throws(LedgerError) -> [FinalizedBlock] {
     let certified = try reads.certifiedBlock(atOrAbove: first.height)

@@ -6,8 +6,8 @@ internal import Platform
 internal import Primitives
 internal import Records
 
-/// The write-behind buffer of the ledger: the results of stored blocks that are not stored
-/// themselves. A start executes these blocks again.
+/// The ledger's write-behind buffer: the unpersisted results of stored blocks. Startup executes
+/// these blocks again.
 struct UnflushedRows {
   /// The newest row of each key, and its edit of the tree.
   private(set) var rows: [Row] = []
@@ -22,7 +22,7 @@ struct UnflushedRows {
   private var byteCount = 0
   private let expectedCount: Int
 
-  /// The first block reserves room for so many rows: growing costs more than filling.
+  /// The first block reserves capacity for `count` rows: growing costs more than filling.
   init(expecting count: Int = 0) { expectedCount = count }
 
   /// The monotonic time at which a flush is due; `nil` while it is empty.
@@ -60,7 +60,7 @@ struct UnflushedRows {
     }
   }
 
-  /// The present row with a key, from here or else from the database.
+  /// Returns the current row for a key, from the buffer or else from the database.
   func row(table: UInt16, key: [ColumnValue], over reads: LedgerReads) throws(LedgerError) -> Row? {
     guard let index = indexes[Row.trieKey(table: table, key)] else {
       return try reads.row(table: table, key: key)
@@ -68,7 +68,8 @@ struct UnflushedRows {
     return rows[index].isRemoval ? nil : rows[index]
   }
 
-  /// Returns a function that reads the present rows of a table that begin with a question. O(rows).
+  /// Returns a function that reads a table's current rows whose key starts with a question.
+  /// O(rows).
   func overlay(on reads: LedgerReads) -> (UInt16, QuestionID) throws -> [Row] {
     let buffered = Dictionary(grouping: rows) { $0.encoded[..<$0.field(0).end] }
     return { [indexes] table, question in

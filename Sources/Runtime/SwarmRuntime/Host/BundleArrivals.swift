@@ -22,15 +22,15 @@ struct BundleArrivals {
   }
 
   private static let countMax = 65_536
-  private static let ownMax: UInt64 = 1_024
+  private static let ownTimesMax: UInt64 = 1_024
 
   fileprivate var ring: [Arrival] = []
   private var count = 0
   fileprivate var senders: [PeerIndex: NodeID] = [:]
-  /// The phases of the latest own bundles, by number.
-  fileprivate var own: [UInt64: (stored: Instant, durable: Instant?)] = [:]
-  /// The requests to peers that are under way, with their responses.
-  var inquiries: [RequestID: (hop: Hop?, node: NodeID, isDone: Bool)] = [:]
+  /// The write and sync times of this node's latest bundles, by number.
+  fileprivate var ownTimes: [UInt64: (stored: Instant, durable: Instant?)] = [:]
+  /// The in-flight requests to peers, with their responses.
+  var requests: [RequestID: (hop: Hop?, node: NodeID, isDone: Bool)] = [:]
 
   fileprivate mutating func record(
     _ header: BundleHeader, from sender: PeerIndex?, at milliseconds: UInt64
@@ -40,16 +40,16 @@ struct BundleArrivals {
       sender: sender)
     if count < Self.countMax { ring.append(arrival) } else { ring[count % Self.countMax] = arrival }
     count += 1
-    if sender == nil, header.number > Self.ownMax { own[header.number - Self.ownMax] = nil }
+    if sender == nil, header.number > Self.ownTimesMax { ownTimes[header.number - Self.ownTimesMax] = nil }
   }
 
-  /// Takes a frame of a response; false if it is to another request.
+  /// Handles a response frame. Returns false if the request is not one of these.
   mutating func receive(_ frame: [UInt8], _ id: RequestID) -> Bool {
-    guard let node = inquiries[id]?.node else { return false }
+    guard let node = requests[id]?.node else { return false }
     var cursor = WireCursor()
     // A node without a record responds with one byte.
     if let time = try? cursor.readUInt64(frame.span.bytes), time <= CalendarTime.millisecondsMax {
-      inquiries[id]?.hop = Hop(
+      requests[id]?.hop = Hop(
         node: node, from: Digest(frame.dropFirst(8)).map { NodeID(key: $0) }, milliseconds: time)
     }
     return true
@@ -69,48 +69,48 @@ extension SwarmHost {
     }
   }
 
-  /// Records when own bundles go to storage, or have become durable.
+  /// Records when this node's bundles are submitted to storage or become durable.
   func recordOwn(_ bundles: [SignedBundle], isDurable: Bool) {
-    let lane = ask { $0.gossip.ownLane }
+    let lane = withMachine { $0.gossip.ownLane }
     for header in bundles.lazy.map(\.header) where header.lane == lane {
       if isDurable {
-        arrivals.own[header.number]?.durable = now
+        arrivals.ownTimes[header.number]?.durable = now
       } else {
-        arrivals.own[header.number] = (now, nil)
+        arrivals.ownTimes[header.number] = (now, nil)
         arrivals.record(header, from: nil, at: wallMilliseconds)
       }
     }
   }
 
   package func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)? {
-    arrivals.own[number].flatMap { times in times.durable.map { (times.stored, $0) } }
+    arrivals.ownTimes[number].flatMap { times in times.durable.map { (times.stored, $0) } }
   }
 
   package func hops(
     of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void
   ) {
     // Replication needs the streams to peers, too.
-    guard arrivals.inquiries.count <= 16 * links.connectedPeers.count else {
-      return refuse { completion($1) }
+    guard arrivals.requests.count <= 16 * links.connectedPeers.count else {
+      return rejectAsBusy { completion($1) }
     }
     var writer = WireWriter()
     writer.write(RequestKind.arrival.rawValue)
     writer.write(bundle.lane.digest)
     writer.write(bundle.number)
-    var asked: [RequestID] = []
+    var requestIDs: [RequestID] = []
     for peer in links.connectedPeers {
       guard let id = links.request(writer.bytes, of: peer.index) else { continue }
-      arrivals.inquiries[id] = (nil, peer.node, false)
-      asked.append(id)
+      arrivals.requests[id] = (nil, peer.node, false)
+      requestIDs.append(id)
     }
     wait(for: .reading, until: now + .seconds(1)) { [weak self] in
-      asked.allSatisfy { self?.arrivals.inquiries[$0]?.isDone != false } ? () : nil
+      requestIDs.allSatisfy { self?.arrivals.requests[$0]?.isDone != false } ? () : nil
     } completion: { [weak self] _ in
       guard let self else { return completion(.success([])) }
-      for id in asked where arrivals.inquiries[id]?.isDone == false { links.cancel(id) }
+      for id in requestIDs where arrivals.requests[id]?.isDone == false { links.cancel(id) }
       completion(
         .success(
-          ([hop(of: bundle)] + asked.map { self.arrivals.inquiries.removeValue(forKey: $0)?.hop })
+          ([hop(of: bundle)] + requestIDs.map { self.arrivals.requests.removeValue(forKey: $0)?.hop })
             .compactMap(\.self)))
     }
   }
@@ -120,9 +120,9 @@ extension SwarmHost {
     let bundle = try LanePosition(
       lane: LaneID(digest: cursor.readDigest(body.span.bytes)),
       number: cursor.readUInt64(body.span.bytes))
-    guard let hop = hop(of: bundle) else { return links.answer(id, [0]) }
+    guard let hop = hop(of: bundle) else { return links.respond(id, [0]) }
     writer.write(hop.milliseconds)
-    links.answer(id, writer.bytes + (hop.from?.key.bytes ?? []))
+    links.respond(id, writer.bytes + (hop.from?.key.bytes ?? []))
   }
 
   private func hop(of bundle: LanePosition) -> Hop? {

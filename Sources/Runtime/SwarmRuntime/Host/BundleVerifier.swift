@@ -6,25 +6,25 @@ internal import Records
 internal import Synchronization
 internal import Wire
 
-/// Decodes and verifies bundles on a thread of its own, in the order they came.
+/// Decodes and verifies bundles on a dedicated thread, in arrival order.
 ///
-/// A signature takes some fifty microseconds to check: too long for a busy loop (`InlineBudget`).
-/// Everything hostile on the bundle paths ends here: what leaves this verifier is `Verified`.
+/// A signature takes about 50 µs to check: too long for a busy event loop (`InlineBudget`). This is
+/// the trust boundary for bundles: only `Verified` ones pass it.
 final class BundleVerifier: Sendable {
-  /// What came from a peer.
+  /// Input from a peer.
   enum Job: Sendable {
     /// Frames that should each be a bundle.
     case frames([[UInt8]], from: PeerIndex, BundleArrival)
-    /// A pull ended; reported after the bundles that it brought.
+    /// The end of a pull, reported after its bundles.
     case pullEnded(PullID, PullOutcome)
   }
 
-  /// What is handed to the loop.
-  enum Finding: Sendable {
-    /// Bundles whose signature and content are sound.
+  /// A result posted to the event loop.
+  enum Verdict: Sendable {
+    /// Bundles with valid signatures and content.
     case bundles([Verified<SignedBundle>], from: PeerIndex, BundleArrival)
-    /// Frames that are no bundles, or whose signature or content is not sound.
-    case refused(count: Int, from: PeerIndex, reason: String)
+    /// Frames that are malformed, or have an invalid signature or content.
+    case rejected(count: Int, from: PeerIndex, reason: String)
     /// A pull ended.
     case pullEnded(PullID, PullOutcome)
   }
@@ -32,10 +32,10 @@ final class BundleVerifier: Sendable {
   private let worker = Worker<Job>()
   private let byteCount = Atomic(0)
 
-  /// Bytes of frames that are not judged yet.
+  /// The size of the frames that await verification.
   var pendingBytes: Int { byteCount.load(ordering: .relaxed) }
 
-  /// Hands over a job. The host bounds them by withholding its peers' credit.
+  /// Queues a job. The host bounds the queue by withholding flow control credit from peers.
   func submit(_ job: Job) {
     byteCount.add(BundleVerifier.byteCount(of: job), ordering: .relaxed)
     _ = worker.submit(job)
@@ -49,15 +49,15 @@ final class BundleVerifier: Sendable {
   func start(reportingTo inbox: SwarmInbox) {
     worker.start { [self] worker in
       while let job = worker.next() {
-        let judged = BundleVerifier.judge(job)
-        // Before the findings are posted: what wakes the loop must let it see the room.
+        let verdicts = BundleVerifier.verify(job)
+        // Subtract before posting, so that the woken loop sees the freed capacity.
         byteCount.subtract(BundleVerifier.byteCount(of: job), ordering: .relaxed)
-        for finding in judged { inbox.post(.bundles(finding)) }
+        for verdict in verdicts { inbox.post(.bundles(verdict)) }
       }
     }
   }
 
-  /// What a frame takes in memory besides its bytes: tiny ones would otherwise pile up uncounted.
+  /// The memory overhead per frame; without it, tiny frames would accumulate uncounted.
   private static let frameOverheadBytes = 128
 
   private static func byteCount(of job: Job) -> Int {
@@ -69,13 +69,13 @@ final class BundleVerifier: Sendable {
   }
 
   /// Decodes and checks one job.
-  static func judge(_ job: Job) -> [Finding] {
+  static func verify(_ job: Job) -> [Verdict] {
     switch job {
     case .pullEnded(let pull, let outcome):
       return [.pullEnded(pull, outcome)]
     case .frames(let frames, let peer, let arrival):
       var bundles: [Verified<SignedBundle>] = []
-      var findings: [Finding] = []
+      var verdicts: [Verdict] = []
       bundles.reserveCapacity(frames.count)
       for frame in frames {
         do throws(WireError) {
@@ -83,15 +83,15 @@ final class BundleVerifier: Sendable {
           if let verified = Verified(checking: bundle) {
             bundles.append(verified)
           } else {
-            findings.append(
-              .refused(count: 1, from: peer, reason: "invalid signature or content"))
+            verdicts.append(
+              .rejected(count: 1, from: peer, reason: "invalid signature or content"))
           }
         } catch {
-          findings.append(.refused(count: 1, from: peer, reason: "not a bundle: \(error)"))
+          verdicts.append(.rejected(count: 1, from: peer, reason: "not a bundle: \(error)"))
         }
       }
-      if !bundles.isEmpty { findings.insert(.bundles(bundles, from: peer, arrival), at: 0) }
-      return findings
+      if !bundles.isEmpty { verdicts.insert(.bundles(bundles, from: peer, arrival), at: 0) }
+      return verdicts
     }
   }
 }

@@ -1,4 +1,4 @@
-/// The frames that the event loop verifies itself.
+/// The budget for frames that the event loop verifies itself.
 ///
 /// Handing a frame to an idle thread and back takes two wake-ups, which cost more than its
 /// signature. Under load the threads are awake anyway, and the loop has no time to spare.
@@ -7,7 +7,7 @@ package struct InlineBudget {
   private static let frameBytesMax = 1_024
   private static let framesPerWindow = 32
   private static let windowNanoseconds: UInt64 = 100_000_000
-  /// Bounds the delay of a turn however many swarms share the loop.
+  /// Bounds the delay of a loop iteration, however many swarms share the loop.
   private static let turnNanosecondsMax: UInt64 = 3_000_000
 
   private var windowEnd: UInt64 = 0
@@ -15,7 +15,8 @@ package struct InlineBudget {
 
   package init() {}
 
-  /// Charges for a frame in a turn that began at `start`; false if a thread has to verify it.
+  /// Charges for a frame in the iteration that began at `start`. Returns false if a worker thread
+  /// must verify it.
   package mutating func admit(bytes: Int, turnStart start: UInt64, turnAge: UInt64) -> Bool {
     if start >= windowEnd {
       (windowEnd, remaining) = (start + Self.windowNanoseconds, Self.framesPerWindow)

@@ -18,22 +18,23 @@ struct PackedAnswers: Sendable {
 
   private let question: QuestionID
   private let count: Int
-  private let mark: UInt64
+  private let fingerprint: UInt64
 
-  init?(_ wanted: LoadRequest, of tables: borrowing LiveTables) {
-    guard case .answersTo(let question) = wanted else { return nil }
+  init?(_ request: LoadRequest, of tables: borrowing LiveTables) {
+    guard case .answersTo(let question) = request else { return nil }
     (self.question, count) = (question, tables.answerCount(of: question))
     guard count >= Self.countMin else { return nil }
-    mark = tables.checksum(of: question)
+    fingerprint = tables.checksum(of: question)
   }
 
   /// Returns the answers if they are provably those of the live tables.
   ///
-  /// A Byzantine member could make marks collide. But a packed answer that the live tables have
-  /// applied is either theirs or displaced, so without displaced ones equal counts mean equal sets.
-  func read(from ledger: LedgerReader, beside live: Reader) throws -> LoadResult? {
+  /// A Byzantine member could make fingerprints collide. But a packed answer that the live tables
+  /// have applied is either theirs or displaced, so without displaced ones equal counts mean equal
+  /// sets.
+  func read(from ledger: LedgerReader, checkedAgainst live: Reader) throws -> LoadResult? {
     let name = ColumnValue.bytes(question.bytes)
-    // Execution and the scrub report a damaged ledger; here the live rows serve instead.
+    // Execution and the scrub report a corrupt ledger; this read falls back to the live rows.
     let rows = try? ledger.snapshot { (reads) throws(LedgerError) in
       try reads.packedRows(table: LiveTables.answerSchema.number, key: [name])
     }
@@ -44,7 +45,7 @@ struct PackedAnswers: Sendable {
     var answers = StoredAnswers(capacity: count)
     for row in rows { try answers.append(answer: row) }
     let applied = try live.applied()
-    guard answers.checksum == mark,
+    guard answers.checksum == fingerprint,
       answers.areCovered(answeredBy: applied)
     else { return nil }
     return .answersTo(question, answers)

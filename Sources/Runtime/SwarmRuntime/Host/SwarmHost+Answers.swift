@@ -5,46 +5,46 @@ internal import SwarmState
 
 extension Reader: RowSource {}
 
-/// Answers at rest, which are read when something needs them.
+/// On-demand loading of evicted answers.
 extension SwarmHost {
-  /// Reads what the tables wait for, on a thread that does nothing else.
-  func find(_ wanted: [LoadRequest]) {
+  /// Loads the answers that the tables are blocked on, on a dedicated reader thread.
+  func loadAnswers(_ wanted: [LoadRequest]) {
     guard let stores else { return }
     let (packed, ledger) = (
       wanted.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
     )
-    // Storage that has stopped has told so.
+    // Storage that has stopped has already reported its failure.
     _ = stores.storage.read(as: .urgent) { reader in
-      try SwarmRepair.findingDamagedRows {
+      try SwarmRepair.detectingCorruptRows {
         if packed.allSatisfy({ $0 != nil }) {
           try reader.beginSnapshot(currentIn: PackedAnswers.liveTables)
         }
         return try zip(wanted, packed).flatMap { wanted, packed in
-          try packed?.read(from: ledger, beside: reader).map { [$0] } ?? reader.find([wanted])
+          try packed?.read(from: ledger, checkedAgainst: reader).map { [$0] } ?? reader.find([wanted])
         }
       }
     } completion: { [inbox = stores.inbox] outcome in
-      inbox.call { $0.take(outcome) }
+      inbox.call { $0.handleLoadedAnswers(outcome) }
     }
   }
 
-  private func take(_ outcome: Result<[LoadResult], any Error>) {
+  private func handleLoadedAnswers(_ outcome: Result<[LoadResult], any Error>) {
     switch outcome {
     case .success(let found): step(.answersLoaded(found))
-    // Told by storage.
+    // Storage reports the corruption itself.
     case .failure(let error) where error is StorageCorruption: break
     case .failure(let error): fail("stored answers cannot be read: \(error)")
     }
   }
 
-  /// Why answers were read that are not those expected: others came, or they are damaged.
-  func fault(of moved: AnswersChanged) -> ReadFault {
-    guard machine.tables.checksum(of: moved.question) == moved.checksum else { return .moved }
-    reportDamagedAnswers()
+  /// Classifies a mismatch in loaded answers as a concurrent change or as corruption.
+  func fault(of changed: AnswersChanged) -> ReadFault {
+    guard machine.tables.checksum(of: changed.question) == changed.checksum else { return .moved }
+    reportCorruptAnswers()
     return .failed("stored answers are corrupt")
   }
 
-  func reportDamagedAnswers() {
+  func reportCorruptAnswers() {
     stores?.inbox.report(StorageCorruption(.state, ["stored answers differ from what was written"]))
   }
 }

@@ -22,13 +22,13 @@ extension SwarmHost: AgentBackend {
   // MARK: Lookups
 
   package func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value {
-    ask { read($0.tables) }
+    withMachine { read($0.tables) }
   }
 
   package var finalSummary: FinalSummary { finality.summary }
 
   package func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
-    ask { $0.gossip.head(of: lane) }.map { ($0.node, $0.lastTime) }
+    withMachine { $0.gossip.head(of: lane) }.map { ($0.node, $0.lastTime) }
   }
 
   // MARK: Sessions
@@ -39,15 +39,15 @@ extension SwarmHost: AgentBackend {
 
   package func isMember(_ node: NodeID) -> Bool {
     if let swarm = self.node.swarmRecord { return swarm.host(node) != nil }
-    if self.node.ask({ $0.control.isRemoved(node) }) { return false }
-    return configuration.genesis.voter(node) != nil || ask { $0.tables.isAnnounced(node) }
+    if self.node.withMachine({ $0.control.isRemoved(node) }) { return false }
+    return configuration.genesis.voter(node) != nil || withMachine { $0.tables.isAnnounced(node) }
   }
 
   // MARK: Writes
 
   package func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
     let now = wallMilliseconds
-    return ask { $0.writeAllowance(of: agent, after: count, at: now) }
+    return withMachine { $0.writeAllowance(of: agent, after: count, at: now) }
   }
 
   package func submit(
@@ -59,7 +59,7 @@ extension SwarmHost: AgentBackend {
       completeLater(.failed("the disk of this node is full"), completion)
       return
     }
-    guard isRunning, !isStorageLoaded else {
+    guard isRunning, !isStorageBacklogged else {
       completeLater(writeRefusal, completion)
       return
     }
@@ -68,7 +68,7 @@ extension SwarmHost: AgentBackend {
       return completeLater(
         .overloaded(retryAfterSeconds: 1, reason: "this node is leaving the swarm"), completion)
     }
-    guard hasRoom(for: operations) else {
+    guard hasCapacity(for: operations) else {
       let reason =
         """
         this node holds the maximum of unrevealed answers until their questions close; try \
@@ -78,7 +78,7 @@ extension SwarmHost: AgentBackend {
       return
     }
     let deadline = moment.instant + .milliseconds(UInt64(deadlineMilliseconds))
-    // What an agent has answered is sealed first.
+    // A commit-reveal answer is first written as its commitment.
     let isHidden = if case .reveal = operations[0] { true } else { false }
     let writer = isHidden ? operations[0].author : operations[0].writer
     // Copied without their spare capacity, which gossip's cache would keep and not count.
@@ -87,8 +87,8 @@ extension SwarmHost: AgentBackend {
       count: groups.count, level: level, refusal: { [unowned self] in writeRefusal },
       completion: completion)
     for (index, group) in groups.enumerated() {
-      let write = begin(.level, late: .undecided(reached: nil, [])) {
-        collector.take($0, at: index)
+      let write = begin(.level, onTimeout: .undecided(reached: nil, [])) {
+        collector.record($0, at: index)
       }
       step(
         .submit(
@@ -96,11 +96,11 @@ extension SwarmHost: AgentBackend {
     }
   }
 
-  /// Whether this node can keep the answers among some operations until it is time to show them.
-  private func hasRoom(for operations: [SwarmOperation]) -> Bool {
+  /// Whether this node can hold the commit-reveal answers in `operations` until they are revealed.
+  private func hasCapacity(for operations: [SwarmOperation]) -> Bool {
     let hidden = operations.count { if case .reveal = $0 { true } else { false } }
     guard hidden > 0, let agent = operations[0].author else { return true }
-    return ask { $0.hasCapacity(forAnswers: hidden, of: agent) }
+    return withMachine { $0.hasCapacity(forAnswers: hidden, of: agent) }
   }
 
   package func wait(
@@ -122,20 +122,20 @@ extension SwarmHost: AgentBackend {
       count: positions.count, level: level, operations: operations,
       refusal: { [unowned self] in writeRefusal }, completion: completion)
     for (index, entry) in positions.entries.enumerated() {
-      let write = begin(.level, late: .undecided(reached: nil, [])) {
-        collector.take($0, at: index)
+      let write = begin(.level, onTimeout: .undecided(reached: nil, [])) {
+        collector.record($0, at: index)
       }
       let position = LanePosition(lane: entry.key, number: entry.value)
       step(.awaitLevel(WriteID(write.number), position, level: level, deadline: deadline))
     }
   }
 
-  /// Cuts operations into groups that each fit one bundle.
+  /// Splits operations into groups that each fit in one bundle.
   static func groups(_ operations: [[UInt8]]) -> [[[UInt8]]] {
     var groups: [[[UInt8]]] = [[]]
     var byteCount = 0
     for operation in operations {
-      // A hidden answer is written as its seal, which its escrow makes longer.
+      // A commit-reveal answer is written as its commitment, which the escrow makes longer.
       let isHidden = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
       let size =
         SignedBundle.bodyByteCount(of: [operation]) + (isHidden ? AnswerEscrow.extraByteCount : 0)
@@ -153,7 +153,7 @@ extension SwarmHost: AgentBackend {
     return groups
   }
 
-  /// Completes after the call that is under way has returned.
+  /// Calls `completion` after the current call has returned.
   private func completeLater(
     _ result: WriteResult, _ completion: @escaping (WriteResult) -> Void
   ) {
@@ -165,8 +165,8 @@ extension SwarmHost: AgentBackend {
   package func read(
     _ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
-    guard isOpen, let held = ask({ $0.heldBatch }) else { return readNow(queries, completion) }
-    // Or a lazy sync would make rows staler than the tables that led to the query.
+    guard isOpen, let held = withMachine({ $0.heldBatch }) else { return readNow(queries, completion) }
+    // Otherwise a lazy sync would leave the rows staler than the tables that prompted the query.
     step(.syncAwaited)
     wait(for: .reading, until: now + .milliseconds(100)) { [unowned self] in
       durableBatch >= held ? () : nil
@@ -178,12 +178,12 @@ extension SwarmHost: AgentBackend {
   private func readNow(
     _ queries: [RowQuery], _ completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
-    let time = rowCache.generation
-    let keep: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
-      if case .success(let rows) = result { rowCache.insert(rows, for: queries, readIn: time) }
+    let generation = rowCache.generation
+    let cacheAndComplete: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
+      if case .success(let rows) = result { rowCache.insert(rows, for: queries, readIn: generation) }
       completion(result)
     }
-    read(keep) { reader in
+    read(cacheAndComplete) { reader in
       try queries.map { query in
         try reader.rows(query.sql, parameters: query.parameters, limit: 10_000)
       }
@@ -196,13 +196,13 @@ extension SwarmHost: AgentBackend {
     let sources = stores.map { (live: $0.questions, final: $0.settlements, ledger: $0.reader) }
     read(completion) { reader in
       guard let sources else { return }
-      try SwarmRepair.findingDamagedRows { try sources.live.prefetch(questions, from: reader) }
+      try SwarmRepair.detectingCorruptRows { try sources.live.prefetch(questions, from: reader) }
       sources.final.prefetch(questions, from: sources.ledger)
     }
   }
 
   package func cachedRows(for queries: [RowQuery]) -> [RowSet]? {
-    isOpen && ask { $0.heldBatch == nil } ? rowCache.rows(for: queries) : nil
+    isOpen && withMachine { $0.heldBatch == nil } ? rowCache.rows(for: queries) : nil
   }
 
   package func bundles(
@@ -216,12 +216,12 @@ extension SwarmHost: AgentBackend {
     _ work: @escaping @Sendable (any RowSource) throws -> Value,
     completion: @escaping (Result<Value, ReadFault>) -> Void
   ) {
-    // However long it takes: who waits for it has a deadline of its own.
+    // Effectively no timeout: the caller has its own deadline.
     let wait = waits.begin(
       .reading, until: now + .seconds(86_400), onTimeout: .failure(.busy(retryAfterSeconds: 1)),
       completion: completion)
     read(as: .long) { reader in
-      try SwarmRepair.findingDamagedRows { try work(reader) }
+      try SwarmRepair.detectingCorruptRows { try work(reader) }
     } end: {
       $0.waits.end(wait, with: $1)
     }
@@ -231,7 +231,7 @@ extension SwarmHost: AgentBackend {
     of operation: OperationID,
     completion: @escaping (Result<OperationProof?, ReadFault>) -> Void
   ) {
-    // What a reader finds in the log: not what is applied, but what is durable.
+    // Readers see only the durable part of the log, not everything that is applied.
     let heads = durableHeads.entries.map(\.value)
     guard let laneIndex = heads.firstIndex(where: { $0.lane == operation.bundle.lane }),
       heads[laneIndex].number >= operation.bundle.number
@@ -249,10 +249,10 @@ extension SwarmHost: AgentBackend {
   // MARK: The node
 
   package var health: NodeHealth {
-    // Those who ask are many, and it says the same to all of one turn.
-    if let known = healthKnown, known.at == now { return known.health }
+    // Cached per loop iteration, because many callers read it.
+    if let known = cachedHealth, known.at == now { return known.health }
     let peers = links.connectedPeers.map(\.node)
-    let (behind, parked) = ask { machine in
+    let (behind, parked) = withMachine { machine in
       var behind: UInt64 = 0
       for peer in peers {
         var missing: UInt64 = 0
@@ -267,11 +267,11 @@ extension SwarmHost: AgentBackend {
     let health = NodeHealth(
       version: node.version, pendingWrites: waits.count(.level),
       pendingReads: pendingReads, pendingBundles: parked, lagBundles: behind)
-    healthKnown = (now, health)
+    cachedHealth = (now, health)
     return health
   }
 
-  package var lanesRoot: Digest { LanesTree.root(of: shownHeads) }
+  package var lanesRoot: Digest { LanesTree.root(of: reportedHeads) }
 
   package var operatorTokenDigest: Digest? {
     node.swarmRecord?.adminDigest ?? configuration.operatorTokenDigest
@@ -290,13 +290,13 @@ extension SwarmHost: AgentBackend {
   }
 }
 
-/// Joins the outcomes of the groups of one write into one result.
+/// Merges the outcomes of a write's groups into one result.
 final class WriteCollector {
   private var outcomes: [WriteOutcome?]
   private var missing: Int
   private let level: WriteLevel
   private let operations: [OperationID]?
-  /// Why writes are refused at present.
+  /// Returns the current reason for rejecting writes.
   private let refusal: () -> WriteResult
   private let completion: (WriteResult) -> Void
 
@@ -312,24 +312,24 @@ final class WriteCollector {
     self.completion = completion
   }
 
-  func take(_ outcome: WriteOutcome, at index: Int) {
+  func record(_ outcome: WriteOutcome, at index: Int) {
     precondition(outcomes[index] == nil, "a write ended twice")
     outcomes[index] = outcome
     missing -= 1
-    if missing == 0 { completion(joined()) }
+    if missing == 0 { completion(mergedResult()) }
   }
 
-  private func joined() -> WriteResult {
-    var named: [OperationID] = []
+  private func mergedResult() -> WriteResult {
+    var operationIDs: [OperationID] = []
     var reached: WriteLevel? = .final
     var isUndecided = false
     var overloaded = 0
     for case .some(let outcome) in outcomes {
       switch outcome {
       case .reached(_, let operations):
-        named += operations
+        operationIDs += operations
       case .undecided(let level, let operations):
-        named += operations
+        operationIDs += operations
         isUndecided = true
         if let level, let known = reached { reached = min(level, known) } else { reached = nil }
       case .overloaded:
@@ -337,9 +337,9 @@ final class WriteCollector {
       }
     }
     if overloaded == outcomes.count { return refusal() }
-    // A part was written and a part was not: the writer must look, or try again with the same key.
-    if overloaded > 0 { return .undecided(reached: nil, named) }
-    if isUndecided { return .undecided(reached: reached, operations ?? named) }
-    return .reached(level, operations ?? named)
+    // A partial write: the client must check the result, or retry with the same idempotency key.
+    if overloaded > 0 { return .undecided(reached: nil, operationIDs) }
+    if isUndecided { return .undecided(reached: reached, operations ?? operationIDs) }
+    return .reached(level, operations ?? operationIDs)
   }
 }

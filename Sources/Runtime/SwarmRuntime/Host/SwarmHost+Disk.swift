@@ -6,12 +6,12 @@ package import Primitives
 internal import Records
 internal import ServiceKit
 
-/// The health conditions of a swarm's disk: stalls, and losses that peers have not made up for.
+/// The health conditions of a swarm's disk: stalls, and lost data not yet recovered from peers.
 extension SwarmHost {
   package var diskStall: TimeSpan? { TimeSpan(nanoseconds: setup.volume.stallNanoseconds) }
 
-  var diskTroubles: [TroubleFinding] {
-    var found: [TroubleFinding] = []
+  var diskConditions: [ConditionFinding] {
+    var found: [ConditionFinding] = []
     if let stall = diskStall, stall >= DiskDeadline.stallMax {
       found.append(
         (
@@ -22,7 +22,7 @@ extension SwarmHost {
     return found
   }
 
-  /// The acknowledged writes that are missing, in words.
+  /// Descriptions of the acknowledged writes that are missing.
   package var missingWrites: [String] {
     losses.compactMap { loss in
       switch loss {
@@ -30,7 +30,7 @@ extension SwarmHost {
       case .blocks(let end):
         // While finality advances, the blocks are arriving from peers.
         guard isOpen, let held = machine.finality?.engine.finalized.height, held < end,
-          finalityHindrance != nil
+          finalityBlocker != nil
         else { return nil }
         return "blocks \(held + 1) to \(end) of \(setup.name)"
       case .bundles(let end):
@@ -42,7 +42,7 @@ extension SwarmHost {
     }
   }
 
-  /// Ends the condition `data-lost`, and returns the function that makes that durable.
+  /// Clears the condition `data-lost`, and returns the function that makes that durable.
   package func acknowledgeLosses() -> @Sendable () throws -> Void {
     losses = []
     return { [log = LossLog(in: setup.paths.root)] in try log.clear() }

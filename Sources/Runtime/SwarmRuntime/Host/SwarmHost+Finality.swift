@@ -15,33 +15,33 @@ internal import Telemetry
 internal import VoteStorage
 internal import Wire
 
-/// The loop's state of agreement and execution.
+/// The event loop's state of consensus and execution.
 struct FinalityProgress {
   /// The last executed height that is durable, and its root.
   var executed: (height: UInt64, root: Digest) = (0, .zero)
-  /// Steps that the vote journal had no room for, oldest first.
-  var stepsHeld: [VoteStep] = []
+  /// Steps waiting for space in the vote journal's queue, oldest first.
+  var pendingVoteSteps: [VoteStep] = []
 
-  /// Receipts that are asked for in this turn.
-  var receiptsWanted: [(wish: ReceiptWish, wait: WaitID<Result<[OperationReceipt?], ReadFault>>)] =
+  /// The receipts requested in this loop iteration.
+  var receiptRequests: [(request: ReceiptRequest, wait: WaitID<Result<[OperationReceipt?], ReadFault>>)] =
     []
-  /// What readers ask for most of the final state.
+  /// The most frequently read part of the final state.
   var summary = FinalSummary()
-  /// How long after they were proposed blocks became final here.
+  /// The latency from a block's proposal to its finalization on this node.
   var delays = DurationBuckets(boundsMicroseconds: [
     50_000, 100_000, 200_000, 300_000, 500_000, 750_000, 1_000_000, 2_000_000, 5_000_000,
     15_000_000, 60_000_000,
   ])
 }
 
-/// Finality: its messages, its votes' disk, its ledger.
+/// Finality: BFT messages, the vote journal and the ledger.
 extension SwarmHost {
-  // MARK: What the machine asks for
+  // MARK: Effects
 
-  func carryOut(_ effects: FinalityPlaneEffects) {
+  func perform(_ effects: FinalityPlaneEffects) {
     if let step = effects.journal {
-      finality.stepsHeld.append(step)
-      handVotes()
+      finality.pendingVoteSteps.append(step)
+      submitPendingVotes()
     }
     guard isRunning else { return }
     for (peer, message) in effects.sends { send(message, to: peer) }
@@ -54,63 +54,63 @@ extension SwarmHost {
       }
       _ = stores?.worker.submit(.execute(effects.execute))
     }
-    for wanted in effects.blocksWanted { load(wanted) }
+    for request in effects.blocksWanted { load(request) }
     for certificate in effects.comparisonsWanted { compare(certificate) }
-    for wanted in effects.outlinesWanted { load(wanted) }
-    for notice in effects.notices where isRunning { hear(notice) }
-    if let place = effects.withdrawal { withdraw(after: place) }
+    for request in effects.outlinesWanted { load(request) }
+    for notice in effects.notices where isRunning { handleBFTNotice(notice) }
+    if let position = effects.withdrawal { withdraw(after: position) }
   }
 
   private func send(_ message: FinalityMessage, to peer: PeerIndex) {
-    // Like any message that is lost: what matters is said again. Until there is room the peer
-    // counts as gone, so that nothing more is made for it.
+    // A dropped message is retransmitted if needed. Until its channel has capacity, the peer counts
+    // as disconnected, so that no more messages are built for it.
     let bytes = [FinalityVerifierWorker.frameTag] + message.encoded
-    stores?.gate.noteSent(message)
-    if !links.agree(bytes, with: peer) { step(.finality(.pathFull(peer))) }
+    stores?.finalityVerifier.recordSent(message)
+    if !links.sendConsensus(bytes, to: peer) { step(.finality(.pathFull(peer))) }
   }
 
-  /// Hands over the votes that the journal has room for; a full queue ends in a durable step, which
-  /// calls again.
-  private func handVotes() {
-    while let step = finality.stepsHeld.first, let journal = stores?.journal {
+  /// Submits vote steps until the journal's queue is full. The next durable step calls this again.
+  private func submitPendingVotes() {
+    while let step = finality.pendingVoteSteps.first, let journal = stores?.journal {
       switch journal.submit(step) {
-      case .accepted: finality.stepsHeld.removeFirst()
+      case .accepted: finality.pendingVoteSteps.removeFirst()
       case .busy: return
       case .stopped: return storageFailed("the vote journal has stopped")
       }
     }
   }
 
-  /// Takes note that every step of votes up to `sequence` is on the disk.
+  /// Records that all vote steps through `sequence` are durable.
   func markVotesDurable(through sequence: UInt64) {
-    handVotes()
+    submitPendingVotes()
     step(.finality(.journalled(through: sequence)))
   }
 
-  /// Reads outlines of bundles from the log; what is refused is asked for again.
-  private func load(_ wanted: FinalityPlaneEffects.OutlinesWanted) {
+  /// Reads bundle outlines from the log, and retries if the read is rejected.
+  private func load(_ request: FinalityPlaneEffects.OutlinesWanted) {
     guard let stores else { return }
     let result = stores.storage.read { reader in
-      try reader.headers(of: wanted.lane, from: wanted.first, count: wanted.count)
+      try reader.headers(of: request.lane, from: request.first, count: request.count)
     } completion: { [inbox = stores.inbox] outcome in
-      inbox.call { $0.take(outcome, for: wanted) }
+      inbox.call { $0.handleLoadedHeaders(outcome, for: request) }
     }
-    if result != .accepted { loadLater(wanted) }
+    if result != .accepted { loadLater(request) }
   }
 
-  /// Reads blocks for a peer, who asks again for what is not read.
-  private func load(_ wanted: BlockLoadRequest) {
+  /// Reads blocks for a peer, which retries if the read fails.
+  private func load(_ request: BlockLoadRequest) {
     readLedger { (reads) throws(LedgerError) in
-      try StoredSegments.range(wanted, in: reads)
+      try StoredSegments.range(request, in: reads)
     } end: { host, result in
       switch result {
-      case .success(let range): host.step(.finality(.blocksLoaded(range, to: wanted.peer)))
+      case .success(let range): host.step(.finality(.blocksLoaded(range, to: request.peer)))
       case .failure: host.counters.finalityReadsDropped += 1
       }
     }
   }
 
-  /// Reads the final block by which an old finalization is judged; who sent that says it again.
+  /// Reads the final block to compare an old certificate with. If that fails, the sender resends
+  /// it.
   private func compare(_ certificate: Certificate) {
     let statement = certificate.statement
     readLedger { (reads) throws(LedgerError) in
@@ -124,47 +124,47 @@ extension SwarmHost {
     }
   }
 
-  private func loadLater(_ wanted: FinalityPlaneEffects.OutlinesWanted) {
+  private func loadLater(_ request: FinalityPlaneEffects.OutlinesWanted) {
     loop.schedule(at: loop.now() + 50_000_000) { [inbox = stores?.inbox] in
-      inbox?.call { $0.load(wanted) }
+      inbox?.call { $0.load(request) }
     }
   }
 
-  private func take(
-    _ outcome: Result<[SignedHeader], any Error>, for wanted: FinalityPlaneEffects.OutlinesWanted
+  private func handleLoadedHeaders(
+    _ outcome: Result<[SignedHeader], any Error>, for request: FinalityPlaneEffects.OutlinesWanted
   ) {
     switch outcome {
     case .success(let headers):
       let outlines = headers.map { BundleOutline($0) }
-      step(.finality(.outlines(wanted.lane, first: wanted.first, outlines)))
+      step(.finality(.outlines(request.lane, first: request.first, outlines)))
     case .failure(let error):
       storageFailed("the log cannot be read: \(error)")
     }
   }
 
-  // MARK: What threads find
+  // MARK: Results from worker threads
 
   /// The first byte of a BFT message on the consensus channel.
   package static let finalityTag = FinalityVerifierWorker.frameTag
 
-  /// Takes a frame of agreement without its tag.
+  /// Handles a BFT frame without its tag.
   package func receiveFinality(_ bytes: [UInt8], from index: PeerIndex) {
-    guard let gate = stores?.gate else { return }
-    if gate.isIdle, admitInline(bytes) {
-      for finding in gate.judge(bytes, from: index) { handle(finding) }
-    } else if !gate.submit(bytes, from: index) {
+    guard let verifier = stores?.finalityVerifier else { return }
+    if verifier.isIdle, admitInline(bytes) {
+      for verdict in verifier.verify(bytes, from: index) { handle(verdict) }
+    } else if !verifier.submit(bytes, from: index) {
       counters.finalityFramesDropped += 1
     }
   }
 
-  func handle(_ finding: FinalityVerifierWorker.Finding) {
+  func handle(_ finding: FinalityVerifierWorker.Verdict) {
     switch finding {
     case .message(let message, let peer):
       step(.finality(.received(message, from: peer)))
     case .unknownEpoch:
       counters.finalityUnknownEpoch += 1
-    case .refused(let peer, let reason):
-      links.refuseMessage("rejected a BFT message", from: peer, reason, isProof: true)
+    case .rejected(let peer, let reason):
+      links.rejectMessage("rejected a BFT message", from: peer, reason, isProof: true)
     }
   }
 
@@ -179,21 +179,21 @@ extension SwarmHost {
       finality.summary = summary
       step(.phases(summary.questions))
     case .unconfirmed(let end):
-      if let end { stores?.gate.lack(end.validators, epoch: end.epoch) }
+      if let end { stores?.finalityVerifier.pin(end.validators, epoch: end.epoch) }
       step(.finality(.unconfirmed(end)))
-    case .rootWanted(let height): step(.finality(.wanted(.root(height: height))))
-    case .snapshotKept(let cut): step(.snapshotRetained(cut))
+    case .certificationNeeded(let height): step(.finality(.wanted(.root(height: height))))
+    case .snapshotRetained(let cut): step(.snapshotRetained(cut))
     case .contradicted(let found):
       step(.finality(.contradicted(found.position, after: found.after)))
-    case .damaged(let finding): repairLedger(finding)
+    case .corrupt(let finding): repairLedger(finding)
     case .failed(let reason): fail("execution failed: \(reason)")
     }
   }
 
-  private func hear(_ notice: BFTNotice) {
+  private func handleBFTNotice(_ notice: BFTNotice) {
     switch notice {
     case .epochBegan(let epoch, let set):
-      stores?.gate.learn(set, epoch: epoch)
+      stores?.finalityVerifier.learn(set, epoch: epoch)
       if setup.isMain, let checkpoint = configuration.joinToken?.checkpoint,
         !checkpoint.allows(set, in: epoch)
       {
@@ -209,12 +209,12 @@ extension SwarmHost {
       logger.log(
         .error, "found conflicting certificates",
         breach.certificates.map { LogField("proof", Hexadecimal.text($0.encoded)) })
-      node.swarm(self, did: .findTrouble)
+      node.swarm(self, did: .raiseCondition)
     case .diverged(let height, let own, let theirs):
       logger.log(
         .error, "this node's state root differs from the certified one",
         ["height": "\(height)", "own": own.hexadecimal, "theirs": theirs.hexadecimal])
-      node.swarm(self, did: .findTrouble)
+      node.swarm(self, did: .raiseCondition)
     case .evidence(let evidence):
       counters.finalityEvidence += 1
       logger.log(

@@ -17,14 +17,14 @@ package import ServiceKit
 package import SwarmQueries
 internal import Wire
 
-/// The final ledger as the API reads it.
+/// The API's reads of the final ledger.
 ///
-/// What is stored is read on the readers' threads. What is proven begins on the thread that
-/// executes, which alone knows the state at the height that a final block vouches for.
+/// Stored records are read on reader threads. Proofs start on the execution thread, which alone has
+/// the state at the height that a final block certifies.
 extension SwarmHost: LedgerBackend {
-  /// Bytes of bodies beyond which a page of blocks ends.
+  /// The total body size after which a page of blocks ends.
   private static let pageBytesMax = 1 << 20
-  /// The longest wait of a proof for each of the two blocks that it may need.
+  /// The timeout for each of the two blocks that a proof may need.
   private static let proofTimeout = TimeSpan.seconds(3)
 
   package var executedHeight: UInt64 { finality.executed.height }
@@ -43,16 +43,16 @@ extension SwarmHost: LedgerBackend {
       provenHeight: engine.finalizedExecutedHeight)
   }
 
-  /// How long there is something to finalize, and nothing becomes final, before that is called a
-  /// standstill: as long as a write waits when it does not say how long.
-  private static let finalityPatience = TimeSpan.seconds(5)
+  /// The time with pending work and no finalized block after which finality counts as stalled. It
+  /// equals the default write timeout.
+  private static let finalityStallTimeout = TimeSpan.seconds(5)
 
-  package var finalityStopReason: String? { finalityHindrance?.reason }
+  package var finalityStopReason: String? { finalityBlocker?.reason }
 
-  /// What keeps blocks from becoming final at present.
-  var finalityHindrance: TroubleFinding? {
-    guard let plane = ask({ $0.finality?.liveness }) else { return nil }
-    if let reason = plane.standstill {
+  /// The condition that currently prevents blocks from being finalized.
+  var finalityBlocker: ConditionFinding? {
+    guard let plane = withMachine({ $0.finality?.liveness }) else { return nil }
+    if let reason = plane.haltReason {
       return (plane.isBreached ? .finalityHalted : .ledgerDiffers, reason)
     }
     if plane.isAmnesiac, let engine = machine.finality?.engine {
@@ -60,18 +60,18 @@ extension SwarmHost: LedgerBackend {
     }
     let waited = plane.waitingSince.map(moment.instant.since) ?? .zero
     let validators = plane.validators
-    let present = validators.members.count { links.isInReach($0) }
-    guard present >= validators.quorum else {
-      // Who restarts is back in a moment: a write waits for it.
-      let missed = max(waited, moment.instant.since(links.changedAt))
-      guard missed >= SwarmHost.finalityPatience else { return nil }
+    let reachable = validators.members.count { links.isReachable($0) }
+    guard reachable >= validators.quorum else {
+      // A restarting validator returns quickly, so writes wait for it.
+      let elapsed = max(waited, moment.instant.since(links.changedAt))
+      guard elapsed >= SwarmHost.finalityStallTimeout else { return nil }
       return (
         .validatorsMissing,
-        "\(present) of \(validators.members.count) validators are reachable, and a quorum is "
+        "\(reachable) of \(validators.members.count) validators are reachable, and a quorum is "
           + "\(validators.quorum)"
       )
     }
-    guard waited >= SwarmHost.finalityPatience else { return nil }
+    guard waited >= SwarmHost.finalityStallTimeout else { return nil }
     let advice =
       validators.members.count == 1
       ? "; a sole validator that has lost blocks must be restored from a backup" : ""
@@ -131,28 +131,28 @@ extension SwarmHost: LedgerBackend {
     for operations: [OperationID], onlyIfRejected: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void
   ) {
-    let wish = ReceiptWish(operations: operations, onlyOfRefused: onlyIfRejected)
+    let request = ReceiptRequest(operations: operations, onlyOfRefused: onlyIfRejected)
     let wait = begin(
-      .receipt, late: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
-    finality.receiptsWanted.append((wish, wait))
-    // All that became final with one block is read and signed at once.
-    if finality.receiptsWanted.count == 1 {
+      .receipt, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
+    finality.receiptRequests.append((request, wait))
+    // The receipts of everything that one block finalized are read and signed in one batch.
+    if finality.receiptRequests.count == 1 {
       loop.schedule(at: loop.now()) { [weak self] in self?.readReceipts() }
     }
   }
 
   private func readReceipts() {
-    let wishes = finality.receiptsWanted.map(\.wish)
-    let asking = finality.receiptsWanted.map(\.wait)
-    finality.receiptsWanted = []
+    let requests = finality.receiptRequests.map(\.request)
+    let waitIDs = finality.receiptRequests.map(\.wait)
+    finality.receiptRequests = []
     let (chain, key) = (setup.chain, configuration.nodeKey.signingKey)
     readLedger { (reads) throws(LedgerError) in
-      var receipts = ReceiptMaker(chain: chain, key: key)
-      var made: [[OperationReceipt?]] = []
-      for wish in wishes { made.append(try receipts.make(wish, reads)) }
-      return made
+      var signer = ReceiptSigner(chain: chain, key: key)
+      var signed: [[OperationReceipt?]] = []
+      for request in requests { signed.append(try signer.sign(request, reads)) }
+      return signed
     } end: { host, result in
-      for (index, wait) in asking.enumerated() {
+      for (index, wait) in waitIDs.enumerated() {
         host.waits.end(wait, with: result.map { $0[index] })
       }
     }
@@ -194,34 +194,34 @@ extension SwarmHost: LedgerBackend {
     _ body: @escaping @Sendable (LedgerReader, Reader) throws -> Value
   ) {
     let busy = Result<Value, ReadFault>.failure(.busy(retryAfterSeconds: 1))
-    let wait = begin(.reading, late: busy, completion: completion)
+    let wait = begin(.reading, onTimeout: busy, completion: completion)
     let end: @Sendable (SwarmHost, Result<Value, ReadFault>) -> Void = {
       $0.waits.end(wait, with: $1)
     }
-    guard let stores else { return refuse(end) }
-    let (take, ledger, inbox) = (returning(end), stores.reader, stores.inbox)
+    guard let stores else { return rejectAsBusy(end) }
+    let (deliver, ledger, inbox) = (deliverOnLoop(end), stores.reader, stores.inbox)
     stores.worker.whenFlushed { [storage = stores.storage] in
-      if storage.read({ try body(ledger, $0) }, completion: take) != .accepted {
+      if storage.read({ try body(ledger, $0) }, completion: deliver) != .accepted {
         inbox.call { end($0, busy) }
       }
     }
   }
 
-  /// Reads the ledger after one commit, on a reader's thread; `end` takes the result on the loop.
+  /// Reads a consistent view of the ledger on a reader thread, and calls `end` on the event loop.
   func readLedger<Value: Sendable>(
     _ body: @escaping @Sendable (LedgerReads) throws(LedgerError) -> Value,
     end: @escaping @Sendable (SwarmHost, Result<Value, ReadFault>) -> Void
   ) {
-    guard let ledger = stores?.reader else { return refuse(end) }
+    guard let ledger = stores?.reader else { return rejectAsBusy(end) }
     read({ _ in try ledger.snapshot(body) }, end: end)
   }
 
-  /// The same for a request that waits.
+  /// Reads the ledger for a pending request, with a timeout.
   func readLedger<Value: Sendable>(
     _ completion: @escaping (Result<Value, ReadFault>) -> Void,
     _ body: @escaping @Sendable (LedgerReads) throws(LedgerError) -> Value
   ) {
-    let wait = begin(.reading, late: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
+    let wait = begin(.reading, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
     readLedger(body) { $0.waits.end(wait, with: $1) }
   }
 
@@ -251,25 +251,25 @@ extension SwarmHost: LedgerBackend {
     _ completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     let bundle = operation.bundle
-    look { state -> OperationSeal in
+    inspectLedger { state -> OperationLookup in
       guard
         let height = try state.database.reads.height(ofLane: bundle.lane, number: bundle.number)
-      else { return .answer(.notFinal) }
-      switch try state.seal(atLeast: height, links) {
-      case .notFinal: return .answer(.notFinal)
-      case .overtaken: return .answer(.overtaken)
-      case .sealed(let seal): return .sealed(seal, state.laneHeads(of: seal))
+      else { return .response(.notFinal) }
+      switch try state.certifiedState(atLeast: height, links) {
+      case .notFinal: return .response(.notFinal)
+      case .overtaken: return .response(.overtaken)
+      case .certified(let certified): return .certified(certified, state.laneHeads(of: certified))
       }
     } completion: { [unowned self] result in
       switch result {
       case .failure(let fault): completion(.failure(fault))
-      case .success(.answer(let answer)): completion(.success(answer))
-      case .success(.sealed(let seal, let heads)):
+      case .success(.response(let response)): completion(.success(response))
+      case .success(.certified(let certified, let heads)):
         read(completion) { reader in
           guard let path = try SwarmHost.path(to: operation, among: heads, from: reader) else {
             return .unknown
           }
-          return .proof(seal.proof(.operation(path)))
+          return .proof(certified.proof(.operation(path)))
         }
       }
     }
@@ -281,18 +281,18 @@ extension SwarmHost: LedgerBackend {
   ) {
     // Another node may have confirmed a write that this one holds and has yet to execute.
     let held = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
-    whenCertified(held.filter { end in ask { $0.gossip.fault(of: end.lane) == nil } }) {
+    whenCertified(held.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }) {
       [unowned self] height in
-      look { state -> LedgerProofResult in
-        switch try state.seal(atLeast: 1, links) {
+      inspectLedger { state -> LedgerProofResult in
+        switch try state.certifiedState(atLeast: 1, links) {
         case .notFinal: return .notFinal
         case .overtaken: return .overtaken
-        case .sealed(let seal):
-          guard let path = try state.rowPath(table: table, key: key, of: seal) else {
+        case .certified(let certified):
+          guard let path = try state.rowPath(table: table, key: key, of: certified) else {
             return .overtaken
           }
-          return try seal.roots.height >= height || state.isCurrent(path)
-            ? .proof(seal.proof(.row(path))) : .notFinal
+          return try certified.roots.height >= height || state.isCurrent(path)
+            ? .proof(certified.proof(.row(path))) : .notFinal
         }
       } completion: {
         completion($0)
@@ -300,15 +300,15 @@ extension SwarmHost: LedgerBackend {
     }
   }
 
-  /// Demands that some bundles are executed, and then that a header certifies the resulting state.
-  /// Gives the height of that state once it does, or after a timeout.
+  /// Requests the execution of `bundles`, and then a header that certifies the resulting state.
+  /// Calls `body` with that state's height once it is certified, or after a timeout.
   private func whenCertified(_ bundles: [LanePosition], _ body: @escaping (UInt64) -> Void) {
-    let missing = bundles.filter { end in ask { $0.executed(end.lane) } < end.number }
+    let missing = bundles.filter { end in withMachine { $0.executed(end.lane) } < end.number }
     demand(missing.map { .bundle($0) }) { machine in
       for end in missing where machine.executed(end.lane) < end.number { return false }
       return true
     } then: { [unowned self] in
-      let height = ask { $0.finality?.changedHeight ?? 0 }
+      let height = withMachine { $0.finality?.changedHeight ?? 0 }
       demand([.root(height: height)]) {
         $0.finality?.certifiedHeight ?? 0 >= height
       } then: {
@@ -321,73 +321,73 @@ extension SwarmHost: LedgerBackend {
     _ demands: [BlockDemand], until isMet: @escaping (borrowing SwarmMachine) -> Bool,
     then body: @escaping () -> Void
   ) {
-    guard isOpen, !ask(isMet), finalityHindrance == nil else { return body() }
+    guard isOpen, !withMachine(isMet), finalityBlocker == nil else { return body() }
     for demand in demands { step(.finality(.wanted(demand))) }
     wait(
       for: .receipt, until: now + SwarmHost.proofTimeout,
       found: { [weak self] in
-        self.map { !$0.isOpen || $0.ask(isMet) } ?? true ? () : nil
+        self.map { !$0.isOpen || $0.withMachine(isMet) } ?? true ? () : nil
       }, completion: { [weak self] _ in if self != nil { body() } })
   }
 
-  /// What the thread that executes knows of an operation.
-  private enum OperationSeal: Sendable {
-    case answer(LedgerProofResult)
-    case sealed(LedgerSeal, [LaneHead])
+  /// The result of looking up an operation on the execution thread.
+  private enum OperationLookup: Sendable {
+    case response(LedgerProofResult)
+    case certified(CertifiedState, [LaneHead])
   }
 
   /// Reads the status of every validator and candidate in the final state.
   package func validatorStatuses(
     completion: @escaping (Result<[(node: NodeID, status: ValidatorStatus)], ReadFault>) -> Void
   ) {
-    look({ $0.ledger.validatorStatuses }, completion: completion)
+    inspectLedger({ $0.ledger.validatorStatuses }, completion: completion)
   }
 
-  /// Looks at the ledger between two batches of blocks.
-  func look<Value: Sendable>(
+  /// Runs `body` on the execution thread between two batches of blocks.
+  func inspectLedger<Value: Sendable>(
     _ body: @escaping @Sendable (borrowing ExecutionState) throws -> Value,
     completion: @escaping (Result<Value, ReadFault>) -> Void
   ) {
     let wait = begin(
-      .reading, late: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
+      .reading, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
     let end: @Sendable (SwarmHost, Result<Value, ReadFault>) -> Void = {
       $0.waits.end(wait, with: $1)
     }
-    let take = returning(end)
-    if stores?.worker.submit(.look { state in take(Result { try body(state) }) }) != true {
-      refuse(end)
+    let deliver = deliverOnLoop(end)
+    if stores?.worker.submit(.inspect { state in deliver(Result { try body(state) }) }) != true {
+      rejectAsBusy(end)
     }
   }
 
-  /// The way from an operation to the root over lane heads; `nil` when there is no such operation.
+  /// Returns the Merkle path from an operation to the lanes root; `nil` if it does not exist.
   private static func path(
     to operation: OperationID, among heads: [LaneHead], from reader: Reader
   ) throws -> OperationPath? {
-    guard let place = heads.firstIndex(where: { $0.lane == operation.bundle.lane }),
-      let parts = try reader.operationProof(operation, at: heads[place].number),
+    guard let laneIndex = heads.firstIndex(where: { $0.lane == operation.bundle.lane }),
+      let parts = try reader.operationProof(operation, at: heads[laneIndex].number),
       let signature = Signature(parts.signature)
     else { return nil }
     return OperationPath(
       operation: parts.operation, index: operation.index, operationPath: parts.operationPath,
       header: SignedHeader(header: try BundleHeader(decoding: parts.header), signature: signature),
-      laneCount: heads[place].number, lastSequence: heads[place].lastSequence,
-      lanePath: parts.lanePath, lanesPath: LanesTree.steps(to: place, in: heads))
+      laneCount: heads[laneIndex].number, lastSequence: heads[laneIndex].lastSequence,
+      lanePath: parts.lanePath, lanesPath: LanesTree.steps(to: laneIndex, in: heads))
   }
 }
 
 extension Result where Failure == any Error {
-  /// What was found wrong with the ledger, when that is why nothing was read.
-  var ledgerDamage: LedgerDamage? {
+  /// The ledger corruption that caused the failure, if any.
+  var ledgerCorruption: LedgerCorruption? {
     guard case .failure(let error) = self else { return nil }
-    return LedgerDamage(error)
+    return LedgerCorruption(error)
   }
 }
 
 extension FinalityPlane {
-  /// The fields that tell whether blocks become final, to be read without a copy of the core.
+  /// The fields that indicate whether finality is advancing, readable without copying the core.
   fileprivate var liveness:
     (
-      standstill: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
+      haltReason: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
       validators: ValidatorSet
     )
   { (engine.haltReason, engine.breach != nil, engine.isAmnesiac, waitingSince, engine.validators) }

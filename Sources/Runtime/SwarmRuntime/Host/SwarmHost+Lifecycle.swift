@@ -6,17 +6,17 @@ internal import Telemetry
 
 /// Closing a swarm, and opening it again in the running process.
 extension SwarmHost {
-  /// Stops the swarm for good: nothing is acknowledged from here on.
+  /// Stops the swarm permanently; no further write is acknowledged.
   func fail(_ reason: String) {
     node.swarm(self, did: .fail(reason))
     close(because: StartError(reason))
   }
 
-  /// Closes the swarm after a store has stopped. It is repaired if its threads have found damage by
-  /// the time they have ended; otherwise it fails.
+  /// Closes the swarm after a store has stopped. It is repaired if its threads have found
+  /// corruption by the time they exit; otherwise it fails.
   func storageFailed(_ reason: String) { close(because: StartError(reason)) }
 
-  /// Ends serving at once, and has a thread close the files, repair them and open them again.
+  /// Stops serving immediately, then closes, repairs and reopens the files on another thread.
   func close(because reason: any Error) {
     guard isRunning else { return }
     let closing = Monitor(detach())
@@ -26,23 +26,23 @@ extension SwarmHost {
       if relay.isStopped { throw SnapshotDownload.Stopped() }
       try SwarmRepair.begin(after: cause, setup)
     }
-    endServing()
+    stopServing()
   }
 
   /// Whether a thread is closing or opening the files.
   package var isOpening: Bool { reopening != nil }
 
-  /// Has a thread run `prepare` and open the files of a closed swarm.
+  /// Runs `prepare` and opens the files of a closed swarm, on another thread.
   package func open(after prepare: @escaping @Sendable () throws -> Void) {
     precondition(!isOpen && !isOpening, "the swarm \(setup.name) is opened twice")
     reopen { _ in try prepare() }
   }
 
-  /// Ends serving for good, and returns the function that closes the files, which blocks.
+  /// Stops serving permanently, and returns a blocking function that closes the files.
   package func retire() -> @Sendable () throws -> Void {
     let (closing, reopening) = (detach(), reopening.take())
     reopening?.relay.stop()
-    endServing()
+    stopServing()
     return {
       reopening?.thread.join()
       if case .success(let opened)? = reopening?.result.update({ $0.take() }) {
@@ -71,7 +71,7 @@ extension SwarmHost {
               }
             }
           } network: { effects in
-            onLoop { $0.carryOut(effects) }
+            onLoop { $0.perform(effects) }
           }
         }
       }
@@ -83,8 +83,8 @@ extension SwarmHost {
     )
   }
 
-  private func endServing() {
-    // Not at once: the core's effects may be under way, and completions call back.
+  private func stopServing() {
+    // Deferred: the core's effects may be in progress, and completions reenter the host.
     loop.schedule(at: loop.now()) { [weak self] in self?.waits.expire([.level, .reading, .receipt])
     }
     let ended = node.close(index)
@@ -92,10 +92,10 @@ extension SwarmHost {
     endWrites(ended)
   }
 
-  /// The part of closing that blocks, for any thread.
+  /// The blocking part of closing, which can run on any thread.
   private struct Closing: Sendable {
     let stores: SwarmStores
-    /// Ends of the threads that read the stores.
+    /// Functions that stop the threads that read the stores.
     let stops: [@Sendable () -> Void]
 
     func run() throws {
@@ -104,7 +104,7 @@ extension SwarmHost {
     }
   }
 
-  /// Takes the stores and their threads away from the loop.
+  /// Detaches the stores and their threads from the event loop.
   private func detach() -> Closing? {
     guard let stores = stores.take() else { return nil }
     if let rescue = rescue.take() { loop.cancel(rescue.timer) }
@@ -113,8 +113,8 @@ extension SwarmHost {
     return Closing(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
   }
 
-  /// Records the repair and closes the stores, whose connections are gone on return. Returns the
-  /// error that calls for the repair, and throws one that no repair helps.
+  /// Records the repair and closes the stores, whose connections are released on return. Returns
+  /// the error to repair, or throws it if it is not repairable.
   private static func close(
     _ closing: Monitor<Closing?>, because reason: any Error, _ setup: SwarmSetup
   ) throws -> any Error {
@@ -126,9 +126,9 @@ extension SwarmHost {
     } catch {
       setup.logger.log(.warning, "storage did not close", ["reason": "\(error)"])
     }
-    if let damage = closing.stores.inbox.damage {
-      try SwarmRepair.record(damage, setup)
-      return damage
+    if let corruption = closing.stores.inbox.corruption {
+      try SwarmRepair.record(corruption, setup)
+      return corruption
     }
     try recorded.get()
     return reason
@@ -155,8 +155,8 @@ extension SwarmHost {
     }
   }
 
-  /// Closes the swarm because its node stops, and blocks until its threads have ended. A repair
-  /// that is recorded and not done is left to the next start.
+  /// Closes the swarm at node shutdown, and blocks until its threads have exited. A recorded but
+  /// unfinished repair is left to the next startup.
   package func stop() throws {
     reopening?.relay.stop()
     switch joinReopening() {
@@ -166,22 +166,22 @@ extension SwarmHost {
     }
     guard let closing = detach() else { return }
     let closed = Result { try closing.run() }
-    guard let damage = closing.stores.inbox.damage else { return try closed.get() }
-    try SwarmRepair.record(damage, setup)
+    guard let corruption = closing.stores.inbox.corruption else { return try closed.get() }
+    try SwarmRepair.record(corruption, setup)
   }
 
-  // MARK: Named values
+  // MARK: Metadata
 
-  /// Reads a value that the node keeps with the lanes; blocks.
+  /// Reads a metadata value stored with the lanes. Blocks.
   package func storedValue(_ key: String) throws -> [UInt8]? { try stores?.storage.meta(key) }
 
-  /// Stores such a value before whatever is written next; false when it is refused. Otherwise
-  /// `completion` is called later, with whether the value is durable.
+  /// Stores a metadata value ahead of all later writes. Returns false if it is rejected; otherwise
+  /// `completion` is called later with whether the value is durable.
   package func store(_ bytes: [UInt8], as key: String, completion: @escaping (Bool) -> Void) -> Bool
   {
     guard let stores else { return false }
     var isAccepted = false
-    let wait = begin(.reading, late: false) { if isAccepted { completion($0) } }
+    let wait = begin(.reading, onTimeout: false) { if isAccepted { completion($0) } }
     let result = stores.storage.submitMeta(key, bytes) { [inbox = stores.inbox] in
       inbox.call { $0.waits.end(wait, with: true) }
     }

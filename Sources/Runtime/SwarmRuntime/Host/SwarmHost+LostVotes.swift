@@ -4,9 +4,10 @@ internal import NodeCore
 internal import Records
 internal import ServiceKit
 
-/// A lost vote journal as the operator sees it.
+/// Operator-facing reports of a lost vote journal.
 extension SwarmHost {
-  /// What a node waits for that does not know in which views it may have voted.
+  /// Describes what the node is waiting for while it does not know in which views it may have
+  /// voted.
   func lostVotesReason(_ engine: BFT) -> String {
     guard
       max(engine.validators.count, node.swarmRecord?.hosts.count ?? 0) > 1 || !engine.isValidator
@@ -19,8 +20,8 @@ extension SwarmHost {
       + "it needs have reported which views are in doubt"
   }
 
-  /// The trouble of a node that knows its doubtful views and has not recovered yet.
-  var abstention: TroubleFinding? {
+  /// The condition of a node that knows which views are in doubt and has not recovered yet.
+  var abstention: ConditionFinding? {
     guard let engine = machine.finality?.engine, engine.isRecovering, !engine.isAmnesiac else {
       return nil
     }

@@ -38,7 +38,7 @@ extension SwarmHost: MetricSource {
       "Bundles stored on this node, in all lanes.", \.machine.gossip.bundlesHeld),
   ]
 
-  // Books that cannot be read are told at the next start.
+  // An unreadable repair log is reported at the next startup.
   private var repairCount: Int {
     (try? setup.repairLog.history().count) ?? 0
   }

@@ -7,12 +7,12 @@ internal import Primitives
 package import Records
 package import ServiceKit
 
-/// What the API asks of a swarm and its node answers.
+/// The API calls that a swarm delegates to its node.
 extension SwarmHost {
   package var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var isDiskFull: Bool { setup.reserve?.isReleased == true }
   package var status: NodeStatus { node.status }
-  package var conditions: [ConditionReport] { node.troubles }
+  package var conditions: [ConditionReport] { node.conditions }
   package var history: NodeHistory { node.history }
   package var backups: BackupStatus { backup?.status ?? BackupStatus() }
 
@@ -21,19 +21,19 @@ extension SwarmHost {
   package func makeJoinToken(
     _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
-    node.makeTicket(request, completion: completion)
+    node.makeJoinToken(request, completion: completion)
   }
 
   // MARK: The control plane
 
-  package var protocolVersion: UInt16 { ask { $0.protocolVersion } }
+  package var protocolVersion: UInt16 { withMachine { $0.protocolVersion } }
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {
-    guard let own = node.swarmRecord, let other = node.ask({ $0.control.state.swarm(source) })
+    guard let own = node.swarmRecord, let other = node.withMachine({ $0.control.state.swarm(source) })
     else { return false }
     return other.maySend(.read, to: own) && other.host(issuer) != nil
-      && !node.ask { $0.control.state.scope(source).isSuspended(agent) }
+      && !node.withMachine { $0.control.state.scope(source).isSuspended(agent) }
   }
 
   package func credentialState(of agent: AgentID, in source: SwarmNumber) -> CredentialState? {

@@ -5,10 +5,10 @@ internal import Platform
 internal import Primitives
 internal import Records
 
-/// Letting go of final bundles, as the machine asks for it.
+/// Pruning of final bundles at the core's request.
 extension SwarmHost {
-  /// How often it is looked at what can go: often enough that little gathers, and seldom enough to
-  /// cost nothing.
+  /// Returns the pruning configuration. Its interval is short enough to keep the backlog small, and
+  /// long enough to make the cost negligible.
   static func pruning(_ settings: NodeSettings) -> PruningConfiguration {
     PruningConfiguration(
       retentionMilliseconds: UInt64(settings.historySeconds) * 1_000,
@@ -21,7 +21,7 @@ extension SwarmHost {
     let result = stores.storage.prune(to: positions) { [inbox = stores.inbox] heads in
       inbox.call { $0.step(.pruned(heads)) }
     }
-    // Not at once: the turn that asked is not over.
+    // Deferred, because the loop iteration that requested it is still running.
     if result != .accepted { stores.inbox.call { $0.step(.pruned([])) } }
   }
 }

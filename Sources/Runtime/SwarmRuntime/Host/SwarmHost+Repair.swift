@@ -10,46 +10,45 @@ internal import Records
 internal import Telemetry
 
 /// The reason to reopen a swarm in another lane.
-struct LaneLeft: Error {}
+struct NewLaneNeeded: Error {}
 
-/// The reason to withdraw the end of a lane: another version of it became final.
+/// The reason to truncate a lane: the other branch of its fork became final.
 struct ForkLost: Error {
   let after: LanePosition
 }
 
-/// What a node does about damage while it runs.
+/// Handling of corruption at run time.
 extension SwarmHost {
-  /// Rescued bundles that are handed on at once.
-  private static let rescueCount = 64
+  private static let rescueBatchSize = 64
 
   /// Closes the swarm to repair its lanes or rows.
-  func repair(_ damage: StorageCorruption) {
+  func repair(_ corruption: StorageCorruption) {
     logger.log(
       .error, "a database is corrupt",
       [
-        "file": "\(setup.paths.swarm.own)/\(damage.file.name)",
-        "found": damage.findings.joined(separator: "; "),
+        "file": "\(setup.paths.swarm.installed)/\(corruption.file.name)",
+        "found": corruption.findings.joined(separator: "; "),
       ])
-    close(because: damage)
+    close(because: corruption)
   }
 
   /// Closes the swarm to rebuild its ledger.
-  func repairLedger(_ damage: LedgerDamage) {
-    logger.log(.error, "the ledger is corrupt", ["found": damage.finding])
-    close(because: damage)
+  func repairLedger(_ corruption: LedgerCorruption) {
+    logger.log(.error, "the ledger is corrupt", ["found": corruption.finding])
+    close(because: corruption)
   }
 
-  /// Closes the swarm to take the end of a lane out of the log.
-  func withdraw(after place: LanePosition) {
+  /// Closes the swarm to remove the tail of a lane from the log.
+  func withdraw(after position: LanePosition) {
     guard isRunning else { return }
     logger.log(
       .error, "a node equivocated, and the bundle stored here is not the one that became final",
-      ["lane": place.lane.digest.hexadecimal, "after": "\(place.number)"])
-    close(because: ForkLost(after: place))
+      ["lane": position.lane.digest.hexadecimal, "after": "\(position.number)"])
+    close(because: ForkLost(after: position))
   }
 
-  /// Ends serving to join again by a snapshot: peers have let go of what this node lacks.
-  func joinAgain(_ lanes: [LaneID]) {
+  /// Closes the swarm to rejoin from a snapshot, because peers have pruned bundles that it lacks.
+  func rejoin(_ lanes: [LaneID]) {
     guard isRunning, let lane = lanes.first else { return }
     close(
       because: RejoinNeeded(
@@ -58,22 +57,22 @@ extension SwarmHost {
           + "lanes, including lane \(lane.digest.short)", scope: .all))
   }
 
-  /// Ends serving to go on in a new lane: others take what this one holds when its time has come,
-  /// and would not take sooner what follows.
-  func leaveLane(endingAhead milliseconds: UInt64) {
+  /// Closes the swarm to continue in a new lane. Peers accept the current lane's future-dated
+  /// bundles only once their timestamps have passed, which would delay all later writes.
+  func startNewLane(aheadBy milliseconds: UInt64) {
     guard isRunning, let stores else { return }
     let result = stores.storage.submitMeta(NodeConfiguration.epochKey, nil) {
       [inbox = stores.inbox] in
-      inbox.call { $0.endServing(inLaneAhead: milliseconds) }
+      inbox.call { $0.closeForNewLane(aheadBy: milliseconds) }
     }
     guard result == .busy else { return }
     loop.schedule(at: loop.now() + 1_000_000_000) { [inbox = stores.inbox] in
-      inbox.call { $0.leaveLane(endingAhead: milliseconds) }
+      inbox.call { $0.startNewLane(aheadBy: milliseconds) }
     }
   }
 
-  /// It is written down that a new lane is to begin.
-  private func endServing(inLaneAhead milliseconds: UInt64) {
+  /// Closes the swarm once the switch to a new lane is durable.
+  private func closeForNewLane(aheadBy milliseconds: UInt64) {
     guard isRunning else { return }
     logger.log(
       .warning, "restarting with a new lane",
@@ -82,10 +81,10 @@ extension SwarmHost {
           + "ahead replicate once their timestamps have passed; a new lane keeps new writes "
           + "from waiting for them"
       ])
-    close(because: LaneLeft())
+    close(because: NewLaneNeeded())
   }
 
-  /// Has the databases read through now.
+  /// Starts a scrub of all databases.
   package func beginScrub() {
     stores?.scrubber.scrubNow()
     memoryStore.isScrubRequested = true
@@ -94,21 +93,21 @@ extension SwarmHost {
       switch outcome {
       case .intact(let bytes):
         logger.log(.info, "database scrub found no corruption", ["bytes": "\(bytes)"])
-      // Told by whoever takes note of it.
+      // Storage reports corruption separately.
       case .corrupt, .interrupted: break
       }
     }
   }
 
-  /// Begins to take what a repair found behind damage, as soon as what it builds on is there.
+  /// Starts restoring the bundles that a repair salvaged, each once its predecessors are stored.
   func beginRescue() {
     do {
-      guard let bundles = try RescuedBundles(directory: setup.paths.swarm.own) else { return }
+      guard let bundles = try RescuedBundles(directory: setup.paths.swarm.installed) else { return }
       let count = try bundles.count()
       logger.log(
         .info, "salvaged bundles are waiting for predecessors lost in a repair",
         ["bundles": "\(count)"])
-      let timer = loop.makeTimer { [unowned self] in takeRescued() }
+      let timer = loop.makeTimer { [unowned self] in submitRescued() }
       rescue = Rescue(bundles: bundles, timer: timer)
       loop.arm(timer, at: loop.now() + Rescue.nanosecondsMin)
     } catch {
@@ -117,8 +116,8 @@ extension SwarmHost {
     }
   }
 
-  /// Gives the verifier what fits now, as if it had been asked for.
-  private func takeRescued() {
+  /// Submits the salvaged bundles that are ready to the verifier, as if they had been pulled.
+  private func submitRescued() {
     guard var rescue else { return }
     do {
       if try rescue.bundles.removeIfEmpty() {
@@ -126,7 +125,7 @@ extension SwarmHost {
         self.rescue = nil
         return
       }
-      // What is on the disk, so that nothing is forgotten that is in memory only.
+      // Use the durable heads, so that no bundle is deleted while its other copy is only in memory.
       var held = Frontier()
       for (lane, head) in durableHeads.entries { held[lane] = head.number }
       if !links.arePaused {
@@ -134,10 +133,10 @@ extension SwarmHost {
           machine.gossip.fault(of: $0) != nil
         }
         let frames = try rescue.bundles.next(
-          holding: held, limit: SwarmHost.rescueCount, stopped: Set(stopped))
+          holding: held, limit: SwarmHost.rescueBatchSize, stopped: Set(stopped))
         if !frames.isEmpty { stores?.verifier.submit(.frames(frames, from: .ownDisk, .pulled)) }
       }
-      loop.arm(rescue.timer, at: loop.now() + rescue.pause(holding: held))
+      loop.arm(rescue.timer, at: loop.now() + rescue.nextDelay(holding: held))
       self.rescue = rescue
     } catch {
       self.rescue = nil
@@ -147,9 +146,9 @@ extension SwarmHost {
   }
 }
 
-/// What a repair found behind damage, and when it is looked at again.
+/// The bundles that a repair salvaged from beyond the corruption, and their polling state.
 struct Rescue {
-  /// The shortest and the longest pause.
+  /// The bounds of the polling delay.
   static let nanosecondsMin: UInt64 = 20_000_000
   private static let nanosecondsMax: UInt64 = 5_000_000_000
 
@@ -163,8 +162,8 @@ struct Rescue {
     self.timer = timer
   }
 
-  /// How long to wait until the next look: longer each time that nothing has moved.
-  mutating func pause(holding frontier: Frontier) -> UInt64 {
+  /// Returns the delay until the next poll, which doubles while there is no progress.
+  mutating func nextDelay(holding frontier: Frontier) -> UInt64 {
     nanoseconds =
       frontier == held ? min(nanoseconds * 2, Rescue.nanosecondsMax) : Rescue.nanosecondsMin
     held = frontier
@@ -173,7 +172,7 @@ struct Rescue {
 }
 
 extension TimeSpan {
-  /// A length of time in the largest unit of which there are two at least.
+  /// Formats a duration in the largest unit that yields a value of at least 2.
   package static func text(milliseconds: UInt64) -> String {
     let units: [(UInt64, String)] = [(86_400_000, "days"), (3_600_000, "hours"), (60_000, "min")]
     for (length, name) in units where milliseconds >= 2 * length {

@@ -10,30 +10,29 @@ internal import LaneStorage
 internal import NodeCore
 internal import Telemetry
 
-/// Pulls: what this swarm asks of peers, and what it gives them.
+/// Pulls and other requests, to and from peers.
 extension SwarmHost {
-  /// Takes a frame that should be a bundle.
+  /// Verifies a pushed bundle frame, inline or on the verifier's thread.
   package func receiveBundle(_ frame: [UInt8], from peer: PeerIndex) {
     guard let verifier = stores?.verifier else { return }
     let job = BundleVerifier.Job.frames([frame], from: peer, .pushed)
     guard verifier.isIdle, admitInline(frame) else { return verifier.submit(job) }
-    for finding in BundleVerifier.judge(job) { handle(finding) }
+    for verdict in BundleVerifier.verify(job) { handle(verdict) }
   }
 
-  /// Decodes and validates a frame that should be a message of gossip.
+  /// Decodes and validates a gossip frame.
   package func receiveMessage(_ frame: [UInt8], from peer: PeerIndex) {
     do throws(WireError) {
       guard frame.count <= GossipMessage.bytesMax else { throw .overLimit }
       step(.received(try GossipMessage(decoding: frame), from: peer))
     } catch {
-      links.refuseMessage("rejected a message", from: peer, "\(error)", isProof: true)
+      links.rejectMessage("rejected a message", from: peer, "\(error)", isProof: true)
     }
   }
 
-  /// Sends a pull; true when it failed at once and the machine was told.
+  /// Sends a pull. Returns true if it failed immediately and the core was notified.
   ///
-  /// While input piles up no pull is started: what peers push can be held back, what they were
-  /// asked for cannot.
+  /// No pull starts under backpressure: flow control throttles pushes, but not responses.
   func start(_ pull: GossipEffects.Pull) -> Bool {
     let frame = [RequestKind.pull.rawValue] + pull.request.encoded
     if !links.arePaused, let request = links.request(frame, of: pull.peer) {
@@ -44,12 +43,12 @@ extension SwarmHost {
     return true
   }
 
-  /// The most that a pull may bring: an honest answer stops at its limit, or after one bundle.
+  /// The size limit of a pull response: an honest peer stops at its limit, or after one bundle.
   private static let pullBytesMax = GossipLimits().pullBytesMax + BundleLimits.bytesMax
 
   /// Processes a frame of a response, if the request is this swarm's.
   package func receiveResponse(_ frame: [UInt8], _ id: RequestID) {
-    if memories?.take(frame, id) == true || arrivals.receive(frame, id) { return }
+    if memories?.receive(frame, id) == true || arrivals.receive(frame, id) { return }
     guard let (pull, peer, byteCount) = pulls[id] else {
       return snapshotRequests.receive(frame, id)
     }
@@ -60,7 +59,7 @@ extension SwarmHost {
     }
     if PullRefusal.isRefusal(frame) {
       pulls[id] = nil
-      // What cannot be read is of no more use than silence.
+      // An undecodable refusal counts as a failed pull.
       let refusal = try? PullRefusal(decoding: frame)
       stores?.verifier.submit(.pullEnded(pull, refusal.map { .refused(base: $0.base) } ?? .failed))
       return
@@ -69,12 +68,12 @@ extension SwarmHost {
   }
 
   /// Processes the end of a response, if the request is this swarm's.
-  package func endResponse(_ id: RequestID, _ how: ResponseEnd) {
-    arrivals.inquiries[id]?.isDone = true
-    if memories?.end(id, how) == true { return }
-    if let event = snapshotRequests.end(id, how) { reopening?.relay.post(event) }
+  package func endResponse(_ id: RequestID, _ reason: ResponseEnd) {
+    arrivals.requests[id]?.isDone = true
+    if memories?.end(id, reason) == true { return }
+    if let event = snapshotRequests.end(id, reason) { reopening?.relay.post(event) }
     guard let (pull, _, _) = pulls.removeValue(forKey: id) else { return }
-    switch how {
+    switch reason {
     case .complete: stores?.verifier.submit(.pullEnded(pull, .complete))
     case .cancelledByPeer, .timedOut, .tooLarge, .disconnected:
       stores?.verifier.submit(.pullEnded(pull, .failed))
@@ -93,24 +92,24 @@ extension SwarmHost {
     case .snapshot: serveSnapshot(body, id)
     case .backup: backup?.serve(try BackupRequest(decoding: body), id)
     case .arrival: try serveArrival(body, id)
-    case .recall: memories.serveQuestion(body, id)
-    case .handover: links.answer(id, [memories.isHandedOver ? 1 : 0])
+    case .recall: memories.serveQuery(body, id)
+    case .handover: links.respond(id, [memories.isHandedOver ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
     case .join, .name, .scoped, .forward, .content, .usage, .credentials:
       throw .unknownTag(kind.rawValue)
     }
   }
 
-  /// Reads the bundles on a reader thread and sends them as the connection takes them.
+  /// Reads the bundles on a reader thread and streams them under flow control.
   func serve(_ request: PullRequest, _ id: RequestID) {
     guard request.swarm == machine.gossip.swarm else {
-      links.refuseRequest(id, "it is for another swarm")
+      links.rejectRequest(id, "it is for another swarm")
       return
     }
-    // Of its own lane a node shows only what is durable; the log holds nothing else (G4).
+    // A node exposes only the durable part of its own lane; the log holds nothing else (G4).
 
     let byteMax = min(Int(request.bytesMax), machine.gossip.limits.pullBytesMax)
-    answer(id, isPull: true) { reader in
+    respond(id, isPull: true) { reader in
       let base = try reader.base(of: request.lane)
       guard request.first > base else { return [PullRefusal(base: base).encoded] }
       return try reader.bundles(
@@ -119,35 +118,35 @@ extension SwarmHost {
   }
 
   /// Responds with frames that are read on a reader thread.
-  func answer(
+  func respond(
     _ id: RequestID, isPull: Bool, _ frames: @escaping @Sendable (Reader) throws -> [[UInt8]]
   ) {
-    links.beginAnswer(id)
+    links.beginResponse(id)
     let result = stores?.storage.read(frames) { [inbox = stores?.inbox] outcome in
-      inbox?.call { $0.sendAnswer(outcome, id, isPull: isPull) }
+      inbox?.call { $0.sendResponse(outcome, id, isPull: isPull) }
     }
-    if result != .accepted { links.cancelAnswer(id) }
+    if result != .accepted { links.cancelResponse(id) }
   }
 
-  /// Sends what was read for a peer.
-  func sendAnswer(
+  /// Sends the frames read for a peer, or cancels the response if the read failed.
+  func sendResponse(
     _ outcome: Result<[[UInt8]], any Error>, _ id: RequestID, isPull: Bool
   ) {
     switch outcome {
     case .success(let frames):
-      if links.finishAnswer(id, frames), isPull { counters.pullsServed += 1 }
+      if links.finishResponse(id, frames), isPull { counters.pullsServed += 1 }
     case .failure(let error):
-      guard links.cancelAnswer(id) else { return }
+      guard links.cancelResponse(id) else { return }
       logger.log(.error, "could not read bundles for a peer", ["error": "\(error)"])
     }
   }
 
   /// Reads a stored header that contradicts one just seen.
-  func load(_ wanted: GossipEffects.HeaderRequest) {
+  func load(_ request: GossipEffects.HeaderRequest) {
     let inbox = stores?.inbox
-    let position = wanted.position
-    let conflicting = wanted.conflicting
-    // A read that is refused or fails is made up for: the peer goes on announcing the other bundle.
+    let position = request.position
+    let conflicting = request.conflicting
+    // A rejected or failed read is retried, because the peer keeps announcing the other bundle.
     _ = stores?.storage.read { reader in
       try reader.bundle(at: position)
     } completion: { outcome in
@@ -157,15 +156,15 @@ extension SwarmHost {
     }
   }
 
-  /// Takes what the verifier found, in the order it came.
-  func handle(_ finding: BundleVerifier.Finding) {
-    switch finding {
+  /// Handles the verifier's results in arrival order.
+  func handle(_ verdict: BundleVerifier.Verdict) {
+    switch verdict {
     case .bundles(let bundles, let peer, let arrival):
       recordArrival(of: bundles, from: peer)
       step(.bundles(bundles, from: peer, arrival))
     case .pullEnded(let pull, let outcome):
       step(.pullEnded(pull, outcome))
-    case .refused(let count, let peer, let reason):
+    case .rejected(let count, let peer, let reason):
       counters.bundlesRefused += UInt64(count)
       if peer != .ownDisk { links.drop(peer, "rejected a bundle", reason) }
     }

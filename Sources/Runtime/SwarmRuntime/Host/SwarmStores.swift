@@ -12,11 +12,11 @@ final class SwarmStores: Sendable {
   let storage: SwarmStorage
   let verifier = BundleVerifier()
   let journal: VoteJournal
-  let gate: FinalityVerifierWorker
+  let finalityVerifier: FinalityVerifierWorker
   let worker: ExecutionWorker
-  /// Reads the ledger beside the thread that executes.
+  /// Reads the ledger concurrently with the execution thread.
   let reader: LedgerReader
-  /// The same for reads that applying waits for.
+  /// The reader for loads that block applying operations.
   let urgentReader: LedgerReader
   let questions: UnloadedQuestions
   let settlements: UnloadedSettlements
@@ -35,7 +35,7 @@ final class SwarmStores: Sendable {
     self.storage = storage
     self.join = join
     self.inbox = inbox
-    (journal, gate, worker) = (finality.journal, finality.gate, finality.worker)
+    (journal, finalityVerifier, worker) = (finality.journal, finality.verifier, finality.worker)
     (reader, snapshots, scrubber) = (finality.reader, finality.snapshots, finality.scrubber)
     urgentReader = finality.urgentReader
     executed = finality.executed
@@ -45,22 +45,22 @@ final class SwarmStores: Sendable {
 
   /// Starts the threads that verify, execute and scrub.
   func start() {
-    snapshots.onCut { [inbox] in inbox.post(.execution(.snapshotKept($0))) }
-    snapshots.onDamage { [inbox] in inbox.post(.execution(.damaged($0))) }
+    snapshots.onCut { [inbox] in inbox.post(.execution(.snapshotRetained($0))) }
+    snapshots.onCorruption { [inbox] in inbox.post(.execution(.corrupt($0))) }
     verifier.start(reportingTo: inbox)
-    gate.start(reportingTo: inbox)
+    finalityVerifier.start(reportingTo: inbox)
     worker.start { [inbox] in inbox.post(.execution($0)) }
     scrubberThread.withLock { [scrubber, inbox] in
-      $0 = WorkerThread { scrubber.run { inbox.post(.execution(.damaged($0))) } }
+      $0 = WorkerThread { scrubber.run { inbox.post(.execution(.corrupt($0))) } }
     }
   }
 
-  /// Ends the threads and closes every file, then throws the first failure. Blocks that wait to be
+  /// Stops the threads and closes every file, then throws the first failure. Blocks that wait to be
   /// executed are executed after the next opening.
   func close() throws {
     settlements.close()
     verifier.stop()
-    gate.stop()
+    finalityVerifier.stop()
     scrubber.stop()
     worker.stop()
     scrubberThread.withLock { $0 }?.join()
@@ -71,20 +71,20 @@ final class SwarmStores: Sendable {
   }
 }
 
-/// The one way from the threads of a `SwarmStores` to the loop.
+/// The only channel from the threads of a `SwarmStores` to the event loop.
 ///
-/// The host reads only the inbox of the stores that are open, so nothing that is posted late can
-/// reach a later core. It needs no limit: every message answers work from a bounded queue.
+/// The host reads only the inbox of the open stores, so a late message cannot reach a later core.
+/// It needs no limit: every message results from work in a bounded queue.
 final class SwarmInbox: Sendable {
   enum Message: Sendable {
     /// Every batch of lanes and rows up to this one is durable.
     case durable(UInt64)
-    /// Every step of votes up to this one is durable.
+    /// Every vote step up to this one is durable.
     case votesDurable(UInt64)
-    case bundles(BundleVerifier.Finding)
-    case finality(FinalityVerifierWorker.Finding)
+    case bundles(BundleVerifier.Verdict)
+    case finality(FinalityVerifierWorker.Verdict)
     case execution(ExecutionWorker.Report)
-    case damaged(StorageCorruption)
+    case corrupt(StorageCorruption)
     /// A store has stopped, and why.
     case failed(String)
     case call(@Sendable (SwarmHost) -> Void)
@@ -92,43 +92,43 @@ final class SwarmInbox: Sendable {
 
   private struct State {
     var messages: [Message] = []
-    var damage: StorageCorruption?
-    var doorbell: Mailbox<Bool>?
+    var corruption: StorageCorruption?
+    var wakeup: Mailbox<Bool>?
   }
 
   private let state = Mutex(State())
 
-  /// The first damage that any thread has found, of the lanes before the rows.
-  var damage: StorageCorruption? { state.withLock { $0.damage } }
+  /// The first corruption that any thread has found; the lanes take precedence over the rows.
+  var corruption: StorageCorruption? { state.withLock { $0.corruption } }
 
   var isEmpty: Bool { state.withLock { $0.messages.isEmpty } }
 
-  /// Wakes the loop through a mailbox from now on, and at once for what has come already.
-  func attach(_ doorbell: Mailbox<Bool>) {
-    state.withLock { $0.doorbell = doorbell }
-    _ = doorbell.post(true)
+  /// Sets the mailbox that wakes the loop, and wakes it once for messages already queued.
+  func attach(_ wakeup: Mailbox<Bool>) {
+    state.withLock { $0.wakeup = wakeup }
+    _ = wakeup.post(true)
   }
 
   func post(_ message: consuming Message) {
     var message = Optional(message)
-    let doorbell = state.withLock { state in
+    let wakeup = state.withLock { state in
       if let message = message.take() { state.messages.append(message) }
-      return state.messages.count == 1 ? state.doorbell : nil
+      return state.messages.count == 1 ? state.wakeup : nil
     }
     // A full mailbox wakes the loop as well.
-    _ = doorbell?.post(true)
+    _ = wakeup?.post(true)
   }
 
   /// Runs a closure on the loop, unless the swarm is closed first.
   func call(_ body: @escaping @Sendable (SwarmHost) -> Void) { post(.call(body)) }
 
-  @Sendable func report(_ damage: StorageCorruption) {
+  @Sendable func report(_ corruption: StorageCorruption) {
     state.withLock { state in
-      if state.damage == nil || state.damage?.file == .state && damage.file == .log {
-        state.damage = damage
+      if state.corruption == nil || state.corruption?.file == .state && corruption.file == .log {
+        state.corruption = corruption
       }
     }
-    post(.damaged(damage))
+    post(.corrupt(corruption))
   }
 
   func removeAll() -> [Message] {

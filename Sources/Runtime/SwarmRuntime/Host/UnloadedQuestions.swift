@@ -54,7 +54,7 @@ final class UnloadedQuestions: QuestionStore {
   }
 }
 
-/// The same for the rows of the ledger.
+/// The ledger rows of unloaded questions, read like `UnloadedQuestions`.
 final class UnloadedSettlements: SettlementStore {
   /// The loop's own connection; `nil` once the swarm is closed.
   private let source: Mutex<(reader: LedgerReader, worker: ExecutionWorker, inbox: SwarmInbox)?>
@@ -88,7 +88,7 @@ final class UnloadedSettlements: SettlementStore {
         return try Ledger.settlement(rows.flatMap(\.self))
       }
     } catch {
-      inbox.post(.execution(LedgerDamage(error).map { .damaged($0) } ?? .failed("\(error)")))
+      inbox.post(.execution(LedgerCorruption(error).map { .corrupt($0) } ?? .failed("\(error)")))
       return nil
     }
   }

@@ -12,27 +12,27 @@ final class Embedder: Sendable {
   /// A small model on a busy CPU takes seconds for a batch.
   private static let batchTimeoutMilliseconds = 30_000
   private static let queryThreads = 4
-  /// Queries that wait together go in one request.
-  private static let queriesAtOnce = 16
+  /// Queued queries are batched into one request.
+  private static let queryBatchMax = 16
   private static let queuedMax = 256
 
-  private struct Work {
+  private struct Job {
     let texts: [String]
     let completion: Completion
   }
 
-  private let queries = Worker<Work>(jobsMax: queuedMax)
-  private let batches = Worker<Work>()
+  private let queries = Worker<Job>(jobsMax: queuedMax)
+  private let batches = Worker<Job>()
   private let isStopping = Atomic(false)
 
   init(_ settings: EmbeddingSettings, key: String?) {
-    func serve(_ queue: Worker<Work>, limit: Int, prefix: String, timeout: Int) {
+    func serve(_ queue: Worker<Job>, limit: Int, prefix: String, timeout: Int) {
       queue.start { [self] queue in
         let client = EmbeddingClient(settings, key: key) {
           self.isStopping.load(ordering: .relaxed)
         }
-        while let works = queue.nextBatch(limit: limit) {
-          Embedder.perform(works) { texts throws(EmbeddingFault) in
+        while let jobs = queue.nextBatch(limit: limit) {
+          Embedder.perform(jobs) { texts throws(EmbeddingFault) in
             try client.send(texts.map { prefix + $0 }, timeoutMilliseconds: timeout)
           }
         }
@@ -42,40 +42,40 @@ final class Embedder: Sendable {
       batches, limit: 1, prefix: settings.documentPrefix, timeout: Self.batchTimeoutMilliseconds)
     for _ in 0..<Self.queryThreads {
       serve(
-        queries, limit: Self.queriesAtOnce, prefix: settings.queryPrefix,
+        queries, limit: Self.queryBatchMax, prefix: settings.queryPrefix,
         timeout: Self.queryTimeoutMilliseconds)
     }
   }
 
-  /// Embeds the query of a recall; false when too many wait.
+  /// Embeds the query of a recall. Returns false if the queue is full.
   func embed(query: String, completion: @escaping Completion) -> Bool {
-    queries.submit(Work(texts: [query], completion: completion)) == .accepted
+    queries.submit(Job(texts: [query], completion: completion)) == .accepted
   }
 
-  /// Embeds memories. The caller has one batch under way at a time.
+  /// Embeds memories. The caller has one batch in flight at a time.
   func embed(memories: [String], completion: @escaping Completion) {
-    _ = batches.submit(Work(texts: memories, completion: completion))
+    _ = batches.submit(Job(texts: memories, completion: completion))
   }
 
-  /// Ends the threads; what waits is not completed.
+  /// Stops the threads without completing queued jobs.
   func stop() {
     isStopping.store(true, ordering: .relaxed)
     queries.cancel()
     batches.cancel()
   }
 
-  private static func perform(_ works: [Work], by send: EmbeddingClient.Send) {
+  private static func perform(_ jobs: [Job], by send: EmbeddingClient.Send) {
     do {
-      let batch = try EmbeddingClient.embed(works.flatMap(\.texts), by: send)
+      let batch = try EmbeddingClient.embed(jobs.flatMap(\.texts), by: send)
       var rest = batch.vectors[...]
-      for work in works {
-        var own = batch
-        own.vectors = Array(rest.prefix(work.texts.count))
-        rest.removeFirst(work.texts.count)
-        work.completion(.success(own))
+      for job in jobs {
+        var slice = batch
+        slice.vectors = Array(rest.prefix(job.texts.count))
+        rest.removeFirst(job.texts.count)
+        job.completion(.success(slice))
       }
     } catch {
-      for work in works { work.completion(.failure(error)) }
+      for job in jobs { job.completion(.failure(error)) }
     }
   }
 }

@@ -6,24 +6,24 @@ internal import JSONText
 
 /// Requests to an embedding server, over one connection. Used by one thread.
 package final class EmbeddingClient {
-  /// Vectors for some texts; `nil` for each that the server does not take.
+  /// The vectors of a batch of texts; `nil` for each text that the server rejects.
   package struct Batch: Sendable {
     /// In the order of the texts.
     package var vectors: [[Int8]?] = []
     /// The dimension of the server's vectors; 0 if it has returned none.
     package var dimensions = 0
-    /// Why the last text without a vector has none.
+    /// The reason why the last rejected text has no vector.
     package var refusal: String?
   }
 
-  /// Sends one request, and returns a vector for each text with the dimensions that they had.
+  /// Sends one request, and returns a vector for each text and their original dimension.
   package typealias Send = ([String]) throws(EmbeddingFault) -> (vectors: [[Int8]], dimensions: Int)
 
-  /// Characters that are sent of a text; most models take less.
+  /// The maximum number of characters sent per text; most models accept fewer.
   private static let lengthMax = 8_000
-  /// A text that the server refuses is halved down to this length.
+  /// A text that the server rejects is halved down to this length.
   private static let lengthMin = 64
-  /// Statuses with which servers refuse a text for its length.
+  /// Statuses with which servers reject a text for its length.
   private static let lengthStatuses: Set = [400, 413, 422, 500]
 
   private let settings: EmbeddingSettings
@@ -39,9 +39,9 @@ package final class EmbeddingClient {
     if let key { headers.append(HTTPField("Authorization", "Bearer \(key)")) }
   }
 
-  /// Embeds texts so that no bad one affects another. If their request fails, a probe tells a
-  /// server that is down, which throws, from one that refuses a text or so many: then the request
-  /// is split.
+  /// Embeds texts, isolating the ones that fail. After a failed request, a probe checks the server:
+  /// if it is down, this throws; if it only rejected a text or the batch size, the request is
+  /// split.
   package static func embed(_ texts: [String], by send: Send) throws(EmbeddingFault) -> Batch {
     let texts = texts.map { String($0.unicodeScalars.prefix(lengthMax)) }
     do {
@@ -55,7 +55,7 @@ package final class EmbeddingClient {
     while let part = parts.popLast() {
       do throws(EmbeddingFault) {
         let reply =
-          try part.count == 1 ? shortening(part[part.startIndex], by: send) : send(Array(part))
+          try part.count == 1 ? sendTruncating(part[part.startIndex], by: send) : send(Array(part))
         batch.vectors += reply.vectors.map { reply.dimensions == batch.dimensions ? $0 : nil }
       } catch {
         // The server may have gone down meanwhile.
@@ -73,7 +73,7 @@ package final class EmbeddingClient {
     return batch
   }
 
-  private static func shortening(
+  private static func sendTruncating(
     _ text: String, by send: Send
   ) throws(EmbeddingFault) -> (vectors: [[Int8]], dimensions: Int) {
     do {
@@ -81,7 +81,7 @@ package final class EmbeddingClient {
     } catch {
       let half = text.unicodeScalars.count / 2
       guard half >= lengthMin, lengthStatuses.contains(error.status ?? 0) else { throw error }
-      return try shortening(String(text.unicodeScalars.prefix(half)), by: send)
+      return try sendTruncating(String(text.unicodeScalars.prefix(half)), by: send)
     }
   }
 
@@ -89,12 +89,12 @@ package final class EmbeddingClient {
   func send(
     _ texts: [String], timeoutMilliseconds: Int
   ) throws(EmbeddingFault) -> (vectors: [[Int8]], dimensions: Int) {
-    let members: [(String, JSONValue?)] = [
+    let fields: [(String, JSONValue?)] = [
       ("model", .string(settings.model)), ("input", .strings(texts)), ("encoding_format", "float"),
       ("dimensions", settings.dimensions.map { .number($0) }),
     ]
     let body = JSONValue.object(
-      members.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
+      fields.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
     do {
       let response = try post(body.compact, timeoutMilliseconds)
       guard response.status == 200 else { throw EmbeddingFault(response) }
@@ -125,7 +125,7 @@ package final class EmbeddingClient {
 extension EmbeddingFault {
   /// The fault of a response, with the server's own message.
   fileprivate init(_ response: HTTPClientResponse) {
-    // A proxy's page says nothing that its status does not.
+    // A proxy's error page adds nothing to its status.
     let body = try? JSONValue.parse(response.body)
     let error = body?["error"] ?? body?["detail"] ?? body
     let message = (error?["message"] ?? error)?.string.map { ": \($0.prefix(200))" } ?? ""

@@ -9,25 +9,25 @@ internal import Telemetry
 
 /// The event loop's state of the embedding server, and of the memories that wait for it.
 struct EmbeddingState {
-  /// The pause after a failed batch; it doubles with each.
-  static let pauses = TimeSpan.milliseconds(250)...TimeSpan.seconds(8)
-  /// The pause before texts that the server did not take are tried again; it doubles too.
+  /// The bounds of the exponential backoff after a failed batch.
+  static let retryDelays = TimeSpan.milliseconds(250)...TimeSpan.seconds(8)
+  /// The bounds of the exponential backoff for texts that the server rejected.
   static let deferrals = TimeSpan.seconds(2)...TimeSpan.seconds(600)
 
   let embedder: Embedder
-  /// The model as the server last answered.
+  /// The model as of the server's last response.
   var model: EmbeddingModel
-  /// Whether a batch is under way or its retry is scheduled, and whether memories came meanwhile.
+  /// Whether a batch is in flight or scheduled for retry, and whether memories arrived meanwhile.
   var isBusy = false
-  var hasNews = false
-  var pause = pauses.lowerBound
+  var hasNewMemories = false
+  var retryDelay = retryDelays.lowerBound
   var deferral = deferrals.lowerBound
   var isRetryScheduled = false
   var isRetryDue = false
-  /// Why the last batch failed; and why and when the last query did.
+  /// The failures of the last batch and of the last query.
   var batchFailure: String?
   var queryFailure: (reason: String, at: Instant)?
-  /// Since when the queue has not been empty, and when it was last counted.
+  /// The times at which the queue became nonempty and was last counted.
   var behindSince: Instant?
   var countedAt: Instant?
   var counters = EmbeddingCounters()
@@ -37,15 +37,15 @@ struct EmbeddingState {
 extension MemoryReplicator {
   private static let batchSize = 32
   /// Deferred memories that one retry queues again.
-  private static let retriedAtOnce = 1_024
-  /// For so long after a failed query, recalls do not wait for the server.
-  private static let queryPause = TimeSpan.seconds(1)
-  /// From this lag on, and for so long after a failed query, it is a trouble.
+  private static let retryBatchSize = 1_024
+  /// The time after a failed query during which recalls skip the server.
+  private static let queryCooldown = TimeSpan.seconds(1)
+  /// The lag that raises a health condition; also the condition's duration after a failed query.
   private static let lagMax = TimeSpan.seconds(60)
 
   var hasEmbeddingModel: Bool { embedding != nil }
 
-  private func change(_ body: (inout EmbeddingState) -> Void) {
+  private func updateEmbedding(_ body: (inout EmbeddingState) -> Void) {
     guard var state = embedding else { return }
     body(&state)
     embedding = state
@@ -55,21 +55,21 @@ extension MemoryReplicator {
 
   func embed(_ query: String, completion: @escaping (Embedding?) -> Void) {
     let timeout = TimeSpan.milliseconds(UInt64(Embedder.queryTimeoutMilliseconds))
-    let isPaused = embedding?.queryFailure.map { moment.instant < $0.at + Self.queryPause } ?? false
-    let late = EmbeddingFault(reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
+    let isPaused = embedding?.queryFailure.map { moment.instant < $0.at + Self.queryCooldown } ?? false
+    let timeoutFault = EmbeddingFault(reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
     let wait = swarm.waits.begin(
-      .reading, until: moment.instant + (isPaused ? .zero : timeout), onTimeout: .failure(late)
+      .reading, until: moment.instant + (isPaused ? .zero : timeout), onTimeout: .failure(timeoutFault)
     ) { [weak self] (result: Result<EmbeddingClient.Batch, EmbeddingFault>) in
-      completion(self?.take(query: result, isPaused: isPaused))
+      completion(self?.handle(query: result, isPaused: isPaused))
     }
     guard !isPaused else { return }
-    // A query that finds the queue full ends with its wait.
+    // A query that finds the queue full times out.
     _ = embedding?.embedder.embed(query: query) { [inbox] result in
       inbox.call { $0.waits.end(wait, with: result) }
     }
   }
 
-  private func take(
+  private func handle(
     query result: Result<EmbeddingClient.Batch, EmbeddingFault>, isPaused: Bool
   ) -> Embedding? {
     switch result {
@@ -85,7 +85,7 @@ extension MemoryReplicator {
     return nil
   }
 
-  /// Returns the model that has made some vectors, and tells the engine if that is news.
+  /// Returns the model that produced a batch, and notifies the engine if it has changed.
   private func observe(_ batch: EmbeddingClient.Batch) -> EmbeddingModel? {
     guard let known = embedding?.model else { return nil }
     let model = known.having(dimensions: batch.dimensions)
@@ -102,18 +102,18 @@ extension MemoryReplicator {
 
   // MARK: Memories
 
-  /// Embeds the next memories that lack a vector, and goes on until there are none.
+  /// Embeds memories that lack a vector, batch by batch, until none remain.
   func embedMemories() {
     guard let state = embedding, isRunning else { return }
-    guard !state.isBusy else { return change { $0.hasNews = true } }
-    change { ($0.isBusy, $0.hasNews) = (true, false) }
+    guard !state.isBusy else { return updateEmbedding { $0.hasNewMemories = true } }
+    updateEmbedding { ($0.isBusy, $0.hasNewMemories) = (true, false) }
     let isRetryDue = state.isRetryDue
-    if isRetryDue { change { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
-    // Counting costs as much as there is to count.
+    if isRetryDue { updateEmbedding { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
+    // Counting is linear in the size of the backlog.
     let isCountDue = state.countedAt.map { moment.instant >= $0 + .seconds(1) } ?? true
     withEngine { engine -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
       guard !engine.store.isDiskFull else { throw MemoryFault.failed("the disk is full") }
-      if isRetryDue { try engine.retryDeferred(limit: Self.retriedAtOnce) }
+      if isRetryDue { try engine.retryDeferred(limit: Self.retryBatchSize) }
       let texts = try engine.unembeddedTexts(limit: Self.batchSize)
       return (
         texts, isCountDue || texts.count < Self.batchSize ? try engine.embeddingBacklog() : nil
@@ -121,20 +121,20 @@ extension MemoryReplicator {
     } completion: { [weak self] result in
       guard let self else { return }
       guard case .success(let (texts, backlog)) = result else { return resume(after: .seconds(1)) }
-      if let backlog { note(backlog) }
+      if let backlog { recordBacklog(backlog) }
       guard !texts.isEmpty else {
-        change { ($0.isBusy, $0.batchFailure) = (false, nil) }
-        if embedding?.hasNews == true { embedMemories() }
+        updateEmbedding { ($0.isBusy, $0.batchFailure) = (false, nil) }
+        if embedding?.hasNewMemories == true { embedMemories() }
         return
       }
 
       embedding?.embedder.embed(memories: texts.map(\.words)) { [inbox] result in
-        inbox.call { $0.memories?.take(result, for: texts) }
+        inbox.call { $0.memories?.handle(result, for: texts) }
       }
     }
   }
 
-  private func take(
+  private func handle(
     _ result: Result<EmbeddingClient.Batch, EmbeddingFault>, for texts: [UnembeddedText]
   ) {
     guard let state = embedding else { return }
@@ -142,10 +142,10 @@ extension MemoryReplicator {
     case .failure(let fault):
       embedding?.counters.failures += 1
       embedding?.batchFailure = fault.reason
-      embedding?.pause = min(state.pause.doubled, EmbeddingState.pauses.upperBound)
-      resume(after: max(state.pause, .seconds(min(fault.retryAfterSeconds ?? 0, 60))))
+      embedding?.retryDelay = min(state.retryDelay.doubled, EmbeddingState.retryDelays.upperBound)
+      resume(after: max(state.retryDelay, .seconds(min(fault.retryAfterSeconds ?? 0, 60))))
     case .success(let batch):
-      change { ($0.batchFailure, $0.pause) = (nil, EmbeddingState.pauses.lowerBound) }
+      updateEmbedding { ($0.batchFailure, $0.retryDelay) = (nil, EmbeddingState.retryDelays.lowerBound) }
       if let reason = batch.refusal {
         swarm.logger.log(.warning, "the embedding server rejected a memory", ["reason": reason])
       }
@@ -164,15 +164,15 @@ extension MemoryReplicator {
     }
   }
 
-  private func resume(after pause: TimeSpan) {
-    loop.schedule(at: loop.now() + pause.nanoseconds) { [weak self] in
+  private func resume(after delay: TimeSpan) {
+    loop.schedule(at: loop.now() + delay.nanoseconds) { [weak self] in
       self?.embedding?.isBusy = false
       self?.embedMemories()
     }
   }
 
-  /// Takes the size of the queue, and schedules the retry of deferred memories.
-  private func note(_ backlog: (pending: Int, deferred: Int)) {
+  /// Records the size of the queue, and schedules the retry of deferred memories.
+  private func recordBacklog(_ backlog: (pending: Int, deferred: Int)) {
     guard var state = embedding else { return }
     defer { embedding = state }
     state.countedAt = moment.instant
@@ -199,8 +199,8 @@ extension MemoryReplicator {
     return counters
   }
 
-  /// Why recall is not as good as the model could make it, if it is not.
-  var embeddingTrouble: String? {
+  /// The reason why semantic search is degraded, if it is.
+  var embeddingCondition: String? {
     guard let state = embedding else { return nil }
     let waiting = "\(state.counters.pending) memories are waiting to be embedded"
     if let reason = state.batchFailure { return "\(waiting), and the server is failing: \(reason)" }

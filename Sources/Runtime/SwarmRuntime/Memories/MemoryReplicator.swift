@@ -29,7 +29,7 @@ internal import SwarmState
 final class MemoryReplicator: MemoryBackend {
   unowned let swarm: SwarmHost
   let inbox: SwarmInbox
-  /// Whether the swarm was closed since: requests under way may still call.
+  /// Whether the swarm has been closed; in-flight requests may still call back.
   private(set) var isStopped = false
   let thread: MemoryWorker
   var embedding: EmbeddingState?
@@ -37,18 +37,18 @@ final class MemoryReplicator: MemoryBackend {
   private(set) var isCataloged = false
   /// For events, which are routed on this thread.
   private var owners: [SpaceID: AgentID] = [:]
-  /// Who waits for the answers of other nodes.
-  var inquiries: [RequestID: (Result<[UInt8], ReadFault>) -> Void] = [:]
-  /// Answers that came, until their ends do.
-  var answers: [RequestID: [UInt8]] = [:]
+  /// The completions of requests to other nodes.
+  var pendingRequests: [RequestID: (Result<[UInt8], ReadFault>) -> Void] = [:]
+  /// Response frames, buffered until their streams end.
+  var responses: [RequestID: [UInt8]] = [:]
   private lazy var timer = loop.makeTimer { [unowned self] in
-    lookTime = nil
+    nextTickTime = nil
     tick()
   }
-  /// When the core gets its next tick, by the loop's clock.
-  private var lookTime: UInt64?
+  /// On the event loop's clock.
+  private var nextTickTime: UInt64?
   var driver: ReplicationDriver
-  /// How often something about memories has come to the disk.
+  /// The number of durable batches that changed memories.
   private var changeCount: UInt64 = 0
   var counters = MemoryCounters()
 
@@ -57,7 +57,7 @@ final class MemoryReplicator: MemoryBackend {
     let files = MemoryFiles(swarm.setup.paths, key: swarm.configuration.nodeKey)
     try Files.makeDirectory(files.directory)
     let (storage, reserve) = (stores.storage, swarm.setup.reserve)
-    let (own, view) = (swarm.configuration.node, MemoryReplicator.view(of: swarm))
+    let (localNode, view) = (swarm.configuration.node, MemoryReplicator.view(of: swarm))
     driver = ReplicationDriver(view: view)
     let settings = swarm.configuration.settings.embeddings
     embedding = try settings.map { settings in
@@ -75,11 +75,11 @@ final class MemoryReplicator: MemoryBackend {
       return try MemoryEngine(
         reading: { try reader.writeThroughRows($0, parameters: $1, limit: $2) },
         texts: MemoryStore(directory: files.directory, secret: files.secret, reserve: reserve),
-        node: own, view: view, model: model)
+        node: localNode, view: view, model: model)
     } onCataloged: { [inbox] in
-      inbox.call { $0.memories?.noteCataloged() }
+      inbox.call { $0.memories?.markCataloged() }
     }
-    look(after: .zero)
+    scheduleTick(after: .zero)
   }
 
   var node: any SwarmNode { swarm.node }
@@ -87,7 +87,7 @@ final class MemoryReplicator: MemoryBackend {
   var moment: Moment { swarm.moment }
   var isRunning: Bool { !isStopped && swarm.isRunning }
 
-  /// Accepts no more work, and returns the function that ends the threads, which blocks.
+  /// Stops accepting work, and returns a blocking function that stops the threads.
   func stop() -> @Sendable () -> Void {
     isStopped = true
     loop.cancel(timer)
@@ -97,18 +97,18 @@ final class MemoryReplicator: MemoryBackend {
     }
   }
 
-  /// Takes note that something about memories is on the disk.
-  func noteChange() {
+  /// Records that a change to memories is durable.
+  func recordChange() {
     changeCount += 1
-    look()
+    scheduleTick()
   }
 
   /// Schedules a tick, unless one is due earlier.
-  func look(after span: TimeSpan = .milliseconds(100)) {
+  func scheduleTick(after delay: TimeSpan = .milliseconds(100)) {
     guard !isStopped else { return }
-    let time = loop.now() + span.nanoseconds
-    if let lookTime, lookTime <= time { return }
-    lookTime = time
+    let time = loop.now() + delay.nanoseconds
+    if let nextTickTime, nextTickTime <= time { return }
+    nextTickTime = time
     loop.arm(timer, at: time)
   }
 
@@ -118,21 +118,21 @@ final class MemoryReplicator: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    consult(work, patience: MemoryReplicator.indexingPatience, completion: completion)
+    consult(work, timeout: MemoryReplicator.indexingTimeout, completion: completion)
   }
 
   /// The time that work waits for the engine's indexing, unless its request has a deadline.
-  private static let indexingPatience = TimeSpan.seconds(25)
+  private static let indexingTimeout = TimeSpan.seconds(25)
 
   func consult<Value: Sendable>(
-    _ work: @escaping @Sendable (MemoryEngine) throws -> Value, patience: TimeSpan,
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value, timeout: TimeSpan,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    let expiry = SuspendingClock.now + .nanoseconds(patience.nanoseconds)
-    let wait = swarm.begin(.reading, late: .failure(.busy), completion: completion)
+    let expiry = SuspendingClock.now + .nanoseconds(timeout.nanoseconds)
+    let wait = swarm.begin(.reading, onTimeout: .failure(.busy), completion: completion)
 
     let now = node.wallMilliseconds
-    let isTaken =
+    let isAccepted =
       !isStopped
       && thread.submit { [changeCount, inbox] engine in
         let result = Result {
@@ -142,7 +142,7 @@ final class MemoryReplicator: MemoryBackend {
           return try work(engine)
         }.mapError(MemoryFault.init)
         if case .failure(.engine(.indexing)) = result, SuspendingClock.now < expiry { return nil }
-        // Without an engine there is nothing to learn.
+        // Without an engine there are no owners to report.
         let owners = (try? engine.get())?.takeOwners() ?? []
         return { failure in
           inbox.call { host in
@@ -154,7 +154,7 @@ final class MemoryReplicator: MemoryBackend {
           }
         }
       }
-    if !isTaken {
+    if !isAccepted {
       loop.schedule(at: loop.now()) { [weak swarm] in
         swarm?.waits.end(wait, with: Result<Value, MemoryFault>.failure(.busy))
       }
@@ -163,8 +163,7 @@ final class MemoryReplicator: MemoryBackend {
 
   func owner(of space: SpaceID) -> AgentID? { owners[space] }
 
-  /// Takes note that the catalog has become current.
-  private func noteCataloged() {
+  private func markCataloged() {
     isCataloged = true
     embedMemories()
   }
@@ -179,7 +178,7 @@ final class MemoryReplicator: MemoryBackend {
     of swarm: SwarmHost
   ) -> [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     if let record = swarm.node.swarmRecord {
-      let heads = swarm.ask { $0.gossip.heads }
+      let heads = swarm.withMachine { $0.gossip.heads }
       return record.authors.map { node in
         (
           node, heads.filter { $0.node == node }.map(\.lane),
@@ -189,39 +188,39 @@ final class MemoryReplicator: MemoryBackend {
     }
     var lanes = SortedMap<NodeID, [LaneID]>()
     for voter in swarm.configuration.genesis.voters { lanes[voter.node] = [] }
-    for member in swarm.ask({ $0.tables.members }) { lanes[member.node] = [] }
-    for head in swarm.ask({ $0.gossip.heads }) where lanes[head.node] != nil {
+    for member in swarm.withMachine({ $0.tables.members }) { lanes[member.node] = [] }
+    for head in swarm.withMachine({ $0.gossip.heads }) where lanes[head.node] != nil {
       lanes[head.node]?.append(head.lane)
     }
     return lanes.entries.map { entry in
-      (entry.key, entry.value, swarm.node.ask { $0.control.isRemoved(entry.key) })
+      (entry.key, entry.value, swarm.node.withMachine { $0.control.isRemoved(entry.key) })
     }
   }
 }
 
 extension MemoryFault {
-  /// Says what a failure means to whoever asked.
+  /// Converts any error to the fault reported to the caller.
   init(_ error: any Error) {
     switch error {
     case let fault as MemoryFault: self = fault
     case let fault as MemoryEngineFault: self = .engine(fault)
-    // open set: errors of everything that is read
+    // open set: errors of any read
     default: self = .failed("\(error)")
     }
   }
 }
 
-/// What was counted of memories since the node started; for metrics.
+/// The memory metrics since the node started.
 struct MemoryCounters {
-  /// Questions that other holders answered for this node.
-  var questionsForwarded: UInt64 = 0
+  /// Queries that this node forwarded to other replicas.
+  var queriesForwarded: UInt64 = 0
   /// As of the latest step of the replication core.
   var replication = ReplicationCounters()
   var status = ReplicaStatus()
 }
 
 extension SwarmHost {
-  /// The memories as the service uses them; another object after every reopening.
+  /// The service's interface to memories; replaced whenever the swarm is reopened.
   package var memoryBackend: (any MemoryBackend)? { memories }
 
   /// Whether this node has the memories that belong here; if it is leaving, whether it has none.
@@ -239,7 +238,7 @@ extension MemoryCounters: MetricSource {
     "swarmoracle_memory_texts_given_total": Metric(
       "Memory contents sent to other replicas.", \.replication.textsSent),
     "swarmoracle_memory_questions_forwarded_total": Metric(
-      "Memory queries forwarded to other replicas.", \.questionsForwarded),
+      "Memory queries forwarded to other replicas.", \.queriesForwarded),
     "swarmoracle_memory_texts_missing": Metric(
       "Memories that this node should replicate but has no content for.", \.status.missingCount),
     "swarmoracle_memory_texts_lost": Metric(

@@ -17,7 +17,7 @@ package struct ControlRepair {
   package init(node: String, data: String) throws {
     (self.node, path) = (node, "\(data)/control")
     report = try ControlStorage.inspect(path)
-    // What remains of the log may predate other members.
+    // The surviving part of the log may predate other members.
     let peers = Files.contents(of: Files.resolve(NodeConfiguration.peersFileName, in: node)) ?? []
     memberCount = max(
       peers.count { $0 == UInt8(ascii: "\n") }, report.configuration?.members.count ?? 0)
@@ -32,7 +32,7 @@ package struct ControlRepair {
       .permanent("its Raft log, with all keys, leases, locks and settings"))
   }
 
-  /// The repair in words.
+  /// A description of the repair for the operator.
   package var plan: String {
     memberCount == 1
       ? "keep a copy, and cut the log off before the damage if possible; later changes are lost"
@@ -41,20 +41,20 @@ package struct ControlRepair {
         + "the --sole-voter"
   }
 
-  /// Repairs the log and returns where the damaged one is. Unless `isForced`, it returns `nil`
-  /// rather than give up a log that no majority can replace.
+  /// Repairs the log and returns the path of the corrupt copy. Unless `isForced`, it returns `nil`
+  /// rather than discard a log that no majority can replace.
   package func run(isForced: Bool) throws -> String? {
     if memberCount == 1, let copy = try truncate() { return copy }
     guard isForced || report.configuration?.voters.count ?? memberCount >= 3 else { return nil }
     let founded = Files.resolve(NodeConfiguration.foundedFileName, in: node)
-    // Without it a founder would begin in its first life again and could vote twice.
+    // Without it, an initial member would restart in its first incarnation and could vote twice.
     if !Files.exists(founded) { try Files.create(founded, Array("yes\n".utf8)) }
     let aside = try Quarantine.move(directory: path)
     try JournalMark.remove(of: path)
     return aside
   }
 
-  /// Cuts the log off before the damage, and returns where a copy is; `nil` without a usable
+  /// Truncates the log before the corruption and returns the path of a copy; `nil` without a usable
   /// prefix.
   package func truncate() throws -> String? {
     let data = Files.parent(of: path)

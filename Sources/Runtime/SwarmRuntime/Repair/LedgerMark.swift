@@ -11,22 +11,22 @@ package struct LedgerMark {
   /// Reads the mark in the root of a swarm; `nil` before its first block.
   package init?(root: String) {
     paths = SwarmPaths(data: root)
-    guard let height = JournalMark.read(of: paths.ledger.own)?.first else { return nil }
+    guard let height = JournalMark.read(of: paths.ledger.installed)?.first else { return nil }
     self.height = height
   }
 
-  /// The durable blocks that a readable ledger lacks, in words.
+  /// A description of the durable blocks that a readable ledger lacks.
   package var loss: String? {
-    guard let stored = LedgerDatabase.storedHeight(in: paths.ledger.own), stored < height else {
+    guard let stored = LedgerDatabase.storedHeight(in: paths.ledger.installed), stored < height else {
       return nil
     }
     return "the ledger ends at block \(stored), but block \(height) was durable"
   }
 
-  /// Records the blocks that must come back, unless the ledger has them, and withdraws the mark.
+  /// If the ledger is behind the mark, records the missing blocks as lost and removes the mark.
   package func retireIfAhead() throws {
-    guard LedgerDatabase.storedHeight(in: paths.ledger.own) ?? 0 < height else { return }
+    guard LedgerDatabase.storedHeight(in: paths.ledger.installed) ?? 0 < height else { return }
     try LossLog(in: paths.root).add(.blocks(through: height))
-    try JournalMark.remove(of: paths.ledger.own)
+    try JournalMark.remove(of: paths.ledger.installed)
   }
 }

@@ -5,63 +5,63 @@ internal import LedgerStorage
 internal import Platform
 internal import Telemetry
 
-/// Sets a damaged ledger aside, and counts that in the book of the repairs of lanes and rows, so
-/// that a broken disk does not keep a node making its ledger anew for ever.
+/// Sets a corrupt ledger aside and counts that in the swarm's repair log, so that a faulty disk
+/// cannot cause endless rebuilds.
 ///
 /// ```
 /// found ─► counted ─► marker ─► opening: too often? ─► set aside ─► marker removed
 /// ```
 ///
-/// When only the tree over its rows is damaged the file of that is removed, and the ledger stays.
+/// If only the Merkle tree is corrupt, its file is removed and the ledger is kept.
 struct LedgerRepair {
-  /// The file's name by which an opening knows that the ledger was found damaged.
+  /// The name of the file that marks the ledger as corrupt for the next open.
   private static let markerName = "damaged"
-  /// Begins the marker when only the tree is damaged.
-  private static let treeWord = "tree: "
+  /// The marker's prefix when only the tree is corrupt.
+  private static let treePrefix = "tree: "
 
   /// The ledger's directory.
   let directory: String
-  /// The node's directory, for who is told what to do.
+  /// Used in the instructions to the operator.
   let nodeDirectory: String
-  let books: RepairLog
+  let repairLog: RepairLog
   let logger: Logger
 
   init(_ setup: SwarmSetup) {
-    directory = setup.paths.ledger.own
+    directory = setup.paths.ledger.installed
     nodeDirectory = setup.configuration.directory
-    books = setup.repairLog
+    repairLog = setup.repairLog
     logger = setup.logger
   }
 
   private var marker: String { "\(directory)/\(LedgerRepair.markerName)" }
 
-  /// Writes down durably what was found, once until it is repaired.
-  func note(_ damage: LedgerDamage) throws {
+  /// Durably records the corruption, unless a repair is already pending.
+  func record(_ corruption: LedgerCorruption) throws {
     guard !Files.exists(marker) else { return }
-    try books.appendHistory(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
-    let word = damage.isOfTree ? LedgerRepair.treeWord : ""
-    try StoredFile.replace(marker, with: Array("\(word)\(damage.finding)\n".utf8))
+    try repairLog.appendHistory(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
+    let prefix = corruption.isOfTree ? LedgerRepair.treePrefix : ""
+    try StoredFile.replace(marker, with: Array("\(prefix)\(corruption.finding)\n".utf8))
   }
 
-  /// Sets the ledger aside if damage of it is written down; throws when that was so often lately
-  /// that something else is wrong.
-  func carryOut() throws {
+  /// Sets the ledger aside if it is marked as corrupt. Throws after too many recent repairs, which
+  /// indicate another fault.
+  func runIfMarked() throws {
     guard Files.exists(marker) else { return }
-    guard try books.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) == false else {
+    guard try repairLog.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) == false else {
       throw StartError(
         "the ledger in \(directory) is corrupt; this node's databases were repaired "
           + "\(RepairLog.repairsMax) times within an hour, so the disk or RAM of this host is "
           + "probably faulty; check them, then run: swarmoracle recover "
           + "\(ShellText.quoted(nodeDirectory)) --apply")
     }
-    // An unreadable marker stands for damage to the whole ledger.
+    // An unreadable marker counts as corruption of the whole ledger.
     let finding = String(decoding: (try? StoredFile.read(marker)) ?? [], as: UTF8.self)
-    if finding.hasPrefix(LedgerRepair.treeWord) {
+    if finding.hasPrefix(LedgerRepair.treePrefix) {
       try TreeFile.remove(from: directory)
       try Files.remove(marker)
       logger.log(
         .warning, "the ledger's Merkle tree is corrupt; rebuilding it from the rows",
-        ["found": String(finding.dropFirst(LedgerRepair.treeWord.count).dropLast())])
+        ["found": String(finding.dropFirst(LedgerRepair.treePrefix.count).dropLast())])
       return
     }
     let path = try LedgerDatabase.setAside(directory)

@@ -5,42 +5,42 @@ internal import LaneStorage
 internal import Platform
 internal import Telemetry
 
-/// Why a node that holds lanes can go on only by a snapshot.
+/// The error that a node with existing lanes can continue only from a snapshot.
 struct RejoinNeeded: Error, CustomStringConvertible {
   let description: String
-  /// What the snapshot has to replace.
+  /// The data that the snapshot must replace.
   let scope: RejoinScope
-  /// Whether something of this host is at fault: that must not happen too often.
-  var isFault = true
+  /// Whether this host is at fault, which counts toward the limit on rejoins.
+  var isLocalFault = true
 }
 
-/// Has a node join again by a snapshot, when what it holds leads no further: its lanes begin after
-/// a base, so rows or a ledger that are damaged cannot be made again from them, or all peers have
-/// let go of what it lacks. In the first case a snapshot of its own does, if it has one, and only
-/// what is damaged is replaced: nobody may have the final blocks that this node has.
+/// Recovery from a snapshot when the local data is insufficient: either the lanes are pruned, so
+/// that corrupt rows or a corrupt ledger cannot be rebuilt from them, or all peers have pruned
+/// bundles that the node lacks. In the first case the node uses its own snapshot, if it has one,
+/// and replaces only the corrupt data, because it may hold the only copy of some final blocks.
 ///
 /// ```
-/// wanted ─► lanes, rows and ledger set aside ─► snapshot installed ─► rescued ─► done
+/// requested ─► lanes, rows and ledger set aside ─► snapshot installed ─► rescued ─► done
 /// ```
 ///
-/// The key, the votes and the control log stay. What the lanes that were set aside hold beyond the
-/// snapshot waits in `rescued.db`, as after a repair: nothing is lost that only this node has. Nor
-/// are proofs of forks, without which it could end with the wrong side of one again.
+/// The key, the vote journal and the Raft log are kept. Bundles newer than the snapshot move to
+/// `rescued.db`, as after a repair, so data that only this node has is not lost. Fork proofs are
+/// kept too, or the node could adopt the wrong branch again.
 ///
-/// The book is one small file, replaced as a whole; each step can be the last before a crash.
+/// Progress is stored in one small, atomically replaced file, so a crash after any step is safe.
 package enum Rejoin {
 
-  /// Times within an hour beyond which a node does not try again by itself.
-  static let countMax = 3
+  /// The maximum number of automatic rejoins per hour.
+  static let attemptsMax = 3
   private static let windowMilliseconds: UInt64 = 3_600_000
 
-  /// What the book says.
-  private struct Book {
+  /// The content of the progress file.
+  private struct State {
     enum Stage: Equatable {
       case none
-      case wanted
-      /// Moved to names with this end.
-      case aside(String)
+      case requested
+      /// The old files are renamed with this suffix.
+      case setAside(String)
     }
 
     var stage = Stage.none
@@ -49,125 +49,125 @@ package enum Rejoin {
     var times: [UInt64] = []
   }
 
-  /// Writes down durably that a node must join again.
-  static func note(
+  /// Durably records that the node must rejoin.
+  static func record(
     _ needed: RejoinNeeded, _ setup: SwarmSetup
   ) throws {
     setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(needed)"])
-    var book = try book(at: setup.paths.rejoin)
-    if book.stage == .none, needed.isFault { book.times.append(SystemClock.wallMilliseconds) }
-    if book.stage == .none || book.stage == .wanted {
-      book.stage = .wanted
-      book.scope = needed.scope
-      book.reason = String(needed.description.map { $0.isNewline ? " " : $0 })
-      try write(book, setup)
+    var state = try state(at: setup.paths.rejoin)
+    if state.stage == .none, needed.isLocalFault { state.times.append(SystemClock.wallMilliseconds) }
+    if state.stage == .none || state.stage == .requested {
+      state.stage = .requested
+      state.scope = needed.scope
+      state.reason = String(needed.description.map { $0.isNewline ? " " : $0 })
+      try write(state, setup)
     }
   }
 
-  /// Sets aside what leads no further; true while a snapshot is to be fetched or was just made.
+  /// Sets the unusable data aside. Returns true while a rejoin is in progress.
   static func begin(_ setup: SwarmSetup) throws -> Bool {
     let paths = setup.paths
-    var book = try book(at: setup.paths.rejoin)
-    if book.stage == .none { return false }
-    if book.stage == .wanted {
+    var state = try state(at: setup.paths.rejoin)
+    if state.stage == .none { return false }
+    if state.stage == .requested {
       let start =
         SystemClock.wallMilliseconds - min(SystemClock.wallMilliseconds, windowMilliseconds)
-      guard book.times.count(where: { $0 >= start }) <= countMax else {
+      guard state.times.count(where: { $0 >= start }) <= attemptsMax else {
         throw StartError(
-          "\(book.reason); this node rejoined \(countMax) times within an hour, which "
+          "\(state.reason); this node rejoined \(attemptsMax) times within an hour, which "
             + "indicates another fault; find it, then remove \(setup.paths.rejoin) and start "
             + "the node again")
       }
-      // What is there stays until it is known that the own snapshot is whole.
-      let isAlone = book.scope != .all
-      if isAlone, try OwnSnapshot.offer(paths, setup) == false {
-        book.scope = .all
+      // Keep the existing data until the node's own snapshot is known to be intact.
+      let usesOwnSnapshot = state.scope != .all
+      if usesOwnSnapshot, try OwnSnapshot.stage(paths, setup) == false {
+        state.scope = .all
       }
       // Opening may have set corrupt rows aside within the same second.
-      let files = [paths.swarm.own, paths.rows, paths.ledger.own].map {
+      let files = [paths.swarm.installed, paths.rows, paths.ledger.installed].map {
         String($0.dropFirst(paths.root.count + 1))
       }
-      book.stage = .aside(Quarantine(directory: paths.root, files: files).timestamp)
-      try write(book, setup)
+      state.stage = .setAside(Quarantine(directory: paths.root, files: files).timestamp)
+      try write(state, setup)
     }
-    guard case .aside(let mark) = book.stage else { return false }
-    try book.scope.setAside(paths, mark: mark)
+    guard case .setAside(let suffix) = state.stage else { return false }
+    try state.scope.setAside(paths, suffix: suffix)
     setup.logger.log(
-      .warning, "set aside the data to be replaced", ["what": book.scope.rawValue, "mark": mark])
+      .warning, "set aside the data to be replaced", ["what": state.scope.rawValue, "mark": suffix])
     return true
   }
 
-  /// Takes what the lanes that were set aside hold beyond the snapshot, and ends.
+  /// Salvages the bundles newer than the snapshot from the old lanes, and completes the rejoin.
   static func finish(_ setup: SwarmSetup) throws {
-    var book = try book(at: setup.paths.rejoin)
-    guard case .aside(let mark) = book.stage else { return }
-    let directory = setup.paths.swarm.own
-    let aside = "\(directory)\(Quarantine.infix)\(mark)"
+    var state = try state(at: setup.paths.rejoin)
+    guard case .setAside(let suffix) = state.stage else { return }
+    let directory = setup.paths.swarm.installed
+    let aside = "\(directory)\(Quarantine.infix)\(suffix)"
     let log = "\(aside)/\(DatabaseFile.log.name)"
-    if book.scope == .rows { try RepairLog(directory: directory).removeMarker() }
+    if state.scope == .rows { try RepairLog(directory: directory).removeMarker() }
     if Files.exists(log) {
       try RescuedBundles.move(from: aside, into: directory)
       _ = try CarriedProofs.copy(from: log, into: directory)
       let count = try RescuedBundles.collect(from: log, into: directory)
       setup.logger.log(.info, "kept the bundles newer than the snapshot", ["bundles": "\(count)"])
     }
-    book.stage = .none
-    book.scope = .all
-    book.reason = ""
-    book.times = Array(book.times.suffix(2 * countMax))
-    try write(book, setup)
+    state.stage = .none
+    state.scope = .all
+    state.reason = ""
+    state.times = Array(state.times.suffix(2 * attemptsMax))
+    try write(state, setup)
   }
 
   /// The progress file of a data directory, if it keeps the node from starting.
   package static func unreadableFile(data: String) -> String? {
     let path = SwarmPaths(data: data).rejoin
     // The only error is that it cannot be read.
-    return (try? book(at: path)) == nil ? path : nil
+    return (try? state(at: path)) == nil ? path : nil
   }
 
-  /// Whether the lanes of a closed data directory begin after a base, so that rows and ledger
-  /// cannot be made from them. If they cannot be read, any node with a snapshot may have some.
+  /// Whether the lanes of a closed data directory are pruned, so that rows and ledger cannot be
+  /// rebuilt from them. Unreadable lanes count as pruned if the node has a snapshot.
   package static func hasBases(data: String) -> Bool { hasBases(SwarmPaths(data: data)) }
 
   static func hasBases(_ paths: SwarmPaths) -> Bool {
-    LaneBases.exist(in: paths.swarm.own) ?? !paths.heightsServed.isEmpty
+    LaneBases.exist(in: paths.swarm.installed) ?? !paths.heightsServed.isEmpty
   }
 
-  // MARK: The book
+  // MARK: The progress file
 
-  private static func book(at path: String) throws -> Book {
-    guard Files.exists(path) else { return Book() }
-    // An unreadable file is refused below, with the remedy.
+  private static func state(at path: String) throws -> State {
+    guard Files.exists(path) else { return State() }
+    // An unreadable file is rejected below, with the remedy.
     let lines = String(decoding: (try? StoredFile.read(path)) ?? [], as: UTF8.self)
       .split(separator: "\n", omittingEmptySubsequences: false)
-    var book = Book()
+    var state = State()
     var words = lines.first?.split(separator: " ") ?? []
     if let scope = words.last.flatMap({ RejoinScope(rawValue: String($0)) }) {
-      book.scope = scope
+      state.scope = scope
       words.removeLast()
     }
     switch (words.first, words.count) {
     case ("none", 1): break
-    case ("wanted", 1): book.stage = .wanted
-    case ("aside", 2): book.stage = .aside(String(words[1]))
-    // open set: what a file can hold
+    case ("wanted", 1): state.stage = .requested
+    case ("aside", 2): state.stage = .setAside(String(words[1]))
+    // open set: arbitrary file content
     default:
       throw StartError("\(path) cannot be read; remove it if this node's databases are intact")
     }
-    book.reason = lines.count > 1 ? String(lines[1]) : ""
-    book.times = lines.dropFirst(2).compactMap { UInt64($0) }
-    return book
+    state.reason = lines.count > 1 ? String(lines[1]) : ""
+    state.times = lines.dropFirst(2).compactMap { UInt64($0) }
+    return state
   }
 
-  private static func write(_ book: Book, _ setup: SwarmSetup) throws {
+  private static func write(_ state: State, _ setup: SwarmSetup) throws {
     let stage =
-      switch book.stage {
+      switch state.stage {
       case .none: "none"
-      case .wanted: "wanted"
-      case .aside(let mark): "aside \(mark)"
+      case .requested: "wanted"
+      case .setAside(let suffix): "aside \(suffix)"
       }
     let lines =
-      ["\(stage) \(book.scope.rawValue)", book.reason] + book.times.map { "\($0)" }
+      ["\(stage) \(state.scope.rawValue)", state.reason] + state.times.map { "\($0)" }
     try StoredFile.replace(
       setup.paths.rejoin, with: Array((lines.joined(separator: "\n") + "\n").utf8))
   }

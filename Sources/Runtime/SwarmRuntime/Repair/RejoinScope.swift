@@ -2,33 +2,33 @@ internal import Database
 internal import LaneStorage
 internal import Platform
 
-/// What a node that joins again replaces: with a snapshot of its own no more than what is damaged.
+/// The data that a rejoining node replaces. With its own snapshot, that is only the corrupt part.
 enum RejoinScope: String {
-  /// The rows: they are those of the snapshot, and the lanes lead on from there.
+  /// The rows: restored from the snapshot, then updated by replaying the lanes.
   case rows
-  /// Lanes and rows: what the lanes held beyond the snapshot is taken back.
+  /// Lanes and rows: bundles newer than the snapshot are salvaged.
   case lanes
   /// The executed ledger: blocks since the snapshot come from peers.
   case ledger
-  /// All of it, by a snapshot that others have: this node's own are too old, or it has none.
+  /// Everything, from a peer's snapshot: this node's own are too old, or it has none.
   case all
 
-  /// Sets aside what is to be replaced, under names that end with `mark`. What is there under its
-  /// own name after that was installed since.
-  func setAside(_ paths: SwarmPaths, mark: String) throws {
+  /// Renames the data to be replaced with `suffix`. Anything found under the original name
+  /// afterwards was installed since.
+  func setAside(_ paths: SwarmPaths, suffix: String) throws {
     if self == .rows {
-      let aside = Quarantine(directory: paths.swarm.own, timestamp: mark)
+      let aside = Quarantine(directory: paths.swarm.installed, timestamp: suffix)
       let file = DatabaseFile.state.name
-      // A write-ahead log that a crash has left behind must not meet the next database.
+      // A write-ahead log left by a crash must not be applied to the new database.
       if !Files.exists(aside.path(of: file)) || !Files.exists(paths.rows) {
         try aside.move(file)
       }
     }
     var directories: [String] = []
-    if self == .lanes || self == .all { directories.append(paths.swarm.own) }
-    if self == .ledger || self == .all { directories.append(paths.ledger.own) }
+    if self == .lanes || self == .all { directories.append(paths.swarm.installed) }
+    if self == .ledger || self == .all { directories.append(paths.ledger.installed) }
     for directory in directories {
-      let aside = "\(directory)\(Quarantine.infix)\(mark)"
+      let aside = "\(directory)\(Quarantine.infix)\(suffix)"
       if !Files.exists(aside) { try Files.moveIfPresent(directory, to: aside) }
     }
   }

@@ -13,68 +13,68 @@ internal import Telemetry
 /// ```
 ///
 /// The marker is durable, so the next start finishes a repair that a crash has interrupted. Every
-/// repair is counted, and too many within an hour end the swarm instead.
+/// repair is counted, and too many within an hour stop the swarm instead.
 enum SwarmRepair {
-  /// Runs `body`, which reads live rows; whatever is wrong with one of them is damage.
-  static func findingDamagedRows<Value>(_ body: () throws -> Value) throws -> Value {
+  /// Runs `body`, which reads live rows, and rethrows any invalid row as corruption.
+  static func detectingCorruptRows<Value>(_ body: () throws -> Value) throws -> Value {
     do {
       return try body()
     } catch let error as SQLiteError where !error.isCorruption {
       throw error
-    } catch let damage as StorageCorruption {
-      throw damage
+    } catch let corruption as StorageCorruption {
+      throw corruption
     } catch let failure as StorageFailure {
       // Buffered rows could not be committed, which storage reports itself.
       throw failure
-    } catch let moved as AnswersChanged {
-      // Only the tables know whether that is damage.
-      throw moved
+    } catch let changed as AnswersChanged {
+      // Only the tables can tell whether this is corruption.
+      throw changed
     } catch {
       throw StorageCorruption(.state, ["\(error)"])
     }
   }
 
-  /// Records durably which repair an error calls for; throws the error when none helps.
+  /// Durably records the repair that an error requires, or rethrows it if it is not repairable.
   static func record(_ error: any Error, _ setup: SwarmSetup) throws {
-    if let damage = StorageCorruption(error) {
-      return try setup.repairLog.record(damage, atMilliseconds: SystemClock.wallMilliseconds)
+    if let corruption = StorageCorruption(error) {
+      return try setup.repairLog.record(corruption, atMilliseconds: SystemClock.wallMilliseconds)
     }
-    if let damage = LedgerDamage(error) { return try LedgerRepair(setup).note(damage) }
+    if let corruption = LedgerCorruption(error) { return try LedgerRepair(setup).record(corruption) }
     switch error {
-    case is LaneLeft: break
+    case is NewLaneNeeded: break
     case let lost as ForkLost: _ = try setup.repairLog.record(withdrawalAfter: lost.after)
-    case let damage as MemoryDamage: try MemoryStoreWatch.mark(damage.file, damage.finding, setup)
-    case let needed as RejoinNeeded: try Rejoin.note(needed, setup)
+    case let corruption as MemoryCorruption: try MemoryStoreMonitor.mark(corruption.file, corruption.finding, setup)
+    case let needed as RejoinNeeded: try Rejoin.record(needed, setup)
     case let error as OpenStorageError:
       guard case .rowsLost = error.reason else { throw error }
-      try Rejoin.note(RejoinNeeded(description: error.description, scope: .rows), setup)
-    // open set: errors of everything that a swarm does
+      try Rejoin.record(RejoinNeeded(description: error.description, scope: .rows), setup)
+    // open set: errors of any swarm operation
     default: throw error
     }
   }
 
-  /// Announces the repair of what was recorded; throws the error when the disk has no room for it.
+  /// Logs the start of the recorded repair, or rethrows the error if the disk is full.
   static func begin(after error: any Error, _ setup: SwarmSetup) throws {
-    if !(error is LaneLeft), DiskSpace.isFull(setup.paths.root) { throw error }
+    if !(error is NewLaneNeeded), DiskSpace.isFull(setup.paths.root) { throw error }
     setup.logger.log(.warning, "restarting to repair the node", ["swarm": setup.name])
   }
 
-  /// Does what a marker asks for, unless that was so often lately that something else is wrong.
-  static func carryOut(_ setup: SwarmSetup) throws {
-    let directory = setup.paths.swarm.own
-    let books = RepairLog(directory: directory)
-    guard let marker = try books.marker() else { return }
-    try requireFewRepairs("\(marker.corruption)", setup)
+  /// Runs the repair that a marker requests. Throws after too many recent repairs.
+  static func runIfMarked(_ setup: SwarmSetup) throws {
+    let directory = setup.paths.swarm.installed
+    let repairLog = RepairLog(directory: directory)
+    guard let marker = try repairLog.marker() else { return }
+    try checkRepairLimit("\(marker.corruption)", setup)
     if Rejoin.hasBases(setup.paths) {
-      // Neither rows nor lanes below a base can be made from what is held.
-      try Rejoin.note(
+      // Neither rows nor lanes below a base can be rebuilt from local data.
+      try Rejoin.record(
         RejoinNeeded(
           description: "\(marker.corruption), and the start of its lanes has been pruned",
           scope: marker.corruption.file == .state ? .rows : .lanes,
-          isFault: marker.withdrawal == nil), setup)
+          isLocalFault: marker.withdrawal == nil), setup)
       return
     }
-    setup.logger.tell(
+    setup.logger.logCondition(
       .repairing, marker.corruption.findings.joined(separator: "; "),
       [LogField("file", "\(directory)/\(marker.corruption.file.name)")], at: .warning)
     let repair = DirectoryRepair(
@@ -92,12 +92,12 @@ enum SwarmRepair {
     setup.logger.log(.warning, "repaired the database; fetching missing data from peers", fields)
   }
 
-  /// Refuses to start a node that has repaired its databases too often lately.
-  static func requireFewRepairs(_ damage: String, _ setup: SwarmSetup) throws {
-    let books = RepairLog(directory: setup.paths.swarm.own)
-    guard try books.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) else { return }
+  /// Throws if the node has repaired its databases too often within the last hour.
+  static func checkRepairLimit(_ corruption: String, _ setup: SwarmSetup) throws {
+    let repairLog = RepairLog(directory: setup.paths.swarm.installed)
+    guard try repairLog.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) else { return }
     throw StartError(
-      "\(damage); the databases in \(books.directory) were repaired "
+      "\(corruption); the databases in \(repairLog.directory) were repaired "
         + "\(RepairLog.repairsMax) times within an hour, so the disk or RAM of this host is "
         + "probably faulty; check them, then run: swarmoracle recover "
         + "\(ShellText.quoted(setup.configuration.directory)) --apply")

@@ -8,7 +8,7 @@ internal import Primitives
 internal import Records
 internal import SnapshotCore
 
-/// Why an archive leads to no state.
+/// The error that no state can be restored from an archive.
 struct ArchiveUnusable: Error, CustomStringConvertible {
   let description: String
 
@@ -17,7 +17,7 @@ struct ArchiveUnusable: Error, CustomStringConvertible {
   }
 }
 
-/// Bundles that came with blocks, until these are executed.
+/// The bundles of archived blocks, held until the blocks are executed.
 private final class ArchivedBundles: BundleSource {
   var bundles: [LanePosition: SignedBundle] = [:]
 
@@ -26,113 +26,112 @@ private final class ArchivedBundles: BundleSource {
   func complete(_ row: Row) -> Row { row }
 }
 
-/// Executes what is final of a chain: a snapshot, or the first validators, and the blocks that
-/// follow with the bundles that they take.
+/// Replays the final part of a chain: a snapshot or the genesis, then the following blocks with
+/// their bundles.
 ///
-/// Nothing is believed but the genesis. The snapshot is checked like one of a peer. Blocks name the
-/// hash of the one before and the bundles that they take, so a quorum's word on one of them covers
-/// all before; it is looked at for the last one of each epoch, whose validators execution knows by
-/// then. What follows the last block with a certificate is left out. Later headers vouch for what
-/// execution led to.
+/// Only the genesis is trusted. The snapshot is verified like a peer's. Each block commits to its
+/// parent's hash and its bundles, so a quorum certificate covers all earlier blocks. The last
+/// certificate of each epoch is verified, since execution knows its validators by then. Blocks
+/// after the last certificate are ignored. Later headers certify the results of execution.
 ///
 /// A class, because the code to copy a whole state is large.
 final class ArchivedChain {
-  /// Blocks that may wait for a certificate: more than agreement leaves without one.
+  /// The limit on blocks awaiting a certificate: more than consensus ever leaves uncertified.
   private static let waitingMax = 4 * BFT.blocksMax
-  /// Bytes of bundles after which blocks are executed.
+  /// The size of buffered bundles that triggers execution.
   private static let bytesMax = 32 << 20
 
   let chain: ChainID
   private let validators: ValidatorSet
   private let paths: SwarmPaths
-  private let isBased: Bool
-  private let rules: UInt16
+  private let hasBase: Bool
+  private let protocolVersion: UInt16
   private let bundles = ArchivedBundles()
   private var manifest: SnapshotManifest?
-  private var making: StateImport?
+  private var importer: StateImport?
   private var state: ExecutionState?
   /// Blocks that are not executed, and how many of them a certificate covers.
   private var waiting: [FinalBlock] = []
   private var certifiedCount = 0
   private var byteCount = 0
-  /// The last block that came.
+  /// The last block added.
   private var last: BlockReference
-  /// The last certificate of an epoch that was not checked yet.
-  private var seal: Certificate?
+  /// The latest certificate of the current epoch, until it is verified.
+  private var unverifiedCertificate: Certificate?
 
-  /// Begins with nothing in an empty directory.
+  /// Creates an empty chain in an empty directory.
   init(_ genesis: Genesis, in directory: String) throws {
     guard let trust = genesis.ledgerTrust else {
       throw ArchiveUnusable("its genesis has no valid validator set")
     }
     chain = trust.chain
     validators = trust.validators
-    isBased = genesis.chainBase != nil
-    rules = genesis.chainProtocolVersion
+    hasBase = genesis.chainBase != nil
+    protocolVersion = genesis.chainProtocolVersion
     paths = SwarmPaths(data: directory)
     last = BlockReference(
       epoch: LedgerTrust.firstEpoch, view: 0, height: 0, hash: trust.chain.digest)
   }
 
-  /// Ends the threads of a snapshot that is not whole.
-  func abandon() { making?.abandon() }
+  /// Stops the threads of an unfinished snapshot import.
+  func cancel() { importer?.cancel() }
 
   // MARK: The snapshot
 
-  /// Begins with a snapshot, whose parts follow.
-  func take(_ manifest: SnapshotManifest) throws {
+  /// Starts importing a snapshot, whose parts follow.
+  func add(_ manifest: SnapshotManifest) throws {
     guard state == nil, self.manifest == nil else { throw ArchiveUnusable("it has two snapshots") }
     if let fault = manifest.check(chain: chain, genesis: validators) {
       throw ArchiveUnusable("its snapshot is not certified: \(fault)")
     }
     self.manifest = manifest
-    making = try StateImport(paths, of: chain, withSwarm: false)
+    importer = try StateImport(paths, of: chain, withSwarm: false)
     last = manifest.block.header.reference
   }
 
-  /// Takes a part of the snapshot.
-  func take(part bytes: [UInt8], at index: Int) throws {
-    guard let manifest, making != nil, manifest.parts.indices.contains(index) else {
+  /// Verifies and imports a part of the snapshot.
+  func add(part bytes: [UInt8], at index: Int) throws {
+    guard let manifest, importer != nil, manifest.parts.indices.contains(index) else {
       throw ArchiveUnusable("it has a snapshot part without a snapshot")
     }
     for entry in try SnapshotInstall.rows(bytes, of: index, manifest) {
-      try making?.add(entry.row, at: entry.key)
+      try importer?.add(entry.row, at: entry.key)
     }
   }
 
-  /// Makes the ledger with which the first block is executed.
+  /// Creates the ledger on which the first block is executed.
   private func begin() throws {
     guard state == nil else { return }
     try Files.makeDirectory(paths.joining)
     var known: Ledger?
-    if let manifest, let making = making.take() {
-      defer { making.abandon() }
-      let executed = try making.close()
+    if let manifest, let importer = importer.take() {
+      defer { importer.cancel() }
+      let executed = try importer.close()
       try SnapshotInstall.check(executed, against: manifest)
-      try making.finish(
-        executed, SnapshotInstall.beginning(manifest, chain, validators), values: [])
-      known = making.state.ledger
-    } else if isBased {
+      try importer.finish(
+        executed, SnapshotInstall.origin(manifest, chain, validators), values: [])
+      known = importer.state.ledger
+    } else if hasBase {
       throw ArchiveUnusable("its chain started from another chain's state, and it has no snapshot")
     }
-    let (database, ledger) = try LedgerOpening(chain, paths.ledger.made, known: known).finish()
+    let (database, ledger) = try LedgerOpening(chain, paths.ledger.staged, known: known).finish()
     state = try ExecutionState(
-      ledger: ledger ?? FinalityStart.begun(chain, validators, rules: rules, in: database),
+      ledger: ledger ?? FinalityStart.createGenesisLedger(chain, validators, protocolVersion: protocolVersion, in: database),
       database: database,
       lanes: bundles)
   }
 
   // MARK: Blocks
 
-  /// Takes the next block with the bundles that it takes.
-  func take(_ final: FinalBlock, _ taken: [SignedBundle]) throws {
+  /// Adds the next block with the bundles that it finalizes.
+  func add(_ final: FinalBlock, _ blockBundles: [SignedBundle]) throws {
     let header = final.block.header
     guard header.chain == chain, header.height == last.height + 1, header.parentHash == last.hash,
-      final.block.isConsistent, taken.allSatisfy(\.isConsistent)
+      final.block.isConsistent, blockBundles.allSatisfy(\.isConsistent)
     else { throw ArchiveUnusable("block \(header.height) does not follow \(last.height)") }
     try begin()
     last = header.reference
-    for bundle in taken {
+    for bundle in blockBundles {
       bundles.bundles[LanePosition(lane: bundle.header.lane, number: bundle.header.number)] = bundle
       byteCount += Int(bundle.header.bodyByteCount)
     }
@@ -141,7 +140,7 @@ final class ArchivedChain {
     guard waiting.count - certifiedCount <= ArchivedChain.waitingMax else {
       throw ArchiveUnusable("no certificate covers block \(header.height)")
     }
-    // The last one waits: the next says whether it ends its epoch.
+    // Hold back the last block: only its successor shows whether it ends its epoch.
     if certifiedCount > ExecutionState.blocksPerCommit || byteCount > ArchivedChain.bytesMax {
       try execute(certifiedCount - 1)
     }
@@ -149,12 +148,12 @@ final class ArchivedChain {
 
   private func execute(_ count: Int) throws {
     guard count > 0 else { return }
-    var place = 0
-    while place < count {
-      let epoch = waiting[place].block.header.epoch
-      let end = waiting[place..<count].firstIndex { $0.block.header.epoch != epoch } ?? count
-      try execute(waiting[place..<end], before: end < waiting.count ? waiting[end] : nil)
-      place = end
+    var index = 0
+    while index < count {
+      let epoch = waiting[index].block.header.epoch
+      let end = waiting[index..<count].firstIndex { $0.block.header.epoch != epoch } ?? count
+      try execute(waiting[index..<end], before: end < waiting.count ? waiting[end] : nil)
+      index = end
     }
     waiting.removeFirst(count)
     certifiedCount -= count
@@ -166,10 +165,10 @@ final class ArchivedChain {
     _ blocks: ArraySlice<FinalBlock>, before next: FinalBlock?
   ) throws {
     let finalized = blocks.map { final in
-      let follower = final.height == blocks.last?.height ? next : nil
+      let successor = final.height == blocks.last?.height ? next : nil
       return FinalizedBlock(
         block: final.block, certificate: final.certificate,
-        endsEpoch: follower.map { $0.block.header.epoch != final.block.header.epoch } ?? false)
+        endsEpoch: successor.map { $0.block.header.epoch != final.block.header.epoch } ?? false)
     }
     var rest = finalized[...]
     while let first = rest.first {
@@ -181,15 +180,15 @@ final class ArchivedChain {
       rest = rest.dropFirst(reports.count)
     }
     for final in blocks {
-      try compareOutcome(final.block.header)
-      for position in final.block.body.advances { forget(position) }
-      seal = final.certificate ?? seal
+      try verifyStateRoot(final.block.header)
+      for position in final.block.body.advances { releaseBundles(position) }
+      unverifiedCertificate = final.certificate ?? unverifiedCertificate
     }
-    if let last = finalized.last, last.endsEpoch { try checkSeal() }
+    if let last = finalized.last, last.endsEpoch { try verifyCertificate() }
   }
 
-  /// Lets go of the bundles of a lane that were executed.
-  private func forget(_ end: CutAdvance) {
+  /// Releases the executed bundles of a lane.
+  private func releaseBundles(_ end: CutAdvance) {
     var number = end.number
     while number > 0,
       bundles.bundles.removeValue(forKey: LanePosition(lane: end.lane, number: number)) != nil
@@ -198,19 +197,19 @@ final class ArchivedChain {
     }
   }
 
-  /// Compares what a header vouches for with what execution led to.
-  private func compareOutcome(_ header: BlockHeader) throws {
-    let own = try state?.database.reads.executed(at: header.executedHeight)
-    if let own, own.root != header.executedRoot {
+  /// Compares the state root in a header with the result of execution.
+  private func verifyStateRoot(_ header: BlockHeader) throws {
+    let executed = try state?.database.reads.executed(at: header.executedHeight)
+    if let executed, executed.root != header.executedRoot {
       throw ArchiveUnusable(
         "executing it yields a different state at height \(header.executedHeight) than "
           + "block \(header.height) certifies")
     }
   }
 
-  /// Checks the last certificate of an epoch that is executed.
-  private func checkSeal() throws {
-    guard let certificate = seal.take() else { return }
+  /// Verifies the last certificate of an executed epoch.
+  private func verifyCertificate() throws {
+    guard let certificate = unverifiedCertificate.take() else { return }
     var memo = SignatureCache()
     let epoch = try state?.database.reads.epoch(certificate.statement.epoch)
     guard let epoch, Verified(checking: certificate, in: epoch.validators, cache: &memo) != nil
@@ -220,23 +219,23 @@ final class ArchivedChain {
     }
   }
 
-  // MARK: The end
+  // MARK: Completion
 
-  /// Executes what is left, lets go of the ledger, and gives what was executed.
+  /// Executes the remaining certified blocks, closes the database and returns the ledger.
   func finish() throws -> Ledger {
     try begin()
     try execute(certifiedCount)
-    try checkSeal()
+    try verifyCertificate()
     guard var state = state.take() else { preconditionFailure("a chain without a state") }
     let ledger = state.ledger
     try state.close()
     return ledger
   }
 
-  /// The rows of the state, once it is finished.
+  /// Visits the rows of the state, after `finish`.
   func forEachRow(_ body: (Row) throws -> Void) throws {
     let reader = try LedgerReadView(
-      directory: paths.ledger.made, chain: chain, tables: Ledger.schemas)
+      directory: paths.ledger.staged, chain: chain, tables: Ledger.schemas)
     guard let reads = reader?.reads else { throw ArchiveUnusable("it contains no blocks") }
     try reads.forEachPage { for row in $0 { try body(row) } }
   }

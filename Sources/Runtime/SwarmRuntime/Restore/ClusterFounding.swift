@@ -9,8 +9,8 @@ internal import Platform
 internal import Primitives
 internal import Records
 
-/// Makes the data with which the founders of a cluster begin that goes on with the state of another
-/// one: the same for all of them.
+/// Creates the initial data of a cluster that continues from another cluster's state. It is
+/// identical for all initial members.
 ///
 /// ```
 /// rows of the old state ─► rows of the new one ─► root ─► genesis ─► main, ledger ─► control log
@@ -18,14 +18,14 @@ internal import Records
 struct ClusterFounding {
   /// The genesis as it would be without the old state.
   let plan: Genesis
-  /// Where `data` is made.
+  /// The parent directory of `data`.
   let directory: String
 
-  /// What each founder needs.
+  /// The data directory that each initial member needs a copy of.
   var data: String { "\(directory)/data" }
 
-  /// Makes everything of an old chain that was executed to `ledger`; gives the genesis, which names
-  /// the root that the rows lead to.
+  /// Creates the data from an old chain that was executed to `ledger`. Returns the genesis, which
+  /// contains the root of the resulting rows.
   func make(after chain: ArchivedChain, _ ledger: Ledger, control: [UInt8]?) throws -> Genesis {
     guard let validators = plan.ledgerTrust?.validators else {
       throw ArchiveUnusable("the new cluster has no valid validator set")
@@ -34,7 +34,7 @@ struct ClusterFounding {
     guard !heads.isEmpty else {
       throw ArchiveUnusable("it contains no writes: create the cluster without it")
     }
-    // Every founder begins a lane of its own beside those of the old cluster.
+    // Each initial member adds a lane to those of the old cluster.
     guard heads.count + plan.voters.count <= GossipLimits().lanesMax else {
       throw ArchiveUnusable(
         "it has \(heads.count) lanes, and the maximum for a cluster is \(GossipLimits().lanesMax)")
@@ -42,31 +42,31 @@ struct ClusterFounding {
     try Files.makeDirectory(data)
     let paths = SwarmPaths(data: data)
     try SnapshotInstall.discard(paths)
-    let making = try StateImport(paths, of: chain.chain)
-    defer { making.abandon() }
+    let importer = try StateImport(paths, of: chain.chain)
+    defer { importer.cancel() }
     try chain.forEachRow { row in
-      if let row = LedgerSuccession.row(row) { try making.add(row) }
+      if let row = LedgerSuccession.row(row) { try importer.add(row) }
     }
-    for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try making.add(row) }
-    let executed = try making.close()
+    for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try importer.add(row) }
+    let executed = try importer.close()
     let genesis = try plan.beginning(
       with: GenesisBase(chain: chain.chain, height: ledger.height, root: executed.root))
     guard let trust = genesis.ledgerTrust else { preconditionFailure("validators have vanished") }
-    try making.finish(
+    try importer.finish(
       executed,
-      StateImport.Beginning(
+      StateImport.Origin(
         chain: trust.chain, block: nil, epochs: [LedgerEpoch(first: validators, of: trust.chain)]),
       values: [(SwarmStart.clusterKey, genesis.cluster.digest.bytes)])
     try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
     try SnapshotInstall.finish(paths)
-    if plan.swarm == nil { try beginControlLog(control) }
+    if plan.swarm == nil { try createControlLog(control) }
     return genesis
   }
 
-  private func beginControlLog(_ bytes: [UInt8]?) throws {
+  private func createControlLog(_ bytes: [UInt8]?) throws {
     let step = try ControlSuccession.step(
       for: plan.voters.map(\.node), after: bytes,
-      // Before everything: webhooks are told that events were lost.
+      // The earliest position, so that webhooks are notified that events were lost.
       webhookCursor: SwarmPosition().description)
     let opened = try ControlStorage.open(
       directory: "\(data)/control", newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })

@@ -6,49 +6,48 @@ internal import Primitives
 internal import Records
 package import Telemetry
 
-/// What the founders of a cluster begin with that goes on with the state of another one.
+/// The initial data of a cluster that continues from another cluster's state.
 package struct RestoredCluster {
-  /// The new cluster's document, which names the state.
+  /// The new cluster's genesis, which commits to that state.
   package let genesis: Genesis
-  /// A directory of which each founder needs a copy as its data directory, once: who loses that
-  /// later begins with an empty one.
+  /// The directory that each initial member copies as its data directory, only once: a node that
+  /// later loses it must start with an empty one.
   package let data: String
   let memories: ArchivedMemories
   /// The control state of the last archive.
   package let control: [UInt8]?
 
-  /// Gives each founder's copy of `data` the texts and keys of the spaces that it is a replica of;
-  /// called once, before the directory of `prepare` is removed.
+  /// Writes into each initial member's copy of `data` the texts and keys of the spaces that it
+  /// replicates. Call it once, before the directory of `prepare` is removed.
   package func restoreMemories(
-    to founders: [(key: NodeKey, data: String)], at milliseconds: UInt64
+    to initialMembers: [(key: NodeKey, data: String)], at milliseconds: UInt64
   ) throws -> MemoryReport {
-    let replicas = try RestoredReplicas(founders, for: memories.directory)
+    let replicas = try RestoredReplicas(initialMembers, for: memories.directory)
     let report = try memories.finish(
-      at: milliseconds, keepKey: replicas.keep(_:of:), keepText: replicas.keep(_:))
+      at: milliseconds, keepKey: replicas.add(_:of:), keepText: replicas.add(_:))
     try replicas.finish()
     return report
   }
 }
 
-/// Makes a new cluster of what an archive holds, when all nodes of the old one are gone.
+/// Creates a new cluster from an archive after all nodes of the old one are lost.
 ///
 /// ```
 /// archive ─► executed as by any node ─► last state ─► rows of the new chain ─► root ─► genesis
 /// ```
 package enum ClusterRestore {
-  /// Executes archives to their last height, and makes the data of the founders of a new cluster.
+  /// Replays archives to their last height, and creates the initial data of a new cluster.
   ///
-  /// It takes the time and the room that the state takes, not those of all that ever happened; some
-  /// 40 µs for each answer.
+  /// Time and space are proportional to the state, not to the history: about 40 µs per answer.
   ///
   /// - Parameters:
-  ///   - archives: a full archive and those that follow it.
-  ///   - trust: the old cluster's genesis; without it the one in the archive is believed.
+  ///   - archives: a full archive and its incremental successors.
+  ///   - trust: the old cluster's genesis; without it the one in the archive is trusted.
   ///   - plan: the new cluster's genesis as it would be without an archive.
   ///   - directory: an empty directory.
-  ///   - logger: told of each step.
+  ///   - logger: logs each step.
   /// - Returns: the new genesis and the data.
-  /// - Throws: also when the archive cannot be believed, or leads to no state.
+  /// - Throws: also if the archive fails verification or yields no state.
   package static func prepare(
     _ archives: ArchiveSet, trust: Genesis?, for plan: Genesis, in directory: String,
     logger: Logger
@@ -56,8 +55,8 @@ package enum ClusterRestore {
     let old = "\(directory)/old"
     try Files.makeDirectory(old)
     var chain: ArchivedChain?
-    defer { chain?.abandon() }
-    var known = trust
+    defer { chain?.cancel() }
+    var trusted = trust
     var control: [UInt8]?
     logger.log(.info, "reading the backup", ["height": "\(archives.height)"])
     let memories = try ArchivedMemories(archives, scratch: directory)
@@ -66,19 +65,19 @@ package enum ClusterRestore {
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)
-        if let reason = genesis.mismatch(with: known ?? genesis) { throw ArchiveUnusable(reason) }
+        if let reason = genesis.mismatch(with: trusted ?? genesis) { throw ArchiveUnusable(reason) }
         guard (genesis.swarm == nil) == (plan.swarm == nil) else {
           throw ArchiveUnusable(
             genesis.swarm == nil
               ? "it is a backup of main, which restores a cluster"
               : "it is a backup of one swarm: use 'swarmoracle swarm restore'")
         }
-        known = genesis
+        trusted = genesis
         if chain == nil { chain = try ArchivedChain(genesis, in: old) }
       case .control(let bytes): control = bytes
-      case .manifest(let manifest): try chain?.take(manifest)
-      case .part(let index, let rows): try chain?.take(part: rows, at: index)
-      case .block(let block, let bundles): try chain?.take(block, bundles)
+      case .manifest(let manifest): try chain?.add(manifest)
+      case .part(let index, let rows): try chain?.add(part: rows, at: index)
+      case .block(let block, let bundles): try chain?.add(block, bundles)
       // Execution knows the validators of each epoch.
       case .handover, .key, .text, .other: break
       }
@@ -86,7 +85,7 @@ package enum ClusterRestore {
     guard let executed = chain.take() else {
       throw ArchiveUnusable("it does not identify a cluster")
     }
-    defer { executed.abandon() }
+    defer { executed.cancel() }
     let ledger = try executed.finish()
     logger.log(
       .info, "replayed the backup", ["height": "\(ledger.height)", "rows": "\(ledger.rowCount)"])

@@ -6,12 +6,12 @@ internal import MemoryStorage
 internal import Operations
 internal import Records
 
-/// The memory stores of the founders of a restored cluster, while they are filled.
+/// The memory stores of a restored cluster's initial members, while they are filled.
 ///
-/// Each founder gets the spaces that it is a replica of and no others. A space with a label starts
-/// on the nodes that its hash selects, and moves once nodes have announced that label.
+/// Each member gets only the spaces that it replicates. A space with a label starts on the nodes
+/// that its hash selects, and moves once nodes have announced that label.
 final class RestoredReplicas {
-  /// The bytes of texts that wait to be written, for all founders together.
+  /// The limit on buffered text, for all members together.
   private static let pendingBytesMax = 4 << 20
 
   private struct Replica {
@@ -26,11 +26,11 @@ final class RestoredReplicas {
   private var placements: [SpaceID: [NodeID]] = [:]
   private var pendingBytes = 0
 
-  /// Creates a store in the data directory of each founder.
-  init(_ founders: [(key: NodeKey, data: String)], for directory: SpaceDirectory) throws {
+  /// Creates a store in the data directory of each initial member.
+  init(_ initialMembers: [(key: NodeKey, data: String)], for directory: SpaceDirectory) throws {
     self.directory = directory
-    nodes = founders.map { PlacedNode(node: $0.key.node, labels: []) }
-    for (key, data) in founders {
+    nodes = initialMembers.map { PlacedNode(node: $0.key.node, labels: []) }
+    for (key, data) in initialMembers {
       let files = MemoryFiles(SwarmPaths(data: data), key: key)
       try Files.makeDirectory(files.directory)
       replicas[key.node] = Replica(
@@ -38,12 +38,12 @@ final class RestoredReplicas {
     }
   }
 
-  func keep(_ secret: SpaceSecret, of space: SpaceID) {
-    for node in holders(of: space) { replicas[node]?.keys.append((secret, space)) }
+  func add(_ secret: SpaceSecret, of space: SpaceID) {
+    for node in selected(of: space) { replicas[node]?.keys.append((secret, space)) }
   }
 
-  func keep(_ text: EncryptedContent) throws {
-    for node in holders(of: text.space) { replicas[node]?.texts.append(text) }
+  func add(_ text: EncryptedContent) throws {
+    for node in selected(of: text.space) { replicas[node]?.texts.append(text) }
     pendingBytes += text.bytes.count
     if pendingBytes >= RestoredReplicas.pendingBytesMax { try flush() }
   }
@@ -63,11 +63,11 @@ final class RestoredReplicas {
     pendingBytes = 0
   }
 
-  private func holders(of space: SpaceID) -> [NodeID] {
+  private func selected(of space: SpaceID) -> [NodeID] {
     if let known = placements[space] { return known }
     let count = Int(directory.space(space)?.description.replicas ?? 0)
-    let holders = Placement.replicas(of: space, count: count, among: nodes)
-    placements[space] = holders
-    return holders
+    let selected = Placement.replicas(of: space, count: count, among: nodes)
+    placements[space] = selected
+    return selected
   }
 }

@@ -57,7 +57,7 @@ package struct SwarmRestore: Sendable {
       to: [(node.nodeKey, restored.data)], at: SystemClock.wallMilliseconds)
   }
 
-  /// Reads what `prepare` has made.
+  /// Reads the output of `prepare`.
   package init(preparedIn directory: String) throws {
     data = "\(directory)/data"
     let state = try ControlState(

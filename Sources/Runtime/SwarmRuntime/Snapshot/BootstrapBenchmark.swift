@@ -13,50 +13,48 @@ internal import SwarmState
 internal import Telemetry
 internal import Wire
 
-/// Measures how long a fresh node takes to have what a node with many operations has: by a
-/// snapshot, and by replaying everything.
+/// Measures how long a new node takes to catch up with a peer that has many operations: from a
+/// snapshot, and by full replay.
 ///
-/// Both go through the node's own parts and onto the disk, and both begin with bytes that a peer
-/// holds; the peer is in the same process, so there is no network in either.
+/// Both paths use production components, write to disk, and start from the peer's stored bytes. The
+/// peer is in the same process, so neither includes the network.
 package struct BootstrapBenchmark {
   /// Operations that the peer has.
   package let operations: Int
   /// An empty directory.
   package let directory: String
 
-  /// What was measured.
+  /// The measurements of a run.
   package struct Result: Hashable, Sendable {
     /// Rows of the final state.
     package internal(set) var rows: UInt64 = 0
-    /// Parts of the snapshot, and bytes of them.
+    /// The number of snapshot parts.
     package internal(set) var parts = 0
-    /// Bytes of the parts.
     package internal(set) var partBytes: UInt64 = 0
-    /// Bytes of the bundles.
     package internal(set) var bundleBytes: UInt64 = 0
-    /// Writing the snapshot, at the peer, in nanoseconds.
+    /// The time that the peer takes to write the snapshot.
     package internal(set) var exportNanoseconds: UInt64 = 0
-    /// Fetching and checking the parts.
+    /// The time to fetch and verify the parts.
     package internal(set) var fetchNanoseconds: UInt64 = 0
-    /// Making the databases.
+    /// The time to build the databases.
     package internal(set) var installNanoseconds: UInt64 = 0
-    /// Starting from them.
+    /// The time to start from these databases.
     package internal(set) var openNanoseconds: UInt64 = 0
-    /// Replaying, all in all.
+    /// The total time of the full replay.
     package internal(set) var replayNanoseconds: UInt64 = 0
-    /// Whether both ways led to the peer's root and live tables.
+    /// Whether both paths produced the peer's root and the same live tables.
     package internal(set) var isEqual = false
 
-    /// A fresh node that joins by the snapshot is equal after this time.
+    /// The total time to join from the snapshot.
     package var snapshotNanoseconds: UInt64 {
       fetchNanoseconds + installNanoseconds + openNanoseconds
     }
   }
 
-  /// Reads a clock that never goes back, in nanoseconds.
+  /// Reads a monotonic clock, in nanoseconds.
   private let readClock: () -> UInt64
 
-  /// Describes a run; `clock` gives nanoseconds and never goes back.
+  /// Configures a run; `clock` returns monotonic nanoseconds.
   package init(operations: Int, directory: String, clock: @escaping () -> UInt64) {
     precondition(operations > 0, "\(operations) operations")
     self.operations = operations
@@ -64,24 +62,24 @@ package struct BootstrapBenchmark {
     readClock = clock
   }
 
-  /// What a node has come to.
+  /// The digests of a node's resulting state.
   private struct Outcome: Equatable {
     let root: Digest
     let rowSet: [UInt8]
   }
 
-  /// Runs; `tell` hears what is done next.
-  package func run(_ tell: (String) -> Void) throws -> Result {
+  /// Runs the benchmark, and calls `onProgress` before each phase.
+  package func run(_ onProgress: (String) -> Void) throws -> Result {
     var result = Result()
     for name in ["peer", "snapshot", "joined", "replayed"] {
       try Files.makeDirectory("\(directory)/\(name)")
     }
-    tell("creating a peer with \(operations) operations")
+    onProgress("creating a peer with \(operations) operations")
     var source = try BootstrapSource(operations: operations, directory: "\(directory)/peer")
-    let peer = try export(&source, &result, tell)
-    tell("joining from the snapshot")
+    let peer = try export(&source, &result, onProgress)
+    onProgress("joining from the snapshot")
     let joined = try join(source, &result)
-    tell("replaying everything")
+    onProgress("replaying everything")
     let replayed = try replay(source, &result)
     result.isEqual = joined == replayed && joined.root == peer
     return result
@@ -90,34 +88,34 @@ package struct BootstrapBenchmark {
   private var clock: UInt64 { readClock() }
 
   private func export(
-    _ source: inout BootstrapSource, _ result: inout Result, _ tell: (String) -> Void
+    _ source: inout BootstrapSource, _ result: inout Result, _ onProgress: (String) -> Void
   ) throws -> Digest {
-    let moment = try source.make()
-    tell("writing its snapshot")
+    let snapshot = try source.generate()
+    onProgress("writing its snapshot")
     let start = clock
     let reads = try tip(source)
     var handovers = HandoverHistory()
     try handovers.update(from: reads)
-    let height = moment.height
+    let height = snapshot.height
     guard let proof = try SnapshotProof(height: height, in: reads, handovers, .epochs) else {
       throw SnapshotError("height \(height) is not certified")
     }
-    try SnapshotExport.write(moment, proof, to: "\(directory)/snapshot", texts: nil)
+    try SnapshotExport.write(snapshot, proof, to: "\(directory)/snapshot", texts: nil)
     let manifest = try StoredSnapshot("\(directory)/snapshot").manifest
     result.exportNanoseconds = clock - start
     result.rows = manifest.rowCount
     result.parts = manifest.parts.count
-    return moment.view.executed.root
+    return snapshot.view.executed.root
   }
 
   private func tip(_ source: BootstrapSource) throws -> LedgerReads {
-    let moment = try LedgerReadView(
+    let view = try LedgerReadView(
       directory: "\(source.directory)/ledger", chain: source.chain, tables: Ledger.schemas)
-    guard let moment else { throw SnapshotError("the peer has no ledger") }
-    return moment.reads
+    guard let view else { throw SnapshotError("the peer has no ledger") }
+    return view.reads
   }
 
-  // MARK: By the snapshot
+  // MARK: Snapshot
 
   private func join(_ source: BootstrapSource, _ result: inout Result) throws -> Outcome {
     let paths = SwarmPaths(data: "\(directory)/joined")
@@ -125,43 +123,43 @@ package struct BootstrapBenchmark {
     let fetched = try fetch(source, to: paths, &result)
     result.fetchNanoseconds = clock - start
     start = clock
-    var made = try SnapshotInstall.build(
+    var built = try SnapshotInstall.build(
       fetched.manifest, fetched.parts, chain: source.chain, genesis: source.validators, paths,
       values: [])
     try SnapshotInstall.finish(paths)
     result.installNanoseconds = clock - start
     start = clock
-    var node = try Started(source, paths, made.ledger.take(), made.tables.take())
+    var node = try OpenedNode(source, paths, built.ledger.take(), built.tables.take())
     result.openNanoseconds = clock - start
     let outcome = node.outcome
     try node.close()
-    var again = try Started(source, paths)
-    try again.close()
-    guard again.outcome == outcome else {
+    var reopened = try OpenedNode(source, paths)
+    try reopened.close()
+    guard reopened.outcome == outcome else {
       throw SnapshotError("the databases do not contain what was written")
     }
     return outcome
   }
 
-  /// A node's databases and what a start makes of them.
-  private struct Started {
+  /// A node's open databases and the state recovered from them.
+  private struct OpenedNode {
     let storage: SwarmStorage
     var state: ExecutionState
     let outcome: Outcome
 
-    /// Takes what is known of their content, or reads it.
+    /// Uses the in-memory state if it is given, and otherwise reads it.
     init(
       _ source: BootstrapSource, _ paths: SwarmPaths, _ ledger: consuming Ledger? = nil,
       _ known: consuming LiveTables? = nil
     ) throws {
-      let opening = try LedgerOpening(source.chain, paths.ledger.own, known: ledger)
+      let opening = try LedgerOpening(source.chain, paths.ledger.installed, known: ledger)
       let recovery: Recovery
       (storage, recovery) = try SwarmStorage.open(
-        directory: paths.swarm.own, tables: LiveTables.storedSchemas, logger: .silent,
+        directory: paths.swarm.installed, tables: LiveTables.storedSchemas, logger: .silent,
         onDurable: { _ in }, onFailure: { _ in })
       var tables = LiveTables()
       try SwarmStart.restore(&tables, from: recovery, known)
-      state = try FinalityStart.execution(
+      state = try FinalityStart.makeExecutionState(
         source.chain, source.validators, opening, lanes: storage.makeReader())
       outcome = Outcome(root: state.ledger.root, rowSet: tables.rowSet.bytes)
     }
@@ -192,14 +190,14 @@ package struct BootstrapBenchmark {
         try parts.append(entry.part, SnapshotRowCodec.encode(entry.rows))
         events.append(.stored(part: entry.part, height: entry.height))
       }
-      for ask in effects.requests {
-        let answer: SnapshotResponse =
-          switch ask.request {
+      for outgoing in effects.requests {
+        let response: SnapshotResponse =
+          switch outgoing.request {
           case .offer: .offer(height: height)
           case .manifest: .manifest(bytes)
           case .part(_, let index): .part(try served.part(Int(index)))
           }
-        events.append(.responded(ask.identifier, answer.encoded))
+        events.append(.responded(outgoing.identifier, response.encoded))
       }
       effects.removeAll()
     }
@@ -210,7 +208,7 @@ package struct BootstrapBenchmark {
     return (manifest, parts)
   }
 
-  // MARK: By replay
+  // MARK: Replay
 
   private func replay(_ source: BootstrapSource, _ result: inout Result) throws -> Outcome {
     let reader = try Reader(
@@ -232,7 +230,7 @@ package struct BootstrapBenchmark {
         }
       }
       bundles.sort { $0.value.header.firstTime < $1.value.header.firstTime }
-      try node.take(bundles)
+      try node.receive(bundles)
       waiting.append(block)
       if waiting.count == ExecutionState.blocksPerCommit {
         try node.execute(waiting)

@@ -25,7 +25,7 @@ final class BootstrapNode {
     (storage, _) = try SwarmStorage.open(
       directory: "\(directory)/\(Genesis.swarmName)", tables: LiveTables.storedSchemas,
       logger: .silent, onDurable: { _ in }, onFailure: { _ in })
-    state = try FinalityStart.execution(
+    state = try FinalityStart.makeExecutionState(
       source.chain, source.validators,
       LedgerOpening(source.chain, "\(directory)/ledger"), lanes: storage.makeReader())
     gossip = Gossip(
@@ -44,15 +44,15 @@ final class BootstrapNode {
 
   /// The last executed height and its root.
   var executed: (height: UInt64, root: Digest) {
-    // Before the first block there is nothing to vouch for.
+    // Before the first block there is no root to certify.
     (state.ledger.height, state.ledger.height == 0 ? .zero : state.ledger.root)
   }
 
   /// The digest of the live rows.
   var rowSet: [UInt8] { tables.rowSet.bytes }
 
-  /// Admits bundles, applies them and hands them to the disk.
-  func take(_ bundles: [Verified<SignedBundle>]) throws {
+  /// Admits bundles, applies them and submits them to storage.
+  func receive(_ bundles: [Verified<SignedBundle>]) throws {
     effects.removeAll()
     gossip.receive(bundles, from: PeerIndex(0), .pulled, at: moment, into: &effects)
     guard effects.delivered.count == bundles.count else {

@@ -7,15 +7,16 @@ internal import SnapshotCore
 internal import Telemetry
 internal import Wire
 
-/// Lets a node join again by a snapshot that it has written itself: what damage costs then is
-/// reading, and nobody has to be asked. It is checked like one that others have sent.
+/// Lets a node rejoin from a snapshot that it wrote itself, so that recovery from corruption needs
+/// only local reads. The snapshot is verified like a peer's.
 enum OwnSnapshot {
-  /// Puts the newest one where fetched parts are gathered; false when there is none, or not whole.
-  static func offer(
+  /// Copies the newest snapshot to the download directory. Returns false if it is missing or
+  /// corrupt.
+  static func stage(
     _ paths: SwarmPaths, _ setup: SwarmSetup
   ) throws -> Bool {
     guard let height = paths.heightsServed.last else { return false }
-    let genesis = try setup.founders()
+    let genesis = try setup.genesisValidators()
     do {
       try SnapshotExport.remove(paths.incoming)
       try copy(from: paths.served(height), to: paths.incoming) {
@@ -31,16 +32,16 @@ enum OwnSnapshot {
     }
   }
 
-  /// Copies the parts first, so that a manifest says that all of them are there.
+  /// Copies the manifest last, so that its presence implies that all parts are there.
   private static func copy(
-    from own: String, to incoming: String, _ isRight: (SnapshotManifest) -> Bool
+    from source: String, to incoming: String, _ isValid: (SnapshotManifest) -> Bool
   ) throws {
-    let stored = try StoredSnapshot(own)
-    guard isRight(stored.manifest) else { throw SnapshotError("its manifest is not certified") }
+    let stored = try StoredSnapshot(source)
+    guard isValid(stored.manifest) else { throw SnapshotError("its manifest is not certified") }
     try Files.makeDirectory(incoming)
     let copy = try SnapshotFile(path: "\(incoming)/\(SwarmPaths.partsName)", isNew: true)
     for index in stored.indexes { try copy.append(index, stored.part(index)) }
-    // The repair sets the old data aside next, and no peer may have this snapshot.
+    // The repair sets the old data aside next, and this may be the only copy of the snapshot.
     try copy.sync()
     try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: stored.manifestBytes)
   }

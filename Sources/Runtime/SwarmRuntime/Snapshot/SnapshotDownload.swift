@@ -11,34 +11,34 @@ package import SnapshotCore
 internal import Telemetry
 internal import Wire
 
-/// The download of a snapshot to the disk, without a network: before the node starts it is driven
-/// over a transport of its own, and later over the node's connections. Confined to one thread.
+/// The download of a snapshot to disk, independent of the transport: before the node starts it runs
+/// over a dedicated one, and later over the node's connections. Confined to one thread.
 package final class SnapshotDownload {
-  /// The node was told to stop during the download.
+  /// The error that the node was stopped during the download.
   package struct Stopped: Error {
     package init() {}
   }
 
-  /// How long to wait for a peer that has a snapshot.
+  /// The time to wait for a peer that has a snapshot.
   private static let offerTimeout = TimeSpan.seconds(5)
 
   private let setup: SwarmSetup
   private let paths: SwarmPaths
   private let chain: ChainID
   private let checkpoint: EpochCheckpoint?
-  /// Whether the swarm cannot go on without a snapshot, so that it waits for one without a limit.
-  private let isNeeded: Bool
+  /// Whether the swarm cannot continue without a snapshot, and so waits for one indefinitely.
+  private let isRequired: Bool
   private var fetch: SnapshotFetch
   private var manifest: SnapshotManifest?
   private var parts: SnapshotFile?
-  private var hasBegun = false
+  private var hasStarted = false
   private var offerDeadline: Instant?
   /// Whether the snapshot is complete, or there is none to wait for.
-  package private(set) var isOver = false
+  package private(set) var isFinished = false
 
-  private init(_ setup: SwarmSetup, _ genesis: ValidatorSet, isNeeded: Bool) throws {
+  private init(_ setup: SwarmSetup, _ genesis: ValidatorSet, isRequired: Bool) throws {
     self.setup = setup
-    self.isNeeded = isNeeded
+    self.isRequired = isRequired
     (paths, chain) = (setup.paths, setup.chain)
     checkpoint = setup.isMain ? setup.configuration.joinToken?.checkpoint : nil
     fetch = SnapshotFetch(
@@ -46,7 +46,7 @@ package final class SnapshotDownload {
     try resume(genesis)
   }
 
-  /// The time at which `handle` wants a `deadline` event.
+  /// The time at which `handle` needs a `deadline` event.
   package var nextDeadline: Instant? {
     [fetch.nextDeadline, offerDeadline].compactMap(\.self).min()
   }
@@ -55,8 +55,8 @@ package final class SnapshotDownload {
   package func handle(
     _ event: SnapshotFetch.Event, at now: Instant, network: (SnapshotFetch.Effects) -> Void
   ) throws {
-    guard !isOver else { return }
-    if !hasBegun { (hasBegun, offerDeadline) = (true, now + SnapshotDownload.offerTimeout) }
+    guard !isFinished else { return }
+    if !hasStarted { (hasStarted, offerDeadline) = (true, now + SnapshotDownload.offerTimeout) }
     var effects = SnapshotFetch.Effects()
     fetch.handle(event, at: Moment(instant: now, wallMilliseconds: 0), into: &effects)
     if let begun = effects.started { try begin(begun.manifest, keeping: begun.kept) }
@@ -65,54 +65,53 @@ package final class SnapshotDownload {
       setup.logger.report(.advanced)
     }
     network(effects)
-    // What is written survives a killed process; what a power failure takes is found out by its
-    // hash.
+    // Unsynced parts survive a process crash, and their hashes reveal any loss from a power
+    // failure.
     for entry in effects.store {
       try handle(.stored(part: entry.part, height: entry.height), at: now, network: network)
     }
-    var isInVain = false
+    var hasTimedOut = false
     if let offerDeadline, offerDeadline <= now {
-      (isInVain, self.offerDeadline) = (fetch.lacksSource, nil)
+      (hasTimedOut, self.offerDeadline) = (fetch.lacksSource, nil)
     }
-    if isInVain, isNeeded {
-      setup.logger.tell(
+    if hasTimedOut, isRequired {
+      setup.logger.logCondition(
         .joining, "this node needs a snapshot, but no reachable peer has one", at: .warning)
     }
-    if fetch.isComplete || !isNeeded && (isInVain || fetch.hasNoOffer) { isOver = true }
+    if fetch.isComplete || !isRequired && (hasTimedOut || fetch.hasNoOffer) { isFinished = true }
   }
 
-  /// Makes the swarm's databases of a snapshot, if it is fresh and somebody has one; waits for that
-  /// when it cannot go on without. `state` takes what the databases hold, when all of them were
-  /// made.
+  /// Builds a fresh swarm's databases from a snapshot if a peer has one, and waits for one if it is
+  /// required. If all databases were built, `state` receives their content.
   static func bootstrap(
-    _ setup: SwarmSetup, isNeeded: Bool, _ state: inout SnapshotState,
+    _ setup: SwarmSetup, isRequired: Bool, _ state: inout SnapshotState,
     fetch: (SnapshotDownload) throws -> Void
   ) throws -> SnapshotJoin {
     let paths = setup.paths
     try SnapshotInstall.finish(paths)
-    let isNeeded = try isNeeded || cannotReplay(setup, paths)
+    let isRequired = try isRequired || cannotReplay(setup, paths)
     let isWanted =
-      isNeeded
+      isRequired
       || !setup.isFounding && setup.configuration.settings.bootstrap == .snapshot
-    guard isNeeded ? paths.isIncomplete : paths.isFresh, isWanted else { return SnapshotJoin() }
-    let genesis = try setup.founders()
-    let client = try SnapshotDownload(setup, genesis, isNeeded: isNeeded)
-    if !client.isOver {
-      setup.logger.tell(.joining)
+    guard isRequired ? paths.isIncomplete : paths.isFresh, isWanted else { return SnapshotJoin() }
+    let genesis = try setup.genesisValidators()
+    let client = try SnapshotDownload(setup, genesis, isRequired: isRequired)
+    if !client.isFinished {
+      setup.logger.logCondition(.joining)
       try fetch(client)
     }
     var outcome = SnapshotJoin(counters: client.fetch.counters)
     guard client.fetch.isComplete, let manifest = client.manifest, let parts = client.parts else {
-      if isNeeded { throw StartError("the swarm \(setup.name) needs a snapshot, and has none") }
+      if isRequired { throw StartError("the swarm \(setup.name) needs a snapshot, and has none") }
       setup.logger.log(.info, "no peer has a snapshot; replaying the full history")
       return outcome
     }
-    let isWhole = paths.isFresh
-    let made = try SnapshotInstall.build(
+    let isFullInstall = paths.isFresh
+    let built = try SnapshotInstall.build(
       manifest, parts, chain: client.chain, genesis: genesis, paths,
       values: [(SwarmStart.clusterKey, setup.configuration.cluster.digest.bytes)], setup.logger)
     try SnapshotInstall.finish(paths)
-    if isWhole { state = made }
+    if isFullInstall { state = built }
     setup.logger.log(
       .info, "joined by a snapshot",
       [
@@ -123,7 +122,7 @@ package final class SnapshotDownload {
     return outcome
   }
 
-  /// Whether a node without data cannot replay its chain, because that began with a state.
+  /// Whether an empty node cannot replay its chain, because it started from an imported state.
   private static func cannotReplay(
     _ setup: SwarmSetup, _ paths: SwarmPaths
   ) throws -> Bool {
@@ -141,7 +140,7 @@ package final class SnapshotDownload {
 
   // MARK: The disk
 
-  /// Goes on with what an earlier run has fetched; whatever of it is not right is fetched again.
+  /// Resumes an earlier download; invalid parts are fetched again.
   private func resume(_ genesis: ValidatorSet) throws {
     try Files.makeDirectory(paths.incoming)
     guard Files.exists(manifestPath),
@@ -152,20 +151,20 @@ package final class SnapshotDownload {
     else { return }
     if Files.exists(partsPath) { try StoredFile.rewrite(partsPath) }
     let file = try SnapshotFile(path: partsPath, isNew: false)
-    let form = SnapshotRowCodec(Ledger.schemas)
-    let whole = file.indexes.filter { index in
+    let codec = SnapshotRowCodec(Ledger.schemas)
+    let validParts = file.indexes.filter { index in
       guard stored.parts.indices.contains(index), let bytes = file.part(index) else { return false }
-      return stored.rows(bytes, of: index, form) != nil
+      return stored.rows(bytes, of: index, codec) != nil
     }
     manifest = stored
     parts = file
     fetch = SnapshotFetch(
       chain: chain, genesis: genesis, checkpoint: checkpoint,
-      tables: Ledger.schemas, resuming: (stored, whole))
-    isOver = fetch.isComplete
+      tables: Ledger.schemas, resuming: (stored, validParts))
+    isFinished = fetch.isComplete
     setup.logger.log(
       .info, "resuming a snapshot download",
-      ["height": "\(stored.height)", "parts": "\(whole.count) of \(stored.parts.count)"])
+      ["height": "\(stored.height)", "parts": "\(validParts.count) of \(stored.parts.count)"])
   }
 
   private var manifestPath: String { "\(paths.incoming)/\(SwarmPaths.manifestName)" }

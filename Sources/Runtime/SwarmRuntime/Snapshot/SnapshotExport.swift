@@ -10,7 +10,7 @@ internal import Records
 internal import SnapshotCore
 internal import Wire
 
-/// Why a snapshot could not be made or used.
+/// A failure to create or use a snapshot.
 struct SnapshotError: Error, CustomStringConvertible {
   let description: String
 
@@ -23,33 +23,33 @@ struct SnapshotError: Error, CustomStringConvertible {
   }
 }
 
-/// What vouches for a state: the headers that follow its block, and how validators came to sign
-/// them.
+/// The proof of a state: the headers that follow its block, and the validator handovers that lead
+/// to their signers.
 struct SnapshotProof: Sendable {
   let block: Block
   let links: [BlockHeader]
   let certificate: Certificate
   let epochs: [SnapshotManifest.EpochLink]
   let form: HandoverLinks
-  /// Epochs before the last one whose validators a node that begins here must know.
+  /// The number of recent epochs whose validators a node that starts from the snapshot must know.
   private static let latestEpochs: UInt64 = 3
 
-  /// Reads what vouches for the state after a height, with the handovers that `form` names; `nil`
-  /// while nothing does.
+  /// Reads the proof of the state after `height`, with the handovers that `form` selects; `nil`
+  /// until that state is certified.
   init?(
     height: UInt64, in reads: LedgerReads, _ history: HandoverHistory, _ form: HandoverLinks
   ) throws {
     guard let block = try reads.block(at: height) else { return nil }
     var links: [BlockHeader] = []
     var certificate: Certificate?
-    var isVouched = false
+    var isCertified = false
     for final in try reads.blocks(from: height + 1, count: UInt64(SnapshotLimits.linksMax)) {
       links.append(final.block.header)
-      isVouched = isVouched || final.block.header.executedHeight == height
+      isCertified = isCertified || final.block.header.executedHeight == height
       certificate = final.certificate
-      if isVouched, certificate != nil { break }
+      if isCertified, certificate != nil { break }
     }
-    guard isVouched, let certificate, let last = links.last else { return nil }
+    guard isCertified, let certificate, let last = links.last else { return nil }
     var epochs: [SnapshotManifest.EpochLink] = []
     for number in SnapshotProof.epochs(through: last.epoch, history, form) {
       guard let epoch = try reads.epoch(number), let handover = epoch.handover,
@@ -65,7 +65,7 @@ struct SnapshotProof: Sendable {
     self.form = form
   }
 
-  /// The epochs whose beginning is shown.
+  /// Returns the epochs whose handovers the proof includes.
   private static func epochs(
     through last: UInt64, _ history: HandoverHistory, _ form: HandoverLinks
   ) -> [UInt64] {
@@ -79,22 +79,22 @@ struct SnapshotProof: Sendable {
 }
 
 extension LedgerReads {
-  /// The header of the block before an epoch: of those below a snapshot that this ledger was made
-  /// from, it is kept beside the blocks.
+  /// Returns the header of the block before an epoch. Below the snapshot that this ledger was
+  /// created from, such headers are stored as metadata.
   func boundary(before epoch: LedgerEpoch) throws -> BlockHeader? {
     if let block = try block(at: epoch.parent.height) { return block.block.header }
     guard let bytes = try value(LedgerReads.boundaryName(epoch.epoch)) else { return nil }
     return try BlockHeader(decoding: bytes)
   }
 
-  /// The name under which such a header is kept.
+  /// The metadata key of such a header.
   static func boundaryName(_ epoch: UInt64) -> String { "epoch.\(epoch)" }
 }
 
-/// Writes a snapshot of the ledger at one moment.
+/// Writes a point-in-time snapshot of the ledger.
 enum SnapshotExport {
-  /// Nobody wants the snapshot any more.
-  struct GivenUp: Error {}
+  /// The error that the export was cancelled.
+  struct Cancelled: Error {}
 
   /// The state at one commit.
   struct Source {
@@ -112,31 +112,31 @@ enum SnapshotExport {
     var height: UInt64 { view.executed.height }
   }
 
-  /// Writes a layer and then the manifest into a directory, which is made. The layer has the rows
-  /// that changed since an `earlier` snapshot, or all; returns their number. `texts` completes
+  /// Creates a directory and writes a layer and then the manifest into it. The layer has the rows
+  /// that changed since an `earlier` snapshot, or all rows; returns their number. `texts` completes
   /// abridged rows.
   ///
-  /// Throws `LedgerCorruption` if the rows are not those of the tree, and `Cancelled` once it
-  /// `isGivenUp`.
+  /// Throws `LedgerCorruption` if the rows do not match the tree, and `Cancelled` once
+  /// `isCancelled` returns true.
   @discardableResult static func write(
     _ source: Source, _ proof: SnapshotProof, to directory: String,
-    after earlier: StoredSnapshot? = nil, texts: Reader?, unless isGivenUp: () -> Bool = { false }
+    after earlier: StoredSnapshot? = nil, texts: Reader?, unless isCancelled: () -> Bool = { false }
   ) throws -> Int {
     try Files.makeDirectory(directory)
     var layer = try SnapshotLayerWriter(in: directory, after: earlier?.layers)
     try source.view.reads.forEachPage(changedAfter: earlier?.manifest.height) { rows in
-      if isGivenUp() { throw GivenUp() }
+      if isCancelled() { throw Cancelled() }
       for row in try texts?.complete(rows, of: LiveTables.answerSchema) ?? rows {
         try layer.add(texts?.complete(row) ?? row, at: Ledger.trieKey(of: row))
       }
     }
     var cut = SnapshotPartitioner()
     var counts = [UInt64](repeating: 0, count: 1 << SnapshotLimits.depthMax)
-    let mismatch = LedgerDamage(
+    let mismatch = LedgerCorruption(
       finding: "the rows of height \(source.height) do not match their root")
     do {
       try layer.finish(as: source.tree, count: source.rowCount) { key, byteCount in
-        if isGivenUp() { throw GivenUp() }
+        if isCancelled() { throw Cancelled() }
         cut.add(key, byteCount: byteCount)
         counts[key.leadingBits(SnapshotLimits.depthMax)] += 1
       }
@@ -162,8 +162,8 @@ enum SnapshotExport {
     return layer.rowCount
   }
 
-  /// Removes a snapshot; the manifest first, so that none stands without its parts.
+  /// Removes a snapshot, manifest first, so that no manifest exists without its parts.
   static func remove(_ directory: String) throws {
-    try Rubbish.remove(directory, first: SwarmPaths.manifestName)
+    try FlatDirectory.remove(directory, first: SwarmPaths.manifestName)
   }
 }

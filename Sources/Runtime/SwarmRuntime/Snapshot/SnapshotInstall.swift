@@ -11,66 +11,66 @@ internal import SnapshotCore
 internal import Telemetry
 internal import Wire
 
-/// Makes a node's databases of a snapshot whose parts are all there.
+/// Builds a node's databases from a fully downloaded snapshot.
 ///
 /// ```
-/// incoming: manifest, parts ──► joining: main, ledger ──► ready ──► moved to their places
+/// incoming: manifest, parts ──► joining: main, ledger ──► ready ──► moved into place
 /// ```
 ///
-/// A crash before `ready` leaves rubbish, which the next start removes; one after it leaves moves
-/// that the next start does.
+/// After a crash, startup completes the moves if `ready` exists, and otherwise removes the partial
+/// files.
 enum SnapshotInstall {
-  /// Builds the databases from parts, each of which is checked once more as it is read.
+  /// Builds the databases from parts, verifying each again as it is read.
   ///
   /// - Parameters:
-  ///   - manifest: a manifest that was checked.
+  ///   - manifest: a verified manifest.
   ///   - parts: its parts.
   ///   - chain: the chain.
   ///   - genesis: the validators of epoch 1.
   ///   - paths: the node's directories.
-  ///   - values: named values of the lanes' storage, as the node's first start would store them.
-  ///   - logger: hears how far it is.
-  /// - Returns: what a start would read from the databases.
-  /// - Throws: `SnapshotError` when a part is not there, `RestoreError` when the rows are no state;
-  ///   otherwise what the disk says.
+  ///   - values: the lane storage's metadata, as the node's first startup would store it.
+  ///   - logger: receives progress reports.
+  /// - Returns: the state that startup would read from the databases.
+  /// - Throws: `SnapshotError` if a part is missing, `RestoreError` if the rows are not a valid
+  ///   state, or an I/O error.
   static func build(
     _ manifest: SnapshotManifest, _ parts: SnapshotFile, chain: ChainID, genesis: ValidatorSet,
     _ paths: SwarmPaths, values: [(key: String, bytes: [UInt8])], _ logger: Logger = .silent
   ) throws -> SnapshotState {
     try discard(paths)
-    let making = try StateImport(paths, of: chain)
-    defer { making.abandon() }
+    let importer = try StateImport(paths, of: chain)
+    defer { importer.cancel() }
     for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
       guard let bytes = parts.part(index) else { throw SnapshotError.part(index) }
-      for entry in try rows(bytes, of: index, manifest) { try making.add(entry.row, at: entry.key) }
+      for entry in try rows(bytes, of: index, manifest) { try importer.add(entry.row, at: entry.key) }
       logger.report(.advanced)
     }
-    let executed = try making.close()
+    let executed = try importer.close()
     try check(executed, against: manifest)
-    try making.finish(executed, beginning(manifest, chain, genesis), values: values)
-    // Lanes that begin at this height do not lead on from older snapshots.
+    try importer.finish(executed, origin(manifest, chain, genesis), values: values)
+    // Lanes that start at this height cannot continue older snapshots.
     try paths.removeServed { $0 < manifest.height }
     try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
-    return making.state
+    return importer.state
   }
 
-  /// What a ledger that is made of a snapshot begins with.
-  static func beginning(
+  /// Returns the initial metadata of a ledger built from a snapshot.
+  static func origin(
     _ manifest: SnapshotManifest, _ chain: ChainID, _ genesis: ValidatorSet
-  ) -> StateImport.Beginning {
-    StateImport.Beginning(
+  ) -> StateImport.Origin {
+    StateImport.Origin(
       chain: chain, block: manifest.block, epochs: epochs(manifest, chain, genesis),
       values: boundaries(manifest))
   }
 
-  /// Checks that the state that was made is the one validators signed.
+  /// Checks that the imported state is the one that the validators signed.
   static func check(_ state: ExecutedState, against manifest: SnapshotManifest) throws {
     guard state.height == manifest.height, state.rowsRoot == manifest.rowsRoot,
       state.lanesRoot == manifest.lanesRoot
     else { throw SnapshotError("its rows do not match the roots that the validators signed") }
   }
 
-  /// Checks a part; its rows with their places in the tree over all.
+  /// Verifies a part and returns its rows with their Merkle tree keys.
   static func rows(
     _ bytes: [UInt8], of index: Int, _ manifest: SnapshotManifest
   ) throws -> [(row: Row, key: Digest)] {
@@ -83,18 +83,18 @@ enum SnapshotInstall {
     }
   }
 
-  /// Moves what an earlier run has built to where it belongs, or removes what it has not finished.
-  /// What is there already stays: a node that joins again may lack a part only.
+  /// Moves a completed build into place, or removes an unfinished one. Existing databases are kept,
+  /// because a rejoining node may lack only some.
   static func finish(_ paths: SwarmPaths) throws {
     guard Files.exists(paths.joining) else { return }
     guard Files.exists(paths.ready) else { return try discard(paths) }
     try Files.makeDirectory(paths.finality)
     let rows = (
-      made: "\(paths.swarm.made)/\(DatabaseFile.state.name)", own: paths.rows
+      staged: "\(paths.swarm.staged)/\(DatabaseFile.state.name)", own: paths.rows
     )
-    for (made, own) in [paths.ledger, paths.swarm, rows]
-    where Files.exists(made) && !Files.exists(own) {
-      try Files.moveIfPresent(made, to: own)
+    for (staged, installed) in [paths.ledger, paths.swarm, rows]
+    where Files.exists(staged) && !Files.exists(installed) {
+      try Files.moveIfPresent(staged, to: installed)
     }
 
     try serveIncoming(paths)
@@ -102,8 +102,8 @@ enum SnapshotInstall {
     try SnapshotExport.remove(paths.incoming)
   }
 
-  /// Keeps the snapshot that was fetched, to serve it. This node has nothing below it, so that
-  /// once every disk has been replaced in turn there would be no other way to join.
+  /// Keeps the downloaded snapshot to serve it. This node has no history below it, so once every
+  /// disk has been replaced there would be no other way to join.
   private static func serveIncoming(_ paths: SwarmPaths) throws {
     let path = "\(paths.incoming)/\(SwarmPaths.manifestName)"
     guard Files.exists(path) else { return }
@@ -116,15 +116,15 @@ enum SnapshotInstall {
   }
 
   static func discard(_ paths: SwarmPaths) throws {
-    try Rubbish.remove(paths.ledger.made)
-    try Rubbish.remove(paths.swarm.made)
-    try Rubbish.remove(paths.joining)
+    try FlatDirectory.remove(paths.ledger.staged)
+    try FlatDirectory.remove(paths.swarm.staged)
+    try FlatDirectory.remove(paths.joining)
   }
 
   private static func epochs(
     _ manifest: SnapshotManifest, _ chain: ChainID, _ genesis: ValidatorSet
   ) -> [LedgerEpoch] {
-    // An epoch that begins after the block is made known by executing the blocks in between.
+    // Epochs that start after the block are learned by executing the blocks in between.
     let known = manifest.epochs.filter { $0.boundary.height <= manifest.height }
     return [LedgerEpoch(first: genesis, of: chain)]
       + known.map { link in
@@ -137,7 +137,7 @@ enum SnapshotInstall {
       }
   }
 
-  /// The headers by which this node proves the epochs to those who take a snapshot from it.
+  /// Returns the headers with which this node proves the epochs in its own snapshots.
   private static func boundaries(
     _ manifest: SnapshotManifest
   ) -> [(name: String, bytes: [UInt8]?)] {

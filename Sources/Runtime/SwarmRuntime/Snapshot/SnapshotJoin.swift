@@ -3,11 +3,10 @@ internal import Primitives
 internal import SnapshotCore
 internal import SwarmState
 
-/// What became of joining by a snapshot before a node started; nothing for most starts.
+/// The result of joining from a snapshot before startup; empty for most starts.
 struct SnapshotJoin: Sendable {
-  /// The height of the snapshot that the node was made from.
+  /// The height of the installed snapshot.
   var height: UInt64?
-  /// What was counted while it was fetched.
   var counters = SnapshotCounters()
 }
 
@@ -33,12 +32,12 @@ extension SnapshotJoin: MetricSource {
   ]
 }
 
-/// What the databases made of a snapshot hold, still in memory: the start that follows need not
-/// read them. Each part is to be taken, not copied: it can be as large as the node.
+/// The in-memory content of databases built from a snapshot, which saves startup from reading them.
+/// Move the fields out instead of copying them: each can be as large as the node's state.
 struct SnapshotState {
   var ledger: Ledger?
   var tables: LiveTables?
 
-  /// What a start without a snapshot is given.
+  /// The value for a startup without a snapshot.
   static var none: SnapshotState { SnapshotState() }
 }

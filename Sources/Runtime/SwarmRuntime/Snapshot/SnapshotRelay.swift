@@ -4,7 +4,7 @@ internal import Platform
 internal import Primitives
 internal import Wire
 
-/// The requests of a snapshot download that are under way, with what has arrived for each.
+/// The in-flight requests of a snapshot download, with the bytes received for each.
 package struct SnapshotRequests {
   private var pending: [RequestID: (id: SnapshotRequestID, bytes: [UInt8])] = [:]
 
@@ -28,9 +28,9 @@ package struct SnapshotRequests {
   }
 
   /// Returns the event for the end of a response; `nil` when the request is not one of these.
-  package mutating func end(_ request: RequestID, _ how: ResponseEnd) -> SnapshotFetch.Event? {
+  package mutating func end(_ request: RequestID, _ reason: ResponseEnd) -> SnapshotFetch.Event? {
     guard let (id, bytes) = pending.removeValue(forKey: request) else { return nil }
-    if case .complete = how { return .responded(id, bytes) }
+    if case .complete = reason { return .responded(id, bytes) }
     return .failed(id)
   }
 }
@@ -61,14 +61,14 @@ final class SnapshotRelay: Sendable {
     queue.update { if $0.isRunning { $0.events.append(event) } }
   }
 
-  /// Runs a download until it is over. `connect` reports the peers, and `network` performs effects.
+  /// Runs a download to completion. `connect` reports the peers, and `network` performs effects.
   func run(
     _ download: SnapshotDownload, connect: () -> Void, network: (SnapshotFetch.Effects) -> Void
   ) throws {
     queue.update { ($0.isRunning, $0.events) = (true, [.deadline]) }
     defer { queue.update { ($0.isRunning, $0.events) = (false, []) } }
     connect()
-    while !download.isOver {
+    while !download.isFinished {
       let (due, now) = (download.nextDeadline?.nanoseconds ?? .max, SystemClock.nanoseconds)
       let events = queue.wait(nanoseconds: min(due - min(due, now), 1_000_000_000)) {
         queue -> [SnapshotFetch.Event]? in

@@ -2,11 +2,12 @@ internal import LedgerStorage
 internal import Records
 internal import Synchronization
 
-/// What others learn from snapshots. Whoever takes the oldest one finds at this node what follows
-/// it, so lanes are let go of up to its cut at most. Writing one reads all rows: that finds damage.
+/// Notifications of cuts and corruption. A peer that installs the oldest snapshot needs the bundles
+/// after it, so lanes are pruned at most to its cut. Writing a snapshot reads all rows, which
+/// detects corruption.
 extension SnapshotService {
-  /// Finds the cuts of the snapshots that are served from a height on. A ledger that does not reach
-  /// a snapshot gives one below its cut.
+  /// Looks up the cuts of the served snapshots at or above `first`. A ledger that is behind a
+  /// snapshot yields a lower cut.
   func findCuts(in reads: LedgerReads, from first: UInt64 = 0) throws(LedgerError) {
     for height in state.withLock({ $0.served.map(\.height) }) where height >= first {
       let cut = try reads.cut(at: height)
@@ -16,39 +17,38 @@ extension SnapshotService {
         }
       }
     }
-    tellCut()
+    reportCut()
   }
 
-  /// Has somebody told of the cut of the oldest snapshot, now and whenever it changes, on any
-  /// thread.
+  /// Calls `listener` with the oldest snapshot's cut, now and whenever it changes, on any thread.
   func onCut(_ listener: @escaping @Sendable (Frontier) -> Void) {
     state.withLock { $0.onCut = listener }
-    tellCut()
+    reportCut()
   }
 
-  /// Has somebody told, on any thread, when what is to be written shows that the ledger on the disk
-  /// is not what was executed. Its records may all be sound: a disk that loses a write leaves an
-  /// older one, which only the root over all of them tells.
-  func onDamage(_ listener: @escaping @Sendable (LedgerDamage) -> Void) {
+  /// Calls `listener`, on any thread, when an export shows that the stored ledger differs from the
+  /// executed state. Every record may still be valid: a lost write leaves an older version, which
+  /// only the Merkle root reveals.
+  func onCorruption(_ listener: @escaping @Sendable (LedgerCorruption) -> Void) {
     let found = state.withLock { state in
-      state.onDamage = listener
-      return state.damage
+      state.onCorruption = listener
+      return state.corruption
     }
     if let found { listener(found) }
   }
 
-  /// Tells what was found if an error means damage.
-  func tellDamage(_ error: any Error) {
-    guard let damage = LedgerDamage(error) else { return }
+  /// Notifies the listener if `error` indicates corruption.
+  func reportCorruption(_ error: any Error) {
+    guard let corruption = LedgerCorruption(error) else { return }
     let listener = state.withLock { state in
-      state.damage = damage
-      return state.onDamage
+      state.corruption = corruption
+      return state.onCorruption
     }
-    listener?(damage)
+    listener?(corruption)
   }
 
-  /// Tells the cut of the oldest snapshot.
-  func tellCut() {
+  /// Notifies the listener of the oldest snapshot's cut.
+  func reportCut() {
     let (listener, cut) = state.withLock { ($0.onCut, $0.served.first?.cut) }
     listener?(cut ?? Frontier())
   }

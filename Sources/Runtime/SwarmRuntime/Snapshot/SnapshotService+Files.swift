@@ -8,59 +8,59 @@ internal import Telemetry
 internal import Wire
 
 extension SnapshotService {
-  // MARK: Writing, on a thread of its own
+  // MARK: Writing, on a background thread
 
   /// Writes a snapshot and serves it; one that fails leaves nothing behind.
-  func write(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) {
-    let height = moment.height
+  func write(_ source: SnapshotExport.Source, _ proof: SnapshotProof) {
+    let height = source.height
     do {
-      let manifest = try export(moment, proof)
+      let manifest = try export(source, proof)
       trim()
-      tellCut()
+      reportCut()
       logger.log(
         .info, "wrote a snapshot",
         ["height": "\(height)", "rows": "\(manifest.rowCount)", "parts": "\(manifest.parts.count)"])
-    } catch is SnapshotExport.GivenUp {
-      // The node is about to end.
+    } catch is SnapshotExport.Cancelled {
+      // The node is stopping.
     } catch {
       state.withLock { state in
-        state.statistics.noteFailure(error)
+        state.statistics.recordFailure(error)
         state.hasFailed = true
       }
       logger.log(.error, "cannot write a snapshot", ["height": "\(height)", "reason": "\(error)"])
-      tellDamage(error)
+      reportCorruption(error)
     }
   }
 
-  /// Makes the files and serves them; or removes what there is of them.
-  private func export(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) throws
+  /// Writes the files and serves them, or removes them on failure.
+  private func export(_ source: SnapshotExport.Source, _ proof: SnapshotProof) throws
     -> SnapshotManifest
   {
-    let height = moment.height
+    let height = source.height
     do {
       try Files.makeDirectory(paths.served)
-      let rowCount = try writeFiles(moment, proof)
+      let rowCount = try writeFiles(source, proof)
       var served = try read(height)
-      served.cut = try moment.view.reads.cut(at: height)
+      served.cut = try source.view.reads.cut(at: height)
       state.withLock { state in
         state.served.append(served)
-        state.statistics.noteWritten(rows: rowCount)
+        state.statistics.recordWritten(rows: rowCount)
         if served.files.layers.count == 1 { state.isCorrupt = false }
       }
       return served.files.manifest
     } catch {
-      // What cannot be removed now is when the next one is written.
+      // Leftovers are removed when the next snapshot is written.
       try? SnapshotExport.remove(paths.served(height))
       throw error
     }
   }
 
-  /// Writes a delta on the newest snapshot if that works, and else a base.
-  private func writeFiles(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) throws -> Int {
-    let (directory, texts) = (paths.served(moment.height), try openTexts())
+  /// Writes a delta on top of the newest snapshot if possible, and otherwise a full snapshot.
+  private func writeFiles(_ source: SnapshotExport.Source, _ proof: SnapshotProof) throws -> Int {
+    let (directory, texts) = (paths.served(source.height), try openTexts())
     func write(after earlier: StoredSnapshot?) throws -> Int {
       try SnapshotExport.remove(directory)
-      return try SnapshotExport.write(moment, proof, to: directory, after: earlier, texts: texts) {
+      return try SnapshotExport.write(source, proof, to: directory, after: earlier, texts: texts) {
         isStopping.load(ordering: .relaxed)
       }
     }
@@ -68,22 +68,22 @@ extension SnapshotService {
       do {
         if earlier.layers.isTruncated { throw SnapshotError("a layer is truncated") }
         if earlier.layers.prefersDelta { return try write(after: earlier) }
-      } catch  where !(error is SnapshotExport.GivenUp) {
+      } catch  where !(error is SnapshotExport.Cancelled) {
         logger.log(
           .warning, "cannot extend the last snapshot; writing a full one",
           [
             "snapshot": paths.served(earlier.manifest.height),
-            "reason": LedgerDamage(error)?.finding ?? "\(error)",
+            "reason": LedgerCorruption(error)?.finding ?? "\(error)",
           ])
       }
     }
     return try write(after: nil)
   }
 
-  /// Serves no more than the newest ones, and removes all others.
+  /// Keeps the newest snapshots and removes all others.
   private func trim() {
     let kept = state.withLock { state -> [UInt64] in
-      state.served.removeFirst(max(0, state.served.count - SnapshotService.keptMax))
+      state.served.removeFirst(max(0, state.served.count - SnapshotService.retainedMax))
       return state.served.map(\.height)
     }
     clear { !kept.contains($0) }
@@ -100,8 +100,8 @@ extension SnapshotService {
     }
   }
 
-  /// Gives up the snapshot that is being written: it can take longer than an end may. Before the
-  /// ledger is closed.
+  /// Cancels the snapshot in progress, which could delay shutdown too long. Call it before closing
+  /// the ledger.
   func stop() {
     isStopping.store(true, ordering: .relaxed)
     let thread = state.withLock { state -> WorkerThread? in
@@ -125,27 +125,25 @@ extension SnapshotService {
   /// The height of the newest snapshot; `nil` when there is none.
   var newest: UInt64? { state.withLock { $0.served.last?.height } }
 
-  /// What was written and served so far.
   var statistics: SnapshotStatistics { state.withLock { $0.statistics } }
 
-  /// Answers a request.
-  func answer(_ request: SnapshotRequest) -> SnapshotResponse {
+  func response(_ request: SnapshotRequest) -> SnapshotResponse {
     func served(_ height: UInt64) -> StoredSnapshot? {
       state.withLock { $0.served.first { $0.height == height }?.files }
     }
-    let answer: SnapshotResponse? =
+    let response: SnapshotResponse? =
       switch request {
       case .offer: newest.map { .offer(height: $0) }
       case .manifest(let height): served(height).map { .manifest($0.manifestBytes) }
       case .part(let height, let index):
         served(height).flatMap { part(Int(index), of: $0) }.map { .part($0) }
       }
-    state.withLock { $0.statistics.note(answer ?? .notFound) }
-    return answer ?? .notFound
+    state.withLock { $0.statistics.record(response ?? .notFound) }
+    return response ?? .notFound
   }
 
-  /// Reads the newest snapshot part by part while it may `proceed`, since later ones inherit its
-  /// files.
+  /// Verifies the newest snapshot, whose files later ones inherit, part by part while `proceed`
+  /// returns true.
   func scrub(while proceed: () -> Bool) {
     guard let files = state.withLock({ $0.served.last?.files }) else { return }
     for index in files.indexes { guard part(index, of: files) != nil, proceed() else { return } }

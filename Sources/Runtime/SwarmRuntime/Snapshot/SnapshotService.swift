@@ -8,30 +8,30 @@ internal import SnapshotCore
 internal import Synchronization
 internal import Telemetry
 
-/// Makes snapshots of the ledger while it is executed, and answers those who fetch them.
+/// Creates snapshots of the ledger during execution, and serves them to peers.
 ///
-/// Validators vouch for some heights only. From every multiple of the interval on, the ledger is
-/// committed block by block and each of the moments is held, until a final header vouches for one
-/// of them: the same one at every node, so that a snapshot can be fetched from all of them at once.
-/// It is written on a thread of its own. `SnapshotCadence` leaves out multiples when the state is
-/// large and little has happened.
+/// Validators certify only some heights. From each multiple of the interval, the ledger is
+/// committed block by block and a read view of each commit is held, until a final header certifies
+/// one of them. All nodes choose the same one, so a snapshot can be fetched from all of them in
+/// parallel. It is written on a background thread. `SnapshotCadence` skips multiples when the state
+/// is large and has changed little.
 ///
-/// Nobody can join by replay where a chain began with a state, or from a node whose lanes lack
-/// their beginning: such a node makes a snapshot at once if it has none.
+/// Joining by replay is impossible if the chain started from an imported state or the serving
+/// node's lanes are pruned. Such a node creates a snapshot immediately if it has none.
 final class SnapshotService: Sendable {
   /// Heights after a multiple of the interval that may become the snapshot.
   static let candidatesMax: UInt64 = 16
-  /// Snapshots that are kept: who fetches the older one can end.
-  static let keptMax = 2
+  /// Two, so that a peer that is downloading the older snapshot can finish.
+  static let retainedMax = 2
 
-  /// A moment on its way from the thread that executes to the one that writes.
+  /// A box that moves a state from the execution thread to the writer thread.
   ///
-  /// Safe: the first hands it over and forgets it; the second takes it once.
-  private final class Handover: @unchecked Sendable {
-    var moment: SnapshotExport.Source?
+  /// Safe: the former never uses it again, and the latter takes it once.
+  private final class Transfer: @unchecked Sendable {
+    var source: SnapshotExport.Source?
 
-    init(_ moment: SnapshotExport.Source) {
-      self.moment = moment
+    init(_ source: SnapshotExport.Source) {
+      self.source = source
     }
   }
 
@@ -39,22 +39,21 @@ final class SnapshotService: Sendable {
   struct Served {
     let height: UInt64
     let files: StoredSnapshot
-    /// How far every lane was below its block's cut; nothing while that is not known.
+    /// The cut of the snapshot's block; empty while unknown.
     var cut = Frontier()
   }
 
   struct State {
     var served: [Served] = []
-    /// Told of the cut of the oldest one whenever that changes.
+    /// Called whenever the oldest snapshot's cut changes.
     var onCut: (@Sendable (Frontier) -> Void)?
-    /// Told of damage to the ledger.
-    var onDamage: (@Sendable (LedgerDamage) -> Void)?
-    /// What was found of it before anybody listened.
-    var damage: LedgerDamage?
+    var onCorruption: (@Sendable (LedgerCorruption) -> Void)?
+    /// Ledger corruption found before a listener was set.
+    var corruption: LedgerCorruption?
     var isWriting = false
     /// The lowest height that may become a snapshot, and the one that was last begun.
     var heldHeights: (candidate: UInt64?, written: UInt64) = (nil, 0)
-    /// Whether one that was due was not made: the next multiple is due then.
+    /// Whether a due snapshot failed, which makes the next multiple due.
     var hasFailed = false
     /// Whether a served part was corrupt: the next snapshot is then due, and shares no file.
     var isCorrupt = false
@@ -67,33 +66,33 @@ final class SnapshotService: Sendable {
   private let chain: ChainID
   /// Heights between two snapshots.
   private let interval: UInt64
-  /// Whether a first one is not to wait for the interval.
-  private let isFirstWanted: Bool
+  /// Whether to create the first snapshot without waiting for the interval.
+  private let needsInitialSnapshot: Bool
   let logger: Logger
   /// Opens the live rows, which have the texts of answers.
   let openTexts: @Sendable () throws -> Reader
   let state = Mutex(State())
   let isStopping = Atomic(false)
 
-  /// Takes over what an earlier run has written; what cannot be read of it is not served.
+  /// Loads the snapshots of an earlier run, skipping unreadable ones.
   init(
     _ paths: SwarmPaths, ledgerDirectory: String, chain: ChainID, interval: UInt64,
-    isFirstWanted: Bool = false, _ logger: Logger,
+    needsInitialSnapshot: Bool = false, _ logger: Logger,
     openTexts: @escaping @Sendable () throws -> Reader
   ) {
     precondition(
       interval >= 2 * SnapshotService.candidatesMax, "a snapshot at every \(interval) blocks")
     self.interval = interval
-    self.isFirstWanted = isFirstWanted
+    self.needsInitialSnapshot = needsInitialSnapshot
     self.paths = paths
     self.ledgerDirectory = ledgerDirectory
     self.chain = chain
     self.logger = logger
     self.openTexts = openTexts
-    let whole = paths.heightsServed
-    // A node that was killed leaves what it had of the next one.
-    clear { !whole.contains($0) }
-    for height in whole {
+    let complete = paths.heightsServed
+    // A crash may have left a partial snapshot.
+    clear { !complete.contains($0) }
+    for height in complete {
       do {
         let served = try read(height)
         state.withLock { $0.served.append(served) }
@@ -104,95 +103,95 @@ final class SnapshotService: Sendable {
     }
   }
 
-  // MARK: Deciding, on the thread that executes
+  // MARK: Scheduling, on the execution thread
 
-  /// The moments that may become the next snapshot.
+  /// The states that may become the next snapshot.
   struct Candidates {
-    fileprivate var moments: [SnapshotExport.Source] = []
-    /// The candidate that a header vouches for.
+    fileprivate var sources: [SnapshotExport.Source] = []
+    /// The candidate that a header certifies.
     fileprivate var chosen: SnapshotExport.Source?
-    /// The height below which the next moments may become one.
+    /// The exclusive upper bound on candidate heights.
     fileprivate var end: UInt64 = 0
-    fileprivate var rhythm = SnapshotCadence()
+    fileprivate var schedule = SnapshotCadence()
 
     /// The height whose root a snapshot waits to have certified.
-    var uncertified: UInt64? { moments.first?.height }
+    var uncertified: UInt64? { sources.first?.height }
   }
 
   /// Whether the state at a height may become a snapshot, so that its rows must be committed.
   func isCandidate(_ height: UInt64, _ candidates: Candidates) -> Bool {
-    height.isMultiple(of: interval) || height < candidates.end || isFirstMissing
+    height.isMultiple(of: interval) || height < candidates.end || isInitialSnapshotDue
   }
 
-  /// How many of the blocks after a height may be committed at once.
-  func batch(after height: UInt64, count: Int) -> Int {
-    if isFirstMissing { return 1 }
+  /// Returns how many of the blocks after `height` may share a commit.
+  func batchSize(after height: UInt64, count: Int) -> Int {
+    if isInitialSnapshotDue { return 1 }
     let next = height + 1
     let offset = next % interval
     if next >= interval, offset < SnapshotService.candidatesMax { return 1 }
     return Int(min(UInt64(count), interval - offset))
   }
 
-  /// Takes note of blocks that were committed, the last of which led to `ledger`.
+  /// Updates the candidates after a commit of `blocks`, the last of which produced `ledger`.
   func committed(
     _ blocks: some Sequence<Block>, _ ledger: Ledger, _ reads: LedgerReads,
     _ handovers: HandoverHistory, _ candidates: inout Candidates
   ) {
     defer {
-      let lowest = (candidates.chosen ?? candidates.moments.first)?.height
+      let lowest = (candidates.chosen ?? candidates.sources.first)?.height
       state.withLock { $0.heldHeights.candidate = lowest }
     }
     do {
       for block in blocks {
-        try vouch(block.header, &candidates)
+        try chooseCertified(block.header, &candidates)
         let height = block.header.height
         if height.isMultiple(of: interval) {
-          // A ledger that is made anew comes by snapshots whose cuts it did not know.
+          // A ledger that is being rebuilt passes existing snapshots whose cuts it did not know.
           try findCuts(in: reads, from: height - interval)
           begin(height, ledger, &candidates)
-        } else if isFirstMissing, candidates.moments.isEmpty {
+        } else if isInitialSnapshotDue, candidates.sources.isEmpty {
           begin(height, ledger, &candidates)
         }
-        // What was held was not vouched for.
-        if height >= candidates.end, isOver(height, candidates) {
-          candidates.moments = []
+        // No candidate was certified.
+        if height >= candidates.end, haveExpired(height, candidates) {
+          candidates.sources = []
           state.withLock { $0.hasFailed = true }
         }
         guard height < candidates.end else { continue }
-        let moment = try LedgerReadView(
+        let view = try LedgerReadView(
           directory: ledgerDirectory, chain: chain, tables: Ledger.schemas)
-        if let moment, moment.executed.height == height {
-          candidates.moments.append(.init(moment, ledger))
+        if let view, view.executed.height == height {
+          candidates.sources.append(.init(view, ledger))
         }
       }
       let form: HandoverLinks = ledger.activeVersions > ProtocolVersion.initial ? .changes : .epochs
       try write(reads, handovers, form, &candidates)
     } catch {
       candidates = Candidates()
-      state.withLock { $0.statistics.noteFailure(error) }
+      state.withLock { $0.statistics.recordFailure(error) }
       logger.log(.error, "cannot create a snapshot", ["reason": "\(error)"])
     }
   }
 
-  /// Decides at a multiple of the interval, which is committed by itself. A ledger that is made
-  /// anew comes by heights again whose snapshots are served.
+  /// Decides whether a snapshot is due at a multiple of the interval, which is committed alone. A
+  /// ledger that is being rebuilt revisits heights that already have snapshots.
   private func begin(_ height: UInt64, _ ledger: Ledger, _ candidates: inout Candidates) {
     guard candidates.chosen == nil, !isWriting, height > newest ?? 0 else { return }
     let hasFailed = state.withLock { state -> Bool in
       defer { state.hasFailed = false }
       return state.hasFailed || state.isCorrupt
     }
-    // What is held still was not vouched for either.
-    if hasFailed || !candidates.moments.isEmpty { candidates.rhythm = SnapshotCadence() }
-    candidates.moments = []
-    let isDue = candidates.rhythm.isDue(
+    // Remaining candidates were never certified, which also counts as a failure.
+    if hasFailed || !candidates.sources.isEmpty { candidates.schedule = SnapshotCadence() }
+    candidates.sources = []
+    let isDue = candidates.schedule.isDue(
       height / interval, rows: UInt64(ledger.rowCount), operations: ledger.operationCount)
-    candidates.end = isDue || isFirstMissing ? height + SnapshotService.candidatesMax : 0
+    candidates.end = isDue || isInitialSnapshotDue ? height + SnapshotService.candidatesMax : 0
   }
 
-  /// Whether a first snapshot is due: none is here or on its way, and none has failed in this run.
-  private var isFirstMissing: Bool {
-    isFirstWanted
+  /// True if one is needed, none exists or is being written, and none has failed in this run.
+  private var isInitialSnapshotDue: Bool {
+    needsInitialSnapshot
       && state.withLock { $0.served.isEmpty && !$0.isWriting && $0.statistics.failures == 0 }
   }
 
@@ -204,28 +203,29 @@ final class SnapshotService: Sendable {
     state.withLock { $0.isWriting ? $0.heldHeights.written : $0.heldHeights.candidate }
   }
 
-  /// Headers lag behind execution by no more than what may stand between a state and its proof.
-  private func isOver(_ height: UInt64, _ candidates: Candidates) -> Bool {
-    guard let last = candidates.moments.last else { return false }
+  /// Whether the candidates are too old to be certified: a header lags execution by at most the
+  /// length of a proof.
+  private func haveExpired(_ height: UInt64, _ candidates: Candidates) -> Bool {
+    guard let last = candidates.sources.last else { return false }
     return height > last.height + UInt64(SnapshotLimits.linksMax)
   }
 
-  private func vouch(_ header: BlockHeader, _ candidates: inout Candidates) throws {
+  private func chooseCertified(_ header: BlockHeader, _ candidates: inout Candidates) throws {
     guard
-      let moment = candidates.moments.first(where: { $0.height == header.executedHeight })
+      let source = candidates.sources.first(where: { $0.height == header.executedHeight })
     else { return }
-    candidates.moments = []
+    candidates.sources = []
     candidates.end = 0
-    candidates.chosen = moment
+    candidates.chosen = source
   }
 
-  /// Begins to write the chosen moment once a quorum has finalized a header above it by itself.
+  /// Starts writing the chosen state once a header above it has its own finalization certificate.
   private func write(
     _ reads: LedgerReads, _ handovers: HandoverHistory, _ form: HandoverLinks,
     _ candidates: inout Candidates
   ) throws {
-    guard let moment = candidates.chosen else { return }
-    let height = moment.height
+    guard let source = candidates.chosen else { return }
+    let height = source.height
     guard let proof = try SnapshotProof(height: height, in: reads, handovers, form) else {
       let tip = try reads.tip()?.height ?? height
       if tip > height + UInt64(SnapshotLimits.linksMax) {
@@ -235,7 +235,7 @@ final class SnapshotService: Sendable {
       return
     }
     candidates.chosen = nil
-    let handover = Handover(moment)
+    let transfer = Transfer(source)
     let previous = state.withLock { state -> WorkerThread? in
       state.isWriting = true
       state.heldHeights.written = height
@@ -244,9 +244,9 @@ final class SnapshotService: Sendable {
     }
     previous?.join()
     let thread = WorkerThread(isBackground: true) { [self] in
-      if let moment = handover.moment {
-        handover.moment = nil
-        write(moment, proof)
+      if let source = transfer.source {
+        transfer.source = nil
+        write(source, proof)
       }
       state.withLock { $0.isWriting = false }
     }
@@ -274,6 +274,6 @@ extension SnapshotService: MetricSource {
     "swarmoracle_snapshot_served_bytes_total": Metric(
       "Size of the snapshot manifests and parts served.", \.statistics.bytes),
     "swarmoracle_snapshot_requests_unserved_total": Metric(
-      "Requests for a snapshot or part that this node does not have.", \.statistics.nothings),
+      "Requests for a snapshot or part that this node does not have.", \.statistics.misses),
   ]
 }

@@ -7,19 +7,19 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// Makes databases of the rows of a final state, each on a thread of its own, and on the way what a
-/// start would read from them.
+/// Builds the databases from the rows of a final state, one thread each, along with the in-memory
+/// state that startup would read from them.
 ///
 /// ```
-/// add ... ─► close: the state and its roots ─► finish: files in `joining`, whole and durable
+/// add ... ─► close: the state and its roots ─► finish: files in `joining`, complete and durable
 /// ```
 ///
 /// A class, because the code to copy a whole state is large.
 final class StateImport {
-  /// What a ledger begins with beside the rows and what follows from them.
-  struct Beginning {
+  /// The initial metadata of a ledger, which cannot be derived from its rows.
+  struct Origin {
     let chain: ChainID
-    /// The last block that led to the state; `nil` when the chain begins with it.
+    /// The block that produced the state; `nil` if the chain starts from this state.
     let block: Block?
     let epochs: [LedgerEpoch]
     var values: [(name: String, bytes: [UInt8]?)] = []
@@ -30,47 +30,47 @@ final class StateImport {
   private let swarm: DatabaseLoader<StorageImport>?
   private var restoring: StateRestorer?
   private let hasLiveTables: Bool
-  /// Rows that wait to be handed over.
+  /// Rows buffered for the loader threads.
   private var pending: [Row] = []
   private static let pendingMax = 4_096
-  /// Live rows that the final state has not, or others in their places.
+  /// Live rows that add to or replace those of the final state.
   private var changes: [Row] = []
-  /// What the rows led to.
+  /// The state restored from the rows.
   private(set) var state = SnapshotState()
 
-  /// Begins with the directories that are missing; without a swarm there are no live tables.
+  /// Starts building the missing databases. Live tables are built only `withSwarm`.
   init(_ paths: SwarmPaths, of chain: ChainID, withSwarm hasLiveTables: Bool = true) throws {
     self.paths = paths
     self.hasLiveTables = hasLiveTables
     try Files.makeDirectory(paths.joining)
-    // A node that joins again may keep one of them.
+    // A rejoining node may keep one of its databases.
     ledger =
-      Files.exists(paths.ledger.own)
+      Files.exists(paths.ledger.installed)
       ? nil
-      : DatabaseLoader { try LedgerImport(directory: paths.ledger.made, tables: Ledger.schemas) }
+      : DatabaseLoader { try LedgerImport(directory: paths.ledger.staged, tables: Ledger.schemas) }
     swarm =
       paths.hasLanesAndRows || !hasLiveTables
       ? nil
       : DatabaseLoader {
-        try StorageImport(directory: paths.swarm.made, tables: LiveTables.storedSchemas)
+        try StorageImport(directory: paths.swarm.staged, tables: LiveTables.storedSchemas)
       }
     restoring = StateRestorer(chain: chain, withLiveTables: hasLiveTables)
   }
 
-  /// Ends the threads when something else has failed.
-  func abandon() {
+  /// Stops the threads after an unrelated failure.
+  func cancel() {
     ledger?.cancel()
     swarm?.cancel()
   }
 
-  /// Takes a row, and its place in the tree over rows when that is known.
+  /// Adds a row, with its Merkle tree key if that is known.
   func add(_ row: Row, at key: Digest? = nil) throws {
     try restoring?.add(row, at: key)
     pending.append(row)
-    if pending.count == StateImport.pendingMax { try handOver() }
+    if pending.count == StateImport.pendingMax { try flush() }
   }
 
-  private func handOver() throws {
+  private func flush() throws {
     let rows = pending
     pending = []
     try ledger?.submit { try $0.add(rows) }
@@ -79,13 +79,13 @@ final class StateImport {
     }
   }
 
-  /// Takes no more rows; gives the roots of the state that they make.
+  /// Ends the input and returns the roots of the resulting state.
   func close() throws -> ExecutedState {
-    try handOver()
+    try flush()
     guard let restoring = restoring.take() else { preconditionFailure("a state was closed twice") }
     if hasLiveTables {
-      let whole = try restoring.finish(into: &changes)
-      state = SnapshotState(ledger: whole.ledger, tables: whole.tables)
+      let restored = try restoring.finish(into: &changes)
+      state = SnapshotState(ledger: restored.ledger, tables: restored.tables)
     } else {
       state.ledger = try restoring.finish()
     }
@@ -95,14 +95,14 @@ final class StateImport {
       lanesRoot: ledger.lanesRoot)
   }
 
-  /// Makes the files whole; `values` are named ones of the lanes' storage.
+  /// Completes the files. `values` is the lane storage's metadata.
   func finish(
-    _ state: ExecutedState, _ beginning: Beginning, values: [(key: String, bytes: [UInt8])]
+    _ state: ExecutedState, _ origin: Origin, values: [(key: String, bytes: [UInt8])]
   ) throws {
-    guard var made = self.state.ledger.take() else {
+    guard var imported = self.state.ledger.take() else {
       preconditionFailure("a state is finished that was not closed")
     }
-    let heads = made.laneHeads
+    let heads = imported.laneHeads
     if let rowSet = self.state.tables?.rowSet.bytes {
       try swarm?.submit { [changes] database in
         try database.add(changes)
@@ -111,13 +111,13 @@ final class StateImport {
     }
     try ledger?.submit { database in
       try database.finish(
-        chain: beginning.chain, block: beginning.block, state: state,
+        chain: origin.chain, block: origin.block, state: state,
         cut: heads.map { CutAdvance(lane: $0.lane, number: $0.number, digest: $0.digest) },
-        epochs: beginning.epochs, values: beginning.values)
+        epochs: origin.epochs, values: origin.values)
     }
     try swarm?.finish()
     try ledger?.finish()
-    if ledger != nil { LedgerOpening.moveTree(of: &made, to: paths.ledger.made) }
-    self.state.ledger = made
+    if ledger != nil { LedgerOpening.moveTree(of: &imported, to: paths.ledger.staged) }
+    self.state.ledger = imported
   }
 }

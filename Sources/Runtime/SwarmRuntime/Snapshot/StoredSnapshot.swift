@@ -4,10 +4,10 @@ internal import LedgerStorage
 internal import SnapshotCore
 internal import Wire
 
-/// A snapshot on this node's disk: layers that it wrote, or the parts as a peer or an earlier
-/// release had them.
+/// A snapshot on this node's disk: layers that it wrote, or parts from a peer or an earlier
+/// release.
 struct StoredSnapshot: Sendable {
-  private static let form = SnapshotRowCodec(Ledger.schemas)
+  private static let codec = SnapshotRowCodec(Ledger.schemas)
 
   let manifest: SnapshotManifest
   let manifestBytes: [UInt8]
@@ -30,13 +30,13 @@ struct StoredSnapshot: Sendable {
     manifest.parts.indices.contains(index) && manifest.parts[index].rowCount > 0
   }
 
-  /// One of these in its wire form, checked against the manifest.
+  /// Returns a part in wire format, verified against the manifest.
   func part(_ index: Int) throws(SnapshotError) -> [UInt8] {
-    // Whatever is wrong with the layers, the part is corrupt.
+    // Any error in the layers means that the part is corrupt.
     let bytes =
       parts?.part(index)
       ?? (try? layers.rows(under: index, depth: manifest.depth)).map(SnapshotRowCodec.encode)
-    guard let bytes, manifest.leaves(bytes, of: index, StoredSnapshot.form) != nil else {
+    guard let bytes, manifest.leaves(bytes, of: index, StoredSnapshot.codec) != nil else {
       throw .part(index)
     }
     return bytes

@@ -4,36 +4,36 @@ internal import SnapshotCore
 internal import Wire
 
 extension SwarmHost {
-  /// Bytes of an answer in one frame; longer ones take several.
+  /// The maximum frame size; longer responses are split.
   private static let snapshotFrameBytes = 262_144
 
-  /// Answers a node that joins, reading on a reader's thread.
+  /// Serves a joining node's request on a reader thread.
   func serveSnapshot(_ body: [UInt8], _ id: RequestID) {
     let request: SnapshotRequest
     do throws(WireError) {
       guard body.count <= SnapshotRequest.encodedBytesMax else { throw .overLimit }
       request = try SnapshotRequest(decoding: body)
     } catch {
-      links.refuseRequest(id, "\(error)")
+      links.rejectRequest(id, "\(error)")
       return
     }
-    guard let keeper = stores?.snapshots else { return links.cancel(id) }
-    answer(id, isPull: false) { _ in
-      let bytes = keeper.answer(request).encoded
+    guard let snapshots = stores?.snapshots else { return links.cancel(id) }
+    respond(id, isPull: false) { _ in
+      let bytes = snapshots.response(request).encoded
       return stride(from: 0, to: bytes.count, by: SwarmHost.snapshotFrameBytes).map {
         Array(bytes[$0..<min($0 + SwarmHost.snapshotFrameBytes, bytes.count)])
       }
     }
   }
 
-  /// Performs what a download for the closed swarm asks of the network.
-  func carryOut(_ effects: SnapshotFetch.Effects) {
+  /// Performs the network effects of the closed swarm's download.
+  func perform(_ effects: SnapshotFetch.Effects) {
     for request in snapshotRequests.remove(effects.cancelled) { links.cancel(request) }
-    for ask in effects.requests {
-      if let request = links.request(ask.frame, of: ask.peer) {
-        snapshotRequests.add(request, for: ask.identifier)
+    for outgoing in effects.requests {
+      if let request = links.request(outgoing.frame, of: outgoing.peer) {
+        snapshotRequests.add(request, for: outgoing.identifier)
       } else {
-        reopening?.relay.post(.failed(ask.identifier))
+        reopening?.relay.post(.failed(outgoing.identifier))
       }
     }
     for ban in effects.banned {

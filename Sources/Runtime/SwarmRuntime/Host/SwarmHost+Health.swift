@@ -9,30 +9,30 @@ internal import Records
 package import ServiceKit
 package import Telemetry
 
-/// A trouble that is present, and its reason where there is more to say than its meaning.
-package typealias TroubleFinding = (trouble: HealthCondition, reason: String?)
+/// An active health condition, with a reason if that adds to its standard description.
+package typealias ConditionFinding = (condition: HealthCondition, reason: String?)
 
-/// The troubles of a swarm.
+/// The health conditions of a swarm.
 extension SwarmHost {
-  /// Finds the present troubles; those that depend on peers only if the node `isMember`.
-  package func troubles(isMember: Bool) -> [TroubleFinding] {
-    guard isOpen else { return diskTroubles + [(.repairing, nil)] }
-    var found = diskTroubles + loadTroubles
+  /// Returns the active conditions. Those that depend on peers are included only if `isMember`.
+  package func conditions(isMember: Bool) -> [ConditionFinding] {
+    guard isOpen else { return diskConditions + [(.repairing, nil)] }
+    var found = diskConditions + loadConditions
     if rescue != nil { found.append((.rescueAwaited, nil)) }
-    if let reason = memoryStore.lookAtDamage(at: now, isComplete: memories?.isComplete == true) {
+    if let reason = memoryStore.checkCorruption(at: now, isComplete: memories?.isComplete == true) {
       found.append((.memoriesCorrupt, reason))
     }
-    if let reason = backup?.lateness { found.append((.backupLate, reason)) }
-    if let reason = backup?.incompleteness { found.append((.backupIncomplete, reason)) }
+    if let reason = backup?.overdueReason { found.append((.backupLate, reason)) }
+    if let reason = backup?.incompleteReason { found.append((.backupIncomplete, reason)) }
     guard isMember else { return found }
-    let missing = lag.lanes.look(at: now) {
-      ask { $0.gossip.frontierAhead }
-    } lack: { goal in
-      goal.entries.reduce(0) { sum, entry in
-        let held = ask { $0.gossip.head(of: entry.lane) }?.number ?? 0
-        let lacking = entry.number - min(entry.number, held)
+    let missing = lag.lanes.check(at: now) {
+      withMachine { $0.gossip.frontierAhead }
+    } remaining: { target in
+      target.entries.reduce(0) { sum, entry in
+        let held = withMachine { $0.gossip.head(of: entry.lane) }?.number ?? 0
+        let gap = entry.number - min(entry.number, held)
         // Peers may claim any number.
-        return sum > .max - lacking ? .max : sum + lacking
+        return sum > .max - gap ? .max : sum + gap
       }
     }
     if missing > 0 {
@@ -40,17 +40,17 @@ extension SwarmHost {
     }
     if let reason = exporterLag { found.append((.exporterBehind, reason)) }
     if let reason = forkedLanes { found.append((.laneForked, reason)) }
-    return found + finalityTroubles(at: now)
+    return found + finalityConditions(at: now)
   }
 
-  private var loadTroubles: [TroubleFinding] {
-    var found: [TroubleFinding] = []
-    if ask({ $0.isAwaitingClock }) { found.append((.clockAwaited, nil)) }
+  private var loadConditions: [ConditionFinding] {
+    var found: [ConditionFinding] = []
+    if withMachine({ $0.isAwaitingClock }) { found.append((.clockAwaited, nil)) }
     if areWritesFull {
       found.append(
         (.writesFull, "\(waits.count(.level)) writes are waiting for their consistency level"))
     }
-    if let stores, isStorageLoaded || links.arePaused, !isDiskFull {
+    if let stores, isStorageBacklogged || links.arePaused, !isDiskFull {
       found.append(
         (
           .overloaded,
@@ -65,35 +65,35 @@ extension SwarmHost {
     waits.count(.level) >= configuration.settings.limits.pendingWrites
   }
 
-  /// Why a write was not taken, and when the next one may be.
+  /// The current reason for rejecting writes, with the retry delay.
   var writeRefusal: WriteResult {
-    let (trouble, reason): (HealthCondition, String) =
+    let (condition, reason): (HealthCondition, String) =
       if node.fatal != nil {
         (.stopping, "the node is stopping")
       } else if !isOpen {
         (.repairing, "\(HealthCondition.repairing.meaning)")
-      } else if ask({ $0.isAwaitingClock }) {
+      } else if withMachine({ $0.isAwaitingClock }) {
         (.clockAwaited, "new writes are waiting for the clock to catch up")
       } else if areWritesFull {
         (.writesFull, "too many writes are waiting for their consistency level")
       } else {
         (.overloaded, "too many writes are pending")
       }
-    let present = conditions.first { $0.condition == trouble }
+    let active = conditions.first { $0.condition == condition }
     return .overloaded(
-      retryAfterSeconds: present?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
-        ?? trouble.retryAfterSeconds.lowerBound, reason: reason)
+      retryAfterSeconds: active?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
+        ?? condition.retryAfterSeconds.lowerBound, reason: reason)
   }
 
-  /// The troubles of memories that are not replicated yet.
-  package var memoryTroubles: [TroubleFinding] {
+  /// The health conditions of memory replication.
+  package var memoryConditions: [ConditionFinding] {
     guard let memories else { return [] }
     let status = memories.status
-    var found: [TroubleFinding] = []
+    var found: [ConditionFinding] = []
     if let failure = memories.driver.failure {
       found.append((.memoriesBehind, "the memories of this node cannot be checked: \(failure)"))
     } else if !node.catchUp.isCaughtUp {
-      // Until then it is not known what the node should have, and `catching-up` says so.
+      // Until it has caught up, the node cannot know what is missing; `catching-up` reports that.
     } else if !status.isChecked {
       found.append(
         (
@@ -119,11 +119,11 @@ extension SwarmHost {
       found.append(
         (.memoriesLost, "no node has the content or key of \(status.lostCount) memories"))
     }
-    if let reason = memories.embeddingTrouble { found.append((.embeddingsBehind, reason)) }
+    if let reason = memories.embeddingCondition { found.append((.embeddingsBehind, reason)) }
     return found
   }
 
-  /// Lanes that forked and whose nodes have not gone on in others.
+  /// A description of the forked lanes whose nodes have not started new ones.
   private var forkedLanes: String? {
     let forks = machine.gossip.forkProofs
     guard !forks.isEmpty else { return nil }
@@ -140,16 +140,16 @@ extension SwarmHost {
 
   // MARK: Finality
 
-  private func finalityTroubles(at now: Instant) -> [TroubleFinding] {
+  private func finalityConditions(at now: Instant) -> [ConditionFinding] {
     guard let plane = machine.finality else { return [] }
-    var found: [TroubleFinding] = []
-    if let hindrance = finalityHindrance { found.append(hindrance) }
+    var found: [ConditionFinding] = []
+    if let blocker = finalityBlocker { found.append(blocker) }
     if let abstention = abstention { found.append(abstention) }
     let executed = finality.executed.height
-    let missing = lag.ledger.look(at: now) {
+    let missing = lag.ledger.check(at: now) {
       plane.engine.finalized.height
-    } lack: { goal in
-      goal - min(goal, executed)
+    } remaining: { target in
+      target - min(target, executed)
     }
     if missing > 0 {
       found.append(
@@ -163,29 +163,29 @@ extension SwarmHost {
 }
 
 extension Logger {
-  /// Says that a node has a trouble: in the words of the table, with its name, the reason where
-  /// that says more, further details, and the remedy. Who waits for a start hears what it does.
-  package func tell(
-    _ trouble: HealthCondition, _ reason: String? = nil, _ details: [LogField] = [],
+  /// Logs a health condition with its description, name, reason (if different), details and remedy.
+  /// Also reports it as startup progress.
+  package func logCondition(
+    _ condition: HealthCondition, _ reason: String? = nil, _ details: [LogField] = [],
     at level: LogLevel? = nil
   ) {
-    let usual: LogLevel =
-      switch trouble.readiness {
+    let defaultLevel: LogLevel =
+      switch condition.readiness {
       case .notReady: .error
       case .ready, .readyWithoutQuorum: .warning
-      // What many a start takes some time for.
+      // A normal phase of startup.
       case .noResponse: .info
       }
-    report(.began("\(trouble.meaning)"))
-    var fields = [LogField("trouble", trouble.rawValue)]
-    if let reason, reason != "\(trouble.meaning)" { fields.append(LogField("reason", reason)) }
-    log(level ?? usual, trouble.meaning, fields + details + [LogField("remedy", trouble.remedy)])
+    report(.began("\(condition.meaning)"))
+    var fields = [LogField("trouble", condition.rawValue)]
+    if let reason, reason != "\(condition.meaning)" { fields.append(LogField("reason", reason)) }
+    log(level ?? defaultLevel, condition.meaning, fields + details + [LogField("remedy", condition.remedy)])
   }
 
-  /// Says that a trouble is over.
-  package func tellEnd(of trouble: HealthCondition) {
+  /// Logs that a health condition has cleared.
+  package func logEnd(of condition: HealthCondition) {
     log(
       .info, "a health condition cleared",
-      [LogField("trouble", trouble.rawValue), LogField("was", "\(trouble.meaning)")])
+      [LogField("trouble", condition.rawValue), LogField("was", "\(condition.meaning)")])
   }
 }

@@ -5,7 +5,7 @@ internal import Records
 internal import Wire
 
 extension LedgerReads {
-  /// The answers to a question, and what they stake.
+  /// Returns the rows of a question's answers and their stakes.
   func rows(of question: QuestionID) throws(LedgerError) -> [Row] {
     var rows: [Row] = []
     for table in Ledger.evictableTables {
@@ -14,8 +14,8 @@ extension LedgerReads {
     return rows
   }
 
-  /// The value by which a commit of a height says how many rows the next start wants.
-  static func rowsWanted(
+  /// Encodes the metadata in which a commit records how many rows the next startup must load.
+  static func expectedRowCount(
     _ count: Int, at height: UInt64
   ) -> (name: String, bytes: [UInt8]?) {
     var writer = WireWriter()

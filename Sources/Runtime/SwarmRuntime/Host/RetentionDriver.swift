@@ -11,39 +11,39 @@ internal import ExecutionCore
 internal import LedgerStorage
 internal import NodeCore
 
-/// A node's part in retention: it votes for the swarm's setting, proposes due questions in its
-/// turn, and has its live tables follow the ledger's tombstones.
-struct RetentionDuties {
+/// A node's state for retention: it votes for the swarm's setting, proposes due questions in
+/// rotation, and applies the ledger's tombstones to its live tables.
+struct RetentionDriver {
   var timer: TimerToken?
   fileprivate var isProposing = false
-  fileprivate var isFollowing = false
-  /// The change up to which no question is waiting to become due, and when to scan from the start
-  /// for those that were passed over.
+  fileprivate var isApplyingExpiry = false
+  /// The cursor up to which no question is waiting to become due, and the time to rescan from the
+  /// start for skipped questions.
   fileprivate var scan: (cursor: ChangeCursor?, restart: Instant) = (nil, .origin)
-  /// The last tombstone or base that the live tables were given.
-  fileprivate var followed: ChangeCursor?
+  /// The last tombstone or base applied to the live tables.
+  fileprivate var appliedCursor: ChangeCursor?
 }
 
 extension SwarmHost {
-  /// Does what is due, and schedules the next call.
-  func tendRetention() {
+  /// Runs the retention work that is due and schedules the next tick.
+  func tickRetention() {
     let isActive = settings[.retentionSeconds] > 0 || isExpiryBehind
     retention.timer = loop.schedule(at: loop.now() + (isActive ? 100_000_000 : 1_000_000_000)) {
-      [weak self] in self?.tendRetention()
+      [weak self] in self?.tickRetention()
     }
     guard isRunning, protocolVersion >= RetentionOperation.protocolVersion else { return }
-    followExpiry()
-    let (own, seconds) = (configuration.node, settings[.retentionSeconds])
-    let vote = finality.summary.retention.votes[own] ?? 0
+    applyExpiry()
+    let (localNode, seconds) = (configuration.node, settings[.retentionSeconds])
+    let vote = finality.summary.retention.votes[localNode] ?? 0
     // A node that is catching up may have an outdated setting.
     guard seconds > 0 || vote > 0, !retention.isProposing, node.catchUp.isCaughtUp,
-      finalityHindrance == nil,
-      let validators = ask({ $0.finality?.engine.validators }), validators.index(of: own) != nil
+      finalityBlocker == nil,
+      let validators = withMachine({ $0.finality?.engine.validators }), validators.index(of: localNode) != nil
     else { return }
     guard vote == seconds else { return propose(.vote(seconds: seconds)) }
     let agreed = finality.summary.retention.seconds(among: validators)
-    // By turns of a second, so that no validator can withhold expiry.
-    guard agreed > 0, validators.members[Int(wallMilliseconds / 1_000) % validators.count] == own
+    // The proposer rotates every second, so that no validator can withhold expiry.
+    guard agreed > 0, validators.members[Int(wallMilliseconds / 1_000) % validators.count] == localNode
     else { return }
     findDueQuestions(after: max(seconds, agreed))
   }
@@ -59,7 +59,7 @@ extension SwarmHost {
     let (state, cursor) = (
       finality.summary.retention, retention.scan.cursor ?? ChangeCursor(on: setup.chain)
     )
-    // Whole seconds, so that a turn makes one proposal unless there is a backlog.
+    // Whole seconds, so that each slot makes one proposal unless there is a backlog.
     let time = wallMilliseconds / 1_000 * 1_000
     retention.isProposing = true
     readLedger { reads throws(LedgerError) in
@@ -76,24 +76,24 @@ extension SwarmHost {
 
   private var isExpiryBehind: Bool {
     let last = finality.summary.retention.lastExpiryHeight
-    return last > 0 && last >= ask { $0.tables.nextExpiryHeight }
+    return last > 0 && last >= withMachine { $0.tables.nextExpiryHeight }
   }
 
-  private func followExpiry() {
-    guard isExpiryBehind, !retention.isFollowing, !ask({ $0.isExpiring }), !isStorageLoaded else {
+  private func applyExpiry() {
+    guard isExpiryBehind, !retention.isApplyingExpiry, !withMachine({ $0.isExpiring }), !isStorageBacklogged else {
       return
     }
     let cursor =
-      retention.followed ?? ChangeCursor(on: setup.chain, from: ask { $0.tables.nextExpiryHeight })
-    retention.isFollowing = true
+      retention.appliedCursor ?? ChangeCursor(on: setup.chain, from: withMachine { $0.tables.nextExpiryHeight })
+    retention.isApplyingExpiry = true
     readLedger { reads throws(LedgerError) in
       try reads.expiry(after: cursor)
     } end: { host, result in
-      host.retention.isFollowing = false
+      host.retention.isApplyingExpiry = false
       guard case .success(let found) = result,
         found.height <= host.stores?.snapshots.heldHeight ?? .max
       else { return }
-      host.retention.followed = found.next
+      host.retention.appliedCursor = found.next
       host.step(.expired(found.page))
     }
   }
@@ -101,12 +101,12 @@ extension SwarmHost {
   /// The registered exporters that have used up half of the retention period.
   var exporterLag: String? {
     let (seconds, state) = (settings[.retentionSeconds], finality.summary.retention)
-    let late = state.exporters.entries.filter {
+    let lagging = state.exporters.entries.filter {
       seconds > 0 && $0.value.completeMilliseconds + 500 * seconds < wallMilliseconds
     }
-    return late.isEmpty
+    return lagging.isEmpty
       ? nil
-      : late.map { name, exporter in
+      : lagging.map { name, exporter in
         "exporter \(name) has nothing after"
           + " \(CalendarTime.text(milliseconds: exporter.completeMilliseconds))"
           + (exporter.height < state.height ? ", and retention has overtaken it" : "")
@@ -115,7 +115,7 @@ extension SwarmHost {
 }
 
 extension LedgerReads {
-  /// Scans some questions in the order of their last change, up to the first that is too young.
+  /// Scans a batch of questions in order of last change, up to the first that is not yet due.
   fileprivate func dueQuestions(
     after cursor: ChangeCursor, by state: Retention,
     _ isDue: ((height: UInt64, milliseconds: UInt64)) -> Bool
@@ -130,7 +130,7 @@ extension LedgerReads {
         if let change = try? state.lastChange(rows.flatMap(\.self)),
           let question: QuestionID = try? row.identifier(0)
         {
-          // At the floor the order is that of the keys.
+          // At the floor, changes are in key order.
           if isDue(change) {
             due.append(question)
           } else if position.height > position.floor {

@@ -7,51 +7,52 @@ internal import ServiceKit
 internal import Telemetry
 
 /// The reason to close a swarm and repair a memory database.
-struct MemoryDamage: Error {
+struct MemoryCorruption: Error {
   let file: MemoryFile
   let finding: String
 }
 
-/// The node's response to damage of `texts.db` and `keys.db`: log, trouble, metrics and repair.
+/// The handling of corruption in `texts.db` and `keys.db`: logs, health condition, metrics and
+/// repair.
 ///
-/// A damaged file is repaired like the other databases, while the swarm is closed, so that nothing
-/// survives that was read from the file.
-struct MemoryStoreWatch {
+/// A corrupt file is repaired like the other databases, while the swarm is closed, so that no state
+/// read from it survives.
+struct MemoryStoreMonitor {
   /// A message from the engine's thread.
   enum Report: Sendable {
     case maintained([MemoryMaintenance.Event], MemoryStoreStatistics)
-    case notOpened(any Error)
+    case openFailed(any Error)
   }
 
-  /// How long replication may take to notice that something is missing.
-  private static let noticeSpan = TimeSpan.seconds(6)
+  /// The time that replication may need to detect missing data.
+  private static let detectionDelay = TimeSpan.seconds(6)
 
   var statistics = MemoryStoreStatistics()
   var isScrubRequested = false
   /// The last failure that was logged; it is retried every minute.
   var lastFailure: String?
-  /// The last damage, until everything is fetched again.
-  private var damage: (reason: String, noticedAt: Instant)?
+  /// The last corruption, until all lost data has been fetched again.
+  private var corruption: (reason: String, noticedAt: Instant)?
 
-  mutating func noteDamage(_ reason: String, at now: Instant) {
-    damage = (reason, now + MemoryStoreWatch.noticeSpan)
+  mutating func recordCorruption(_ reason: String, at now: Instant) {
+    corruption = (reason, now + MemoryStoreMonitor.detectionDelay)
   }
 
-  /// The reason for the trouble `memories-damaged`, while the node has it.
-  mutating func lookAtDamage(at now: Instant, isComplete: @autoclosure () -> Bool) -> String? {
-    if let damage, damage.noticedAt <= now, isComplete() { self.damage = nil }
-    return damage?.reason
+  /// Returns the reason for the condition `memories-damaged` while it is active.
+  mutating func checkCorruption(at now: Instant, isComplete: @autoclosure () -> Bool) -> String? {
+    if let corruption, corruption.noticedAt <= now, isComplete() { self.corruption = nil }
+    return corruption?.reason
   }
 }
 
 extension SwarmHost {
-  func handle(_ report: MemoryStoreWatch.Report) {
+  func handle(_ report: MemoryStoreMonitor.Report) {
     switch report {
     case .maintained(let events, let statistics):
       memoryStore.statistics = statistics
       for event in events { handle(event) }
-    case .notOpened(let error):
-      if let damage = StorageCorruption(error) { return repair(damage) }
+    case .openFailed(let error):
+      if let corruption = StorageCorruption(error) { return repair(corruption) }
       fail("the memory databases could not be opened: \(error)")
     }
   }
@@ -62,12 +63,12 @@ extension SwarmHost {
     case .corrupt(let file, let finding):
       logger.log(
         .error, "a database is corrupt", ["file": file.path(in: directory), "found": finding])
-      close(because: MemoryDamage(file: file, finding: finding))
+      close(because: MemoryCorruption(file: file, finding: finding))
     case .corruptRows(let count):
       let path = MemoryFile.texts.path(in: directory)
       logger.log(
         .error, "found corrupt memories; fetching them again", ["file": path, "texts": "\(count)"])
-      memoryStore.noteDamage(
+      memoryStore.recordCorruption(
         "\(memoryStore.statistics.corruptRows) memories in \(path) failed their checksum", at: now)
     case .scrubbed(let bytes):
       guard memoryStore.isScrubRequested else { return }
@@ -83,16 +84,17 @@ extension SwarmHost {
 }
 
 /// Repair, before the databases are opened.
-extension MemoryStoreWatch {
+extension MemoryStoreMonitor {
   static func mark(
     _ file: MemoryFile, _ finding: String, _ setup: SwarmSetup
   ) throws {
-    try RepairLog(directory: setup.paths.swarm.own)
+    try RepairLog(directory: setup.paths.swarm.installed)
       .appendHistory(file.rawValue, atMilliseconds: SystemClock.wallMilliseconds)
     try MemoryRepair(directory: setup.paths.memories).mark(file, finding: finding)
   }
 
-  /// Repairs the databases that are marked or cannot be opened; returns what was damaged, if any.
+  /// Repairs the databases that are marked or cannot be opened. Returns a summary, if there were
+  /// any.
   static func repair(_ setup: SwarmSetup) throws -> String? {
     let repair = MemoryRepair(directory: setup.paths.memories)
     try adoptAfterRejoin(setup, repair)
@@ -103,8 +105,8 @@ extension MemoryStoreWatch {
       }
       let path = file.path(in: repair.directory)
       if let finding = repair.markedFinding(file) {
-        try SwarmRepair.requireFewRepairs("\(path) is corrupt: \(finding)", setup)
-        setup.logger.tell(.repairing, finding, [LogField("file", path)], at: .warning)
+        try SwarmRepair.checkRepairLimit("\(path) is corrupt: \(finding)", setup)
+        setup.logger.logCondition(.repairing, finding, [LogField("file", path)], at: .warning)
         try repair.setAside(file)
       }
       for salvage in try repair.salvage(file, didAdvance: { setup.logger.report(.advanced) }) {
@@ -120,7 +122,7 @@ extension MemoryStoreWatch {
     return repaired.isEmpty ? nil : repaired.joined(separator: ", ")
   }
 
-  /// Takes the memories back that joining by a snapshot has set aside with the swarm's directory.
+  /// Recovers the memories that a rejoin from a snapshot set aside with the swarm's directory.
   private static func adoptAfterRejoin(
     _ setup: SwarmSetup, _ repair: MemoryRepair
   ) throws {
@@ -130,7 +132,7 @@ extension MemoryStoreWatch {
     for name in names.sorted(by: >) {
       let other = "\(data)/\(name)/\(MemoryFile.directoryName)"
       guard Files.isDirectory(other) else { continue }
-      try Files.makeDirectory(setup.paths.swarm.own)
+      try Files.makeDirectory(setup.paths.swarm.installed)
       try repair.adopt(other, mark: String(name.dropFirst(prefix.count)))
     }
   }

@@ -3,16 +3,16 @@ internal import LedgerStorage
 internal import Primitives
 internal import Records
 
-/// Operations that somebody wants receipts of.
-struct ReceiptWish: Sendable {
+/// A request for the receipts of operations.
+struct ReceiptRequest: Sendable {
   let operations: [OperationID]
-  /// Whether none are wanted when all were accepted: a signature takes as long as much of executing
-  /// the operation, so none is made that nobody sees.
+  /// Whether to skip the receipts if all operations were accepted. Signing is a large part of an
+  /// operation's cost, so unused signatures are avoided.
   let onlyOfRefused: Bool
 }
 
-/// Signs what became of operations, on a reader's thread; what several have in common is read once.
-struct ReceiptMaker {
+/// Signs the results of operations on a reader thread, caching the records that they share.
+struct ReceiptSigner {
   private let chain: ChainID
   private let key: SigningKey
   private var outcomes: [LanePosition: BundleOutcome] = [:]
@@ -23,13 +23,13 @@ struct ReceiptMaker {
     self.key = key
   }
 
-  /// A receipt for each operation; `nil` for one that is not executed.
-  mutating func make(
-    _ wish: ReceiptWish, _ reads: LedgerReads
+  /// Returns a receipt for each operation, or `nil` for one that has not been executed.
+  mutating func sign(
+    _ request: ReceiptRequest, _ reads: LedgerReads
   ) throws(LedgerError) -> [OperationReceipt?] {
-    if wish.onlyOfRefused, try areAccepted(wish.operations, reads) { return [] }
+    if request.onlyOfRefused, try areAccepted(request.operations, reads) { return [] }
     var receipts: [OperationReceipt?] = []
-    for operation in wish.operations {
+    for operation in request.operations {
       guard let outcome = try outcome(of: operation.bundle, reads),
         outcome.codes.indices.contains(operation.index),
         let block = try block(at: outcome.height, reads)

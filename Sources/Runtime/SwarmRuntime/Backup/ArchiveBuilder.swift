@@ -8,20 +8,20 @@ internal import SnapshotCore
 package import Telemetry
 internal import Wire
 
-/// Why there is no archive: the data does not have what one needs.
-package struct ArchiveLack: Error, CustomStringConvertible {
-  /// What is missing, and what helps.
+/// The error that a prerequisite for a backup is missing.
+package struct BackupUnavailable: Error, CustomStringConvertible {
+  /// The problem and its remedy.
   package let description: String
 
   init(_ description: String) { self.description = description }
 
   /// The node cannot tell whether it has to encrypt.
-  static let recipientsUnknown = ArchiveLack(
+  static let recipientsUnknown = BackupUnavailable(
     "this node's copy of the setting backupRecipients may be out of date, and no leader is "
       + "reachable to confirm it; retry when one is")
 }
 
-/// Makes archives of what is final in a node's data directory, whether the node runs or not.
+/// Builds archives of the final state in a node's data directory, whether the node runs or not.
 ///
 /// ```
 /// full       genesis  control  newest snapshot        the blocks above it, with their bundles
@@ -31,17 +31,17 @@ package struct ArchiveLack: Error, CustomStringConvertible {
 /// An encrypted archive also gets the texts and keys that its records name, from a
 /// `MemoryCollector`.
 ///
-/// It reads with connections of its own and holds no moment for longer than it takes to read a page
-/// of blocks or one bundle, so that the node's write-ahead logs can begin anew all the while. What
-/// was deleted meanwhile makes the archive a full one: history goes up to the oldest snapshot.
-package struct ArchiveMaker {
-  /// Where an archive goes and who can open it.
+/// It uses its own connections and holds each read transaction for only one page of blocks or one
+/// bundle, so that the node can keep resetting its write-ahead logs. If needed history was pruned,
+/// it falls back to a full archive: pruning stops at the oldest snapshot.
+package struct ArchiveBuilder {
+  /// The destination and recipients of an archive.
   package struct Target {
-    /// The directory, which exists.
+    /// An existing directory.
     package var directory: String
-    /// Who can open it; everybody when there are none.
+    /// The archive is unencrypted if this is empty.
     package var recipients: [ArchiveRecipient]
-    /// Where texts and keys come from; `nil` leaves them out.
+    /// The source of texts and keys; `nil` omits them.
     package var memories: (any MemorySource)?
 
     package init(
@@ -62,48 +62,48 @@ package struct ArchiveMaker {
     let isNew: Bool
   }
 
-  /// Nobody wants the archive any more.
-  struct GivenUp: Error {}
+  /// The error that the backup was cancelled.
+  struct Cancelled: Error {}
 
   /// Adds a record to the archive that is being written.
   private typealias Append = (ArchiveRecord) throws -> Void
 
-  /// How often a full archive is begun anew.
-  private static let triesMax = 3
-  /// What an archive leaves free of its disk: a node on the same one goes on.
-  private static let bytesLeftMin: UInt64 = 256 << 20
+  /// The limit on attempts at a full archive.
+  private static let attemptsMax = 3
+  /// The disk space that must stay free, so that a node on the same disk keeps running.
+  private static let freeBytesMin: UInt64 = 256 << 20
 
   private let configuration: NodeConfiguration
   private let target: Target
-  private let madeMilliseconds: UInt64
+  private let createdMilliseconds: UInt64
   private let logger: Logger
-  private let isGivenUp: () -> Bool
+  private let isCancelled: () -> Bool
 
-  /// Prepares an archive of a node's data that bears a time, in milliseconds since 1970. On the way
-  /// it asks whether it `isGivenUp`.
+  /// Prepares an archive of a node's data, with a timestamp in Unix milliseconds. `isCancelled` is
+  /// polled while it is written.
   package init(
-    of configuration: NodeConfiguration, for target: Target, at madeMilliseconds: UInt64,
-    logger: Logger = .silent, unless isGivenUp: @escaping () -> Bool = { false }
+    of configuration: NodeConfiguration, for target: Target, at createdMilliseconds: UInt64,
+    logger: Logger = .silent, unless isCancelled: @escaping () -> Bool = { false }
   ) {
     self.configuration = configuration
     self.target = target
-    self.madeMilliseconds = madeMilliseconds
+    self.createdMilliseconds = createdMilliseconds
     self.logger = logger
-    self.isGivenUp = isGivenUp
+    self.isCancelled = isCancelled
   }
 
-  /// Makes an archive that follows another one, or a full one.
+  /// Writes an incremental or a full archive.
   ///
   /// - Parameters:
-  ///   - previous: the archive that it follows if it can; `nil` for a full one.
-  ///   - known: the height that other archives have: without a higher one there is none to make.
+  ///   - previous: the archive to continue if possible; `nil` for a full one.
+  ///   - archivedHeight: the height that existing archives cover; only higher blocks count as new.
   ///   - control: the control state.
   /// - Returns: the archive; `nil` when neither blocks nor the control state are new, and no gap
   ///   could be filled.
-  /// - Throws: `BackupUnavailable` when the data has not what a full one needs; otherwise what the
-  ///   disk says. No part of an archive is left.
+  /// - Throws: `BackupUnavailable` if the data is insufficient for a full archive, or an I/O error.
+  ///   No partial archive is left.
   package func make(
-    after previous: ArchiveSummary? = nil, beyond known: UInt64 = 0, control: Control
+    after previous: ArchiveSummary? = nil, beyond archivedHeight: UInt64 = 0, control: Control
   ) throws -> ArchiveSummary? {
     let source = try ArchiveSource(configuration)
     if let previous {
@@ -123,15 +123,15 @@ package struct ArchiveMaker {
       }
     }
     var gap: ArchiveSource.Gap?
-    for _ in 0..<ArchiveMaker.triesMax {
+    for _ in 0..<ArchiveBuilder.attemptsMax {
       do {
-        return try makeFull(control, beyond: control.isNew ? 0 : known, of: source)
+        return try makeFull(control, beyond: control.isNew ? 0 : archivedHeight, of: source)
       } catch let found as ArchiveSource.Gap {
-        // Newer snapshots may have come meanwhile, and history before them gone.
+        // A newer snapshot may have been written meanwhile, and the history before it pruned.
         gap = found
       }
     }
-    throw ArchiveLack(
+    throw BackupUnavailable(
       "history after this node's latest snapshot is missing, \(gap?.description ?? ""); "
         + "wait for the next snapshot, or raise historySeconds in \(NodeSettings.fileName)")
   }
@@ -139,14 +139,14 @@ package struct ArchiveMaker {
   // MARK: Full archives
 
   private func makeFull(
-    _ control: Control, beyond known: UInt64, of source: ArchiveSource
+    _ control: Control, beyond archivedHeight: UInt64, of source: ArchiveSource
   ) throws -> ArchiveSummary? {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
     for height in paths.heightsServed.reversed() {
       do {
         let snapshot = try open(paths.served(height))
         let end = try source.finalHeight(above: height) ?? height
-        guard end > known else { return nil }
+        guard end > archivedHeight else { return nil }
         return try write(control, after: nil, through: end) { writer in
           try append(snapshot, to: writer)
           try append(above: height, through: end, of: source, to: writer)
@@ -157,25 +157,25 @@ package struct ArchiveMaker {
           ["height": "\(height)", "reason": "\(error)"])
       }
     }
-    guard try source.hasBeginning() else {
-      throw ArchiveLack(
+    guard try source.hasFullHistory() else {
+      throw BackupUnavailable(
         "this node has neither a complete snapshot nor the full history; it writes a "
           + "snapshot after about \(configuration.settings.limits.snapshotBlocks) blocks, so "
           + "back up another node until then")
     }
-    guard let end = try source.finalHeight(above: 0), end > known else { return nil }
+    guard let end = try source.finalHeight(above: 0), end > archivedHeight else { return nil }
     return try write(control, after: nil, through: end) { writer in
       try append(above: 0, through: end, of: source, to: writer)
     }
   }
 
-  /// Opens a snapshot of this node's and checks that validators vouch for it.
+  /// Opens a local snapshot and verifies its certificate.
   private func open(_ directory: String) throws -> StoredSnapshot {
     do {
       let stored = try StoredSnapshot(directory)
       let fault = stored.manifest.check(
         chain: SwarmSetup(configuration).chain,
-        genesis: try SwarmSetup(configuration).founders())
+        genesis: try SwarmSetup(configuration).genesisValidators())
       if let fault { throw SnapshotError("its manifest is not certified: \(fault)") }
       return stored
     } catch {
@@ -189,20 +189,20 @@ package struct ArchiveMaker {
   ) throws {
     try writer(.manifest(snapshot.manifest))
     for index in snapshot.indexes {
-      if isGivenUp() { throw GivenUp() }
+      if isCancelled() { throw Cancelled() }
       try writer(.part(index: index, rows: snapshot.part(index)))
     }
   }
 
   // MARK: Blocks
 
-  /// Appends the blocks above a height with the bundles that they take.
+  /// Appends the blocks above a height with the bundles that they finalize.
   private func append(
     above height: UInt64, through end: UInt64, of source: ArchiveSource, to writer: Append
   ) throws {
-    try source.forEachBlock(above: height, through: end) { news in
-      if isGivenUp() { throw GivenUp() }
-      switch news {
+    try source.forEachBlock(above: height, through: end) { item in
+      if isCancelled() { throw Cancelled() }
+      switch item {
       case .handover(let handover): try writer(.handover(handover))
       case .block(let block, let bundles): try writer(.block(block, bundles))
       }
@@ -215,21 +215,21 @@ package struct ArchiveMaker {
     _ control: Control, after previous: ArchiveSummary?, through end: UInt64,
     _ body: (Append) throws -> Void
   ) throws -> ArchiveSummary? {
-    let heading = ArchiveHeader(
-      genesis: configuration.genesis, createdMilliseconds: madeMilliseconds, previous: previous?.link)
+    let header = ArchiveHeader(
+      genesis: configuration.genesis, createdMilliseconds: createdMilliseconds, previous: previous?.link)
     let writer = try ArchiveWriter(
-      directory: target.directory, header: heading, recipients: target.recipients,
-      hasMemories: target.memories != nil, afterSync: checkRoom)
-    // What is finished stays.
+      directory: target.directory, header: header, recipients: target.recipients,
+      hasMemories: target.memories != nil, afterSync: checkDiskSpace)
+    // This has no effect on a finished archive.
     defer { writer.abandon() }
-    try checkRoom()
+    try checkDiskSpace()
     let genesis = Files.resolve(configuration.settings.genesisFile, in: configuration.directory)
     try writer.append(
       .genesis(
         configuration.genesis.swarm == nil ? try Files.read(genesis) : configuration.genesis.json))
     if let bytes = control.bytes { try writer.append(.control(bytes)) }
     let collector = target.memories.map {
-      MemoryCollector(from: $0, at: madeMilliseconds, append: writer.append)
+      MemoryCollector(from: $0, at: createdMilliseconds, append: writer.append)
     }
     try body { record in
       try writer.append(record)
@@ -238,15 +238,15 @@ package struct ArchiveMaker {
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)
     trailer?.controlRevision = control.revision
-    let isNews = trailer.map { $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps }
-    guard end != previous?.link.height || control.isNew || isNews == true else { return nil }
+    let hasNewMemories = trailer.map { $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps }
+    guard end != previous?.link.height || control.isNew || hasNewMemories == true else { return nil }
     return try writer.finish(trailer)
   }
 
-  private func checkRoom() throws {
-    guard DiskSpace(of: target.directory).bytes < ArchiveMaker.bytesLeftMin else { return }
-    throw ArchiveLack(
-      "it would leave less than \(ArchiveMaker.bytesLeftMin >> 20) MiB free in "
+  private func checkDiskSpace() throws {
+    guard DiskSpace(of: target.directory).bytes < ArchiveBuilder.freeBytesMin else { return }
+    throw BackupUnavailable(
+      "it would leave less than \(ArchiveBuilder.freeBytesMin >> 20) MiB free in "
         + target.directory)
   }
 }

@@ -3,8 +3,8 @@ internal import Records
 internal import SwarmState
 internal import Telemetry
 
-/// Stored rows that tell, while they are read, how far that is.
-struct ReportedRows: RowSource {
+/// A row source that reports progress while it is read.
+struct ProgressReportingRows: RowSource {
   private static let rowsPerReport = 4_096
 
   let reader: Reader
@@ -15,7 +15,7 @@ struct ReportedRows: RowSource {
     try reader.forEachRow(of: table) { row in
       try body(row)
       count += 1
-      if count.isMultiple(of: ReportedRows.rowsPerReport) { logger.report(.advanced) }
+      if count.isMultiple(of: ProgressReportingRows.rowsPerReport) { logger.report(.advanced) }
     }
   }
 

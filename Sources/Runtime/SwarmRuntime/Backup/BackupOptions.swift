@@ -1,0 +1,12 @@
+package import Configuration
+
+/// An operator's request for an immediate backup. Unset fields default to the node's settings.
+package struct BackupOptions: Hashable, Sendable {
+  /// An absolute path.
+  package var directory: String?
+  /// Whether to force a full backup.
+  package var isFull = false
+  package var recipients: [ArchiveRecipient] = []
+
+  package init() {}
+}
