@@ -2,16 +2,16 @@ import BFTCore
 import FinalitySimulator
 import Testing
 
-/// A run that shows a planted bug, and the rule that it breaks.
-typealias Kill = (
+/// A run that exposes a mutant, with the invariant that it violates.
+typealias MutantKill = (
   mutant: FinalityMutant, scenario: String, validators: Int, seed: UInt64, rule: FinalityRule
 )
 
 @Suite struct EngineTests {
   typealias Campaign = FinalityCampaign<BFT>
 
-  /// Every bug that can be planted, with a run that shows it.
-  static let kills: [Kill] = [
+  /// Every mutant, with a run that kills it.
+  static let kills: [MutantKill] = [
     (.finalizeAfterNullify, "lossy-links", 4, 1, .voteExclusivity),
     (.skipJustification, "skipper", 4, 1, .justification),
     (.forgetJournal, "turncoat-leader", 4, 1, .voteExclusivity),
@@ -26,7 +26,7 @@ typealias Kill = (
     (.ignoreBreach, "two-chains", 4, 1, .breachIsFound),
   ]
 
-  /// The runs that show the bugs, here without them, and one of every scenario that shows none.
+  /// The killing runs without their mutants, plus one run of each remaining scenario.
   static let runs: [(scenario: String, validators: Int, seed: UInt64)] =
     kills.map { (scenario: $0.scenario, validators: $0.validators, seed: $0.seed) }
     + FinalityScenario.all.filter { scenario in
@@ -35,7 +35,7 @@ typealias Kill = (
     }.map { (scenario: $0.name, validators: 4, seed: 1) }
 
   @Test(arguments: runs)
-  func `the engine keeps every rule`(name: String, validators: Int, seed: UInt64) throws {
+  func `the engine preserves all invariants`(name: String, validators: Int, seed: UInt64) throws {
     let scenario = try #require(FinalityScenario.named(name))
     let row = Campaign.scenario(scenario, validators: validators, seeds: seed...seed)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
@@ -46,28 +46,28 @@ typealias Kill = (
     throws
   {
     let scenario = try #require(FinalityScenario.named(name))
-    // Three validators have rules of their own, and their runs are the cheapest.
+    // Three validators are a special case, and the cheapest to run.
     let row = Campaign.scenario(
       scenario, validators: validators, seeds: validators == 3 ? 1...8 : 2...2)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 
-  @Test func `a proof that rests on an old notarization halts the other chain too`() throws {
+  @Test func `a proof based on an old notarization also halts the other chain`() throws {
     let scenario = try #require(FinalityScenario.named("two-chains"))
     let row = Campaign.scenario(scenario, validators: 7, seeds: 26...26)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 
   @Test(arguments: kills)
-  func `a planted bug is found by the rule that it breaks`(
+  func `each mutant violates the expected invariant`(
     mutant: FinalityMutant, name: String, validators: Int, seed: UInt64, rule: FinalityRule
   ) throws {
     let scenario = try #require(FinalityScenario.named(name))
-    let sick = Campaign.run(scenario, validators: validators, seed: seed, mutant: mutant)
-    #expect(sick.violations.first?.rule == rule)
+    let mutated = Campaign.run(scenario, validators: validators, seed: seed, mutant: mutant)
+    #expect(mutated.violations.first?.rule == rule)
   }
 
-  @Test func `a nullify that contradicts a finalize from before a wipe is found`() throws {
+  @Test func `a nullify that contradicts a finalize from before a wipe is detected`() throws {
     let scenario = try #require(FinalityScenario.named("late-votes"))
     let isFound = (1...20).contains { seed in
       Campaign.run(scenario, validators: 4, seed: seed, mutant: .nullifyInDoubt).violations.contains
@@ -78,7 +78,7 @@ typealias Kill = (
     #expect(isFound)
   }
 
-  @Test func `there is a run for every bug that can be planted`() {
+  @Test func `every mutant has a killing run`() {
     #expect(Set(EngineTests.kills.map(\.mutant)) == Set(FinalityMutant.allCases))
   }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct EventHeapTests {
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `events come in order of time and then of making`(seed: UInt64) {
+  func `events pop in time order, then insertion order`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var heap = EventHeap<Int>()
     var expected: [(UInt64, Int)] = []

@@ -6,8 +6,8 @@ import Testing
 @Suite struct FinalityWorldTests {
   typealias Campaign = FinalityCampaign<TextbookEngine>
 
-  /// Bugs that the textbook can have, with the run that is known to show each.
-  static let kills: [Kill] = [
+  /// The mutants that apply to the textbook engine, each with a run that kills it.
+  static let kills: [MutantKill] = [
     (.finalizeAfterNullify, "lossy-links", 4, 2, .voteExclusivity),
     (.skipJustification, "skipper", 4, 2, .justification),
     (.forgetJournal, "crash-points", 4, 13, .voteExclusivity),
@@ -18,7 +18,7 @@ import Testing
     (.naiveAmnesia, "lost-journal", 4, 2, .voteExclusivity),
   ]
 
-  /// The runs that show the bugs, here without them, and some that show none.
+  /// The killing runs without their mutants, plus other scenarios.
   static let runs: [(scenario: String, validators: Int, seed: UInt64)] =
     kills.map { (scenario: $0.scenario, validators: $0.validators, seed: $0.seed) }
     + [
@@ -27,37 +27,37 @@ import Testing
     ].map { (scenario: $0, validators: 4, seed: 1) }
 
   @Test(arguments: runs)
-  func `the textbook keeps every rule`(name: String, validators: Int, seed: UInt64) throws {
+  func `the textbook engine preserves all invariants`(name: String, validators: Int, seed: UInt64) throws {
     let scenario = try #require(FinalityScenario.named(name))
     let row = Campaign.scenario(scenario, validators: validators, seeds: seed...seed)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 
   @Test(arguments: kills)
-  func `a planted bug is found by the rule that it breaks`(
+  func `each mutant violates the expected invariant`(
     mutant: FinalityMutant, name: String, validators: Int, seed: UInt64, rule: FinalityRule
   ) throws {
     let scenario = try #require(FinalityScenario.named(name))
-    let sick = Campaign.run(scenario, validators: validators, seed: seed, mutant: mutant)
-    #expect(sick.violations.first?.rule == rule)
+    let mutated = Campaign.run(scenario, validators: validators, seed: seed, mutant: mutant)
+    #expect(mutated.violations.first?.rule == rule)
   }
 
-  @Test func `a seed is one run, and another seed another`() throws {
+  @Test func `a run is determined by its seed`() throws {
     let scenario = try #require(FinalityScenario.named("crashes-and-chaos"))
     let first = Campaign.run(scenario, validators: 4, seed: 1)
-    let again = Campaign.run(scenario, validators: 4, seed: 1)
+    let replay = Campaign.run(scenario, validators: 4, seed: 1)
     let other = Campaign.run(scenario, validators: 4, seed: 2)
-    #expect(first.traceHash == again.traceHash && first.events == again.events)
+    #expect(first.traceHash == replay.traceHash && first.events == replay.events)
     #expect(first.traceHash != other.traceHash)
   }
 
-  @Test func `a node whose execution is wrong and that says nothing is found`() throws {
+  @Test func `unreported execution divergence is detected`() throws {
     let scenario = try #require(FinalityScenario.named("divergent-execution"))
     let run = Campaign.run(scenario, validators: 4, seed: 1)
     #expect(run.violations.contains { $0.rule == .divergenceIsFound })
   }
 
-  @Test func `an engine that talks without work is found`() throws {
+  @Test func `an engine that sends messages while idle is detected`() throws {
     let scenario = try #require(FinalityScenario.named("idle"))
     let run = Campaign.run(scenario, validators: 4, seed: 1)
     #expect(run.violations.contains { $0.rule == .quiescence })

@@ -6,7 +6,7 @@ import Records
 import Wire
 
 extension TextbookEngine {
-  /// Applies every rule until nothing changes, then hands the journal its step.
+  /// Applies the protocol rules until nothing changes, then emits the journal write.
   mutating func advance(_ now: Moment, _ effects: inout BFTEffects) {
     while step(now, &effects) {}
     finalize(&effects)
@@ -19,8 +19,8 @@ extension TextbookEngine {
   }
 
   private mutating func step(_ now: Moment, _ effects: inout BFTEffects) -> Bool {
-    for place in [view] + views.keys.filter({ $0 > tip.view && $0 != view }).sorted() {
-      tally(place, &effects)
+    for viewNumber in [view] + views.keys.filter({ $0 > tip.view && $0 != view }).sorted() {
+      tally(viewNumber, &effects)
     }
     let top = views.filter { $0.key >= view && !$0.value.certificates.isEmpty }.map(\.key).max()
     if let top {
@@ -30,12 +30,12 @@ extension TextbookEngine {
       return true
     }
     notarize()
-    askForBody(&effects)
+    requestBody(&effects)
     return false
   }
 
-  private mutating func tally(_ place: UInt64, _ effects: inout BFTEffects) {
-    guard let state = views[place] else { return }
+  private mutating func tally(_ viewNumber: UInt64, _ effects: inout BFTEffects) {
+    guard let state = views[viewNumber] else { return }
     for vote in state.votes {
       let statement = vote.statement
       let agreeing = state.votes.filter { $0.statement == statement }
@@ -44,33 +44,33 @@ extension TextbookEngine {
       let certificate = Certificate(
         statement: statement, signers: agreeing.prefix(quorum).map(\.signer),
         signatures: agreeing.prefix(quorum).map(\.signature))
-      let isKnown = views[place]?.certificates.contains { $0.statement == statement } ?? false
+      let isKnown = views[viewNumber]?.certificates.contains { $0.statement == statement } ?? false
       guard !isKnown else { continue }
       switch statement.kind {
-      case .notarize: views[place]?.notarization = certificate
-      case .nullify: views[place]?.nullification = certificate
-      case .finalize: views[place]?.finalization = certificate
+      case .notarize: views[viewNumber]?.notarization = certificate
+      case .nullify: views[viewNumber]?.nullification = certificate
+      case .finalize: views[viewNumber]?.finalization = certificate
       case .handover, .reconfigure, .rules: break
       }
       for peer in peers { effects.sends.append((peer, .certificate(certificate))) }
     }
-    if let hash = views[place]?.notarization?.statement.hash {
+    if let hash = views[viewNumber]?.notarization?.statement.hash {
       if let block = blocks[hash] {
-        if valid.contains(hash) { sign(.finalize, place, hash) } else { ask(block, &effects) }
+        if valid.contains(hash) { sign(.finalize, viewNumber, hash) } else { requestCheck(block, &effects) }
       }
     }
-    for proposal in state.proposals where place == view { ask(proposal.block, &effects) }
+    for proposal in state.proposals where viewNumber == view { requestCheck(proposal.block, &effects) }
   }
 
-  private mutating func ask(_ block: Block, _ effects: inout BFTEffects) {
-    guard !asked.contains(block.hash), let parents = chain(to: block.header.parentHash) else {
+  private mutating func requestCheck(_ block: Block, _ effects: inout BFTEffects) {
+    guard !checksRequested.contains(block.hash), let parents = chain(to: block.header.parentHash) else {
       return
     }
-    asked.insert(block.hash)
+    checksRequested.insert(block.hash)
     effects.validationRequests.append(ValidationRequest(block: block, parentChain: parents))
   }
 
-  /// The blocks above the final one up to `hash`.
+  /// Returns the blocks after the finalized tip, up to `hash`.
   private func chain(to hash: Digest) -> [Block]? {
     var blocks: [Block] = []
     var hash = hash
@@ -106,22 +106,22 @@ extension TextbookEngine {
     return proposal.parentCertificate?.statement.hash == header.parentHash
   }
 
-  /// The parent that the views between justify.
+  /// Returns the latest notarized parent, provided that all views since are nullified.
   private func parent() -> (view: UInt64, hash: Digest)? {
-    var place = view - 1
-    while place > tip.view {
-      if let certificate = views[place]?.finalization ?? views[place]?.notarization {
-        return (place, certificate.statement.hash)
+    var viewNumber = view - 1
+    while viewNumber > tip.view {
+      if let certificate = views[viewNumber]?.finalization ?? views[viewNumber]?.notarization {
+        return (viewNumber, certificate.statement.hash)
       }
-      guard views[place]?.nullification != nil else { return nil }
-      place -= 1
+      guard views[viewNumber]?.nullification != nil else { return nil }
+      viewNumber -= 1
     }
     return (tip.view, tip.hash)
   }
 
-  private mutating func askForBody(_ effects: inout BFTEffects) {
-    guard let me, leader(of: view) == me, !isMute, !views[view, default: View()].isProposed,
-      !own.contains(where: { $0.statement.view == view }), let parent = parent(),
+  private mutating func requestBody(_ effects: inout BFTEffects) {
+    guard let ownIndex, leader(of: view) == ownIndex, !isAbstaining, !views[view, default: View()].isProposed,
+      !ownVotes.contains(where: { $0.statement.view == view }), let parent = parent(),
       let chain = chain(to: parent.hash)
     else { return }
     views[view, default: View()].isProposed = true
@@ -133,15 +133,15 @@ extension TextbookEngine {
         parentChain: chain))
   }
 
-  mutating func propose(_ body: BlockBody, _ parent: Digest, _ place: UInt64, _ now: Moment) {
-    guard place == view, let me, let chosen = self.parent(), chosen.hash == parent,
+  mutating func propose(_ body: BlockBody, _ parent: Digest, _ viewNumber: UInt64, _ now: Moment) {
+    guard viewNumber == view, let ownIndex, let chosen = self.parent(), chosen.hash == parent,
       let chain = chain(to: parent)
     else { return }
     let certificate = views[chosen.view]?.finalization ?? views[chosen.view]?.notarization
-    let nullifications = (chosen.view + 1..<place).compactMap { views[$0]?.nullification }
+    let nullifications = (chosen.view + 1..<viewNumber).compactMap { views[$0]?.nullification }
     let header = BlockHeader(
       chain: configuration.chain, epoch: 1, height: tip.height + UInt64(chain.count) + 1,
-      view: place, parentView: chosen.view, parentHash: parent, proposer: me,
+      view: viewNumber, parentView: chosen.view, parentHash: parent, proposer: ownIndex,
       timestamp: max(now.wallMilliseconds, (chain.last?.header.timestamp ?? timestamp) + 1),
       bodyRoot: body.root, bodyByteCount: UInt32(body.encoded.count),
       entryCount: UInt32(body.entryCount), executedHeight: executed,
@@ -149,7 +149,7 @@ extension TextbookEngine {
     let block = Block(header: header, body: body)
     blocks[block.hash] = block
     valid.insert(block.hash)
-    guard let vote = sign(.notarize, place, block.hash) else { return }
+    guard let vote = sign(.notarize, viewNumber, block.hash) else { return }
     held.removeLast()
     held.append(
       .proposal(
@@ -160,8 +160,8 @@ extension TextbookEngine {
   }
 
   private mutating func finalize(_ effects: inout BFTEffects) {
-    for place in views.keys.filter({ $0 > tip.view }).sorted() {
-      guard let certificate = views[place]?.finalization else { continue }
+    for viewNumber in views.keys.filter({ $0 > tip.view }).sorted() {
+      guard let certificate = views[viewNumber]?.finalization else { continue }
       guard let blocks = chain(to: certificate.statement.hash), !blocks.isEmpty else { continue }
       for block in blocks {
         let own = views[block.header.view]?.finalization
@@ -174,7 +174,7 @@ extension TextbookEngine {
     }
   }
 
-  /// The view's timer, and what is said again.
+  /// Handles the view timeout and retransmissions.
   mutating func tick(_ now: Moment, _ effects: inout BFTEffects) {
     if now.instant >= timer, now.instant >= entered + .milliseconds(300) {
       timeouts += 1
@@ -189,14 +189,14 @@ extension TextbookEngine {
           finalizedHash: tip.hash))
     ]
     let inFlight = waiting.flatMap(\.messages) + held
-    for place in views.keys.filter({ $0 + 1 >= max(tip.view, 1) }).sorted().suffix(24) {
-      for certificate in views[place]?.certificates ?? [] {
+    for viewNumber in views.keys.filter({ $0 + 1 >= max(tip.view, 1) }).sorted().suffix(24) {
+      for certificate in views[viewNumber]?.certificates ?? [] {
         messages.append(.certificate(certificate))
         if blocks[certificate.statement.hash] == nil && certificate.statement.kind != .nullify {
           messages.append(.blockRequest(hash: certificate.statement.hash))
         }
       }
-      for vote in own where vote.statement.view == place {
+      for vote in ownVotes where vote.statement.view == viewNumber {
         if !inFlight.contains(.vote(vote)) && !isProposalInFlight(vote, inFlight) {
           messages.append(.vote(vote))
         }

@@ -6,10 +6,10 @@ import Primitives
 import Records
 import Wire
 
-/// Simplex as the paper has it, in one epoch: what the simulator itself is tried with.
+/// A single-epoch implementation of Simplex as published, used to test the simulator itself.
 ///
-/// It restates the rules without the product's code, keeps everything in memory and journals only
-/// its votes and blocks.
+/// It implements the protocol independently of the production engine, keeps everything in memory
+/// and journals only its votes and blocks.
 struct TextbookEngine: FinalityEngine {
   struct View {
     var proposals: [Proposal] = []
@@ -25,12 +25,12 @@ struct TextbookEngine: FinalityEngine {
 
   let configuration: BFTConfiguration
   let set: ValidatorSet
-  let me: UInt16?
+  let ownIndex: UInt16?
   var views: [UInt64: View] = [:]
   var blocks: [Digest: Block] = [:]
   var valid: Set<Digest> = []
-  var asked: Set<Digest> = []
-  var own: [Vote] = []
+  var checksRequested: Set<Digest> = []
+  var ownVotes: [Vote] = []
   var view: UInt64 = 1
   var tip: BlockReference
   var tipCertificate: Certificate?
@@ -46,13 +46,13 @@ struct TextbookEngine: FinalityEngine {
   var retry: Instant
   var timeouts: UInt64 = 0
   var isActive = false
-  let isMute: Bool
+  let isAbstaining: Bool
 
   init(_ configuration: BFTConfiguration, recovery: BFTRecovery, at now: Moment) throws {
     self.configuration = configuration
     set = configuration.genesis
-    me = set.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
-    isMute = recovery.isAmnesiac
+    ownIndex = set.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
+    isAbstaining = recovery.isAmnesiac
     tip =
       recovery.tip?.header.reference
       ?? BlockReference(epoch: 1, view: 0, height: 0, hash: configuration.chain.digest)
@@ -72,21 +72,21 @@ struct TextbookEngine: FinalityEngine {
         blocks[block.hash] = block
       }
     }
-    view = max(tip.view + 1, own.map(\.statement.view).max() ?? 1)
+    view = max(tip.view + 1, ownVotes.map(\.statement.view).max() ?? 1)
     isActive = true
   }
 
   private mutating func restore(_ vote: Vote) {
-    own.append(vote)
+    ownVotes.append(vote)
     views[vote.statement.view, default: View()].votes.append(vote)
   }
 
-  var isRecovering: Bool { isMute }
+  var isRecovering: Bool { isAbstaining }
   var lastDoubtfulView: UInt64? { nil }
   var brokenInvariant: String? { nil }
   var nextDeadline: Instant? { isActive ? min(timer, retry) : retry }
   var timer: Instant {
-    own.contains { $0.statement.view == view && $0.statement.kind == .nullify }
+    ownVotes.contains { $0.statement.view == view && $0.statement.kind == .nullify }
       ? retry : entered + .milliseconds(300) * min(timeouts + 1, 8)
   }
   var quorum: Int { self.set.count - (set.count - 1) / 3 }
@@ -134,14 +134,14 @@ struct TextbookEngine: FinalityEngine {
       guard header.proposer == leader(of: header.view) else { return }
       blocks[proposal.block.hash] = proposal.block
       for certificate in proposal.nullifications + [proposal.parentCertificate].compactMap(\.self) {
-        learn(certificate)
+        store(certificate)
       }
       if !views[header.view, default: View()].proposals.contains(proposal) {
         views[header.view, default: View()].proposals.append(proposal)
       }
       count(proposal.leaderVote, &effects)
     case .vote(let vote): count(vote, &effects)
-    case .certificate(let certificate): learn(certificate)
+    case .certificate(let certificate): store(certificate)
     case .status(let status):
       if status.finalizedHeight > tip.height {
         effects.sends.append((peer, .heightRequest(first: tip.height + 1, count: 64)))
@@ -153,7 +153,7 @@ struct TextbookEngine: FinalityEngine {
     case .block(let block): blocks[block.hash] = block
     case .segment(let segment, let certificate):
       for block in segment { blocks[block.hash] = block }
-      learn(certificate)
+      store(certificate)
     case .certificateRequest, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
       .upgradeConsent, .wanted:
       break
@@ -161,49 +161,49 @@ struct TextbookEngine: FinalityEngine {
   }
 
   private mutating func count(_ vote: Vote, _ effects: inout BFTEffects) {
-    let place = vote.statement.view
-    guard place + 8 > tip.view, place < view + 8 else { return }
-    let known = views[place, default: View()].votes
+    let viewNumber = vote.statement.view
+    guard viewNumber + 8 > tip.view, viewNumber < view + 8 else { return }
+    let known = views[viewNumber, default: View()].votes
     guard !known.contains(vote) else { return }
     let evidence = known.filter { $0.signer == vote.signer }.compactMap { VoteEvidence($0, vote) }
     if let evidence = evidence.first { effects.notices.append(.evidence(evidence)) }
     let hasKind = known.contains {
       $0.signer == vote.signer && $0.statement.kind == vote.statement.kind
     }
-    if !hasKind { views[place, default: View()].votes.append(vote) }
+    if !hasKind { views[viewNumber, default: View()].votes.append(vote) }
   }
 
-  private mutating func learn(_ certificate: Certificate) {
-    let place = certificate.statement.view
+  private mutating func store(_ certificate: Certificate) {
+    let viewNumber = certificate.statement.view
     switch certificate.statement.kind {
-    case .notarize: views[place, default: View()].notarization = certificate
-    case .nullify: views[place, default: View()].nullification = certificate
-    case .finalize: views[place, default: View()].finalization = certificate
+    case .notarize: views[viewNumber, default: View()].notarization = certificate
+    case .nullify: views[viewNumber, default: View()].nullification = certificate
+    case .finalize: views[viewNumber, default: View()].finalization = certificate
     case .handover, .reconfigure, .rules: break
     }
   }
 
-  /// Signs what the guard permits; it leaves when it is durable.
+  /// Signs a vote if the voting rules allow it. The vote is sent once it is durable.
   @discardableResult
-  mutating func sign(_ kind: StatementKind, _ place: UInt64, _ hash: Digest) -> Vote? {
-    guard let me, !isMute else { return nil }
-    let mine = own.filter { $0.statement.view == place }
-    let has = { (kind: StatementKind) in mine.contains { $0.statement.kind == kind } }
+  mutating func sign(_ kind: StatementKind, _ viewNumber: UInt64, _ hash: Digest) -> Vote? {
+    guard let ownIndex, !isAbstaining else { return nil }
+    let signed = ownVotes.filter { $0.statement.view == viewNumber }
+    let has = { (kind: StatementKind) in signed.contains { $0.statement.kind == kind } }
     switch kind {
     case .notarize: if has(.notarize) || has(.nullify) { return nil }
     case .nullify: if has(.nullify) || has(.finalize) { return nil }
     case .finalize:
       if has(.finalize) || has(.nullify) { return nil }
-      if mine.contains(where: { $0.statement.kind == .notarize && $0.statement.hash != hash }) {
+      if signed.contains(where: { $0.statement.kind == .notarize && $0.statement.hash != hash }) {
         return nil
       }
     case .handover, .reconfigure, .rules: return nil
     }
     let statement = Statement(
-      kind: kind, chain: configuration.chain, epoch: 1, view: place, hash: hash)
-    let vote = Vote(signing: statement, as: me, with: configuration.key)
-    own.append(vote)
-    views[place, default: View()].votes.append(vote)
+      kind: kind, chain: configuration.chain, epoch: 1, view: viewNumber, hash: hash)
+    let vote = Vote(signing: statement, as: ownIndex, with: configuration.key)
+    ownVotes.append(vote)
+    views[viewNumber, default: View()].votes.append(vote)
     records.append([1] + vote.encoded)
     if let block = blocks[hash] { records.append([2] + block.encoded) }
     held.append(.vote(vote))

@@ -3,59 +3,58 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// A kind of liar. It runs the product's engine; what that says is changed on its way out.
+/// A Byzantine behavior. The node runs the production engine, and its outgoing messages are
+/// altered.
 package enum Adversary: String, CaseIterable, Sendable {
-  /// Shows two blocks of one view, each to half of the nodes.
+  /// Proposes two blocks in one view, each to half of the nodes.
   case equivocator
   /// Notarizes and finalizes two blocks of a view.
   case conflicter
   /// Nullifies and finalizes everything.
   case nuller
-  /// Says nothing.
+  /// Sends nothing.
   case silent
-  /// Notarizes, never finalizes, and shows certificates to one node only.
+  /// Notarizes, never finalizes, and sends certificates to one node only.
   case withholder
-  /// Signs for others.
+  /// Forges other validators' votes.
   case impersonator
-  /// Says again what it said in views long past.
+  /// Replays its own messages from old views.
   case outdated
-  /// Says again what others said.
+  /// Replays other nodes' messages.
   case replayer
-  /// As leader leaves one node out.
+  /// As leader, withholds its proposal from one node.
   case selective
   /// Proposes in views that others lead.
   case usurper
-  /// As leader skips its parent.
+  /// As leader, skips the parent block.
   case skipper
-  /// As leader shows its block to one node only, and another block of that view when the node comes
-  /// back.
+  /// As leader, sends its block to one node only, and a conflicting block when that node restarts.
   case turncoat
-  /// Tells a node that lost its journal that nothing has happened, and nullifies and finalizes
-  /// everything.
+  /// Hides certificates from a node that lost its journal, and nullifies and finalizes everything.
   case accomplice
-  /// Any of these at any time.
+  /// Picks a random behavior for each message.
   case chaos
 }
 
-/// A liar at work.
+/// The state of a Byzantine node.
 struct AdversaryState: Sendable {
-  /// Messages that a liar remembers.
-  static let memoryMax = 64
+  /// The capacity of `sent` and of `received`.
+  static let historyMax = 64
 
   let kind: Adversary
   let key: SigningKey
   var random: Xoshiro256
   let nodes: Int
-  /// Whom a turncoat deceives.
+  /// The node that a turncoat deceives.
   var victim: Int?
-  /// The proposal that a turncoat showed last.
-  var shown: Proposal?
-  var said: [FinalityMessage] = []
-  var heard: [FinalityMessage] = []
+  /// The last proposal that a turncoat sent.
+  var lastProposal: Proposal?
+  var sent: [FinalityMessage] = []
+  var received: [FinalityMessage] = []
 
-  /// The messages that leave instead of one to a node.
+  /// Returns the messages to send to `receiver` in place of `message`.
   mutating func outgoing(_ message: FinalityMessage, to receiver: Int) -> [FinalityMessage] {
-    remember(message, in: \.said)
+    remember(message, in: \.sent)
     switch kind {
     case .chaos: return apply(chaosKind(), message, receiver)
     case .equivocator, .conflicter, .nuller, .silent, .withholder, .impersonator, .outdated,
@@ -64,18 +63,18 @@ struct AdversaryState: Sendable {
     }
   }
 
-  /// Takes note of what others say.
+  /// Records a received message.
   mutating func incoming(_ message: FinalityMessage) {
-    remember(message, in: \.heard)
+    remember(message, in: \.received)
   }
 
   private mutating func remember(
     _ message: FinalityMessage, in list: WritableKeyPath<AdversaryState, [FinalityMessage]>
   ) {
-    if self[keyPath: list].count < AdversaryState.memoryMax {
+    if self[keyPath: list].count < AdversaryState.historyMax {
       self[keyPath: list].append(message)
     } else {
-      self[keyPath: list][random.next(below: AdversaryState.memoryMax)] = message
+      self[keyPath: list][random.next(below: AdversaryState.historyMax)] = message
     }
   }
 
@@ -93,13 +92,13 @@ struct AdversaryState: Sendable {
     switch kind {
     case .equivocator: equivocate(message, receiver)
     case .conflicter: conflict(message)
-    case .nuller: nullEverything(message)
+    case .nuller: nullifyAll(message)
     case .silent: []
     case .withholder: withhold(message, receiver)
     case .impersonator: impersonate(message)
-    case .outdated: sayAgain(message, from: said)
-    case .replayer: sayAgain(message, from: heard)
-    case .selective: leaveOut(message, receiver)
+    case .outdated: replay(message, from: sent)
+    case .replayer: replay(message, from: received)
+    case .selective: excludeLastNode(message, receiver)
     case .usurper: usurp(message)
     case .skipper: skip(message)
     case .turncoat: deceive(message, receiver)

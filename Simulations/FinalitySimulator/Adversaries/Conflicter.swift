@@ -4,7 +4,7 @@ internal import Primitives
 internal import Records
 
 extension AdversaryState {
-  /// Two votes where one is due.
+  /// Adds a conflicting vote to each notarize or finalize vote.
   mutating func conflict(_ message: FinalityMessage) -> [FinalityMessage] {
     switch message {
     case .vote(let vote) where vote.statement.kind == .notarize:
@@ -18,9 +18,9 @@ extension AdversaryState {
     }
   }
 
-  /// A block of the view that others proposed, or one that nobody did.
+  /// Returns the hash of another block proposed in the vote's view, or else a random hash.
   private mutating func otherBlock(_ vote: Vote) -> Digest {
-    for case .proposal(let proposal) in heard + said
+    for case .proposal(let proposal) in received + sent
     where proposal.block.header.view == vote.statement.view
       && proposal.block.hash != vote.statement.hash
     {
@@ -29,7 +29,7 @@ extension AdversaryState {
     return Digest(words: random.next(), random.next(), random.next(), random.next())
   }
 
-  /// The liar's own vote on the view of another vote.
+  /// Signs a vote with the same view and signer as `vote`.
   func sign(_ kind: StatementKind, like vote: Vote, hash: Digest) -> Vote {
     let statement = Statement(
       kind: kind, chain: vote.statement.chain, epoch: vote.statement.epoch,

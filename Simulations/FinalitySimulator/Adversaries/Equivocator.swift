@@ -2,13 +2,13 @@ internal import BFTCore
 internal import Records
 
 extension AdversaryState {
-  /// Another block of the same view for the odd half of the nodes.
+  /// Replaces the proposal with a conflicting one for odd-numbered receivers.
   func equivocate(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
     guard case .proposal(let proposal) = message, receiver % 2 == 1 else { return [message] }
     return [.proposal(twin(of: proposal))]
   }
 
-  /// Another block of the same view.
+  /// Returns a proposal of a different block in the same view.
   func twin(of proposal: Proposal) -> Proposal {
     var header = proposal.block.header
     header.timestamp += 1

@@ -3,8 +3,8 @@ internal import Primitives
 internal import Records
 
 extension AdversaryState {
-  /// Both votes that exclude each other, whatever the engine says.
-  func nullEverything(_ message: FinalityMessage) -> [FinalityMessage] {
+  /// Signs both a nullify and a finalize vote, regardless of the engine's vote.
+  func nullifyAll(_ message: FinalityMessage) -> [FinalityMessage] {
     switch message {
     case .vote(let vote):
       switch vote.statement.kind {
@@ -14,7 +14,7 @@ extension AdversaryState {
           .vote(sign(.finalize, like: vote, hash: vote.statement.hash)),
         ]
       case .nullify:
-        for case .proposal(let proposal) in heard
+        for case .proposal(let proposal) in received
         where proposal.block.header.view == vote.statement.view {
           return [message, .vote(sign(.finalize, like: vote, hash: proposal.block.hash))]
         }

@@ -2,11 +2,11 @@ internal import BFTCore
 internal import Primitives
 
 extension AdversaryState {
-  /// The message and something from long ago.
-  mutating func sayAgain(
-    _ message: FinalityMessage, from memory: [FinalityMessage]
+  /// Returns the message and a random earlier one.
+  mutating func replay(
+    _ message: FinalityMessage, from history: [FinalityMessage]
   ) -> [FinalityMessage] {
-    guard !memory.isEmpty else { return [message] }
-    return [message, memory[random.next(below: memory.count)]]
+    guard !history.isEmpty else { return [message] }
+    return [message, history[random.next(below: history.count)]]
   }
 }

@@ -2,11 +2,10 @@ internal import BFTCore
 internal import Records
 
 extension AdversaryState {
-  /// As leader leaves the parent out: the block follows the one before, and nothing shows that the
-  /// view between was nullified.
+  /// Builds the proposal on the grandparent block, with no nullification for the skipped view.
   func skip(_ message: FinalityMessage) -> [FinalityMessage] {
     guard case .proposal(let proposal) = message else { return [message] }
-    for case .proposal(let parent) in heard
+    for case .proposal(let parent) in received
     where parent.block.hash == proposal.block.header.parentHash {
       let skipped = parent.block.header
       var header = proposal.block.header

@@ -2,18 +2,19 @@ internal import BFTCore
 internal import Records
 
 extension AdversaryState {
-  /// The own block to the victim alone, so that no quorum votes for it; whatever is sent to the
-  /// victim later brings another block of that view. Whoever forgot its vote gives a second one.
+  /// Sends a proposal only to the victim, so that it gets no quorum. Later statuses and
+  /// retransmissions carry a conflicting block of that view, so a victim that lost its vote votes
+  /// twice.
   mutating func deceive(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
     switch message {
     case .proposal(let proposal):
       guard receiver == victim else { return [] }
-      if let shown, shown.block.hash == proposal.block.hash { return [.proposal(twin(of: shown))] }
-      shown = proposal
+      if let lastProposal, lastProposal.block.hash == proposal.block.hash { return [.proposal(twin(of: lastProposal))] }
+      lastProposal = proposal
       return [message]
     case .status:
-      guard receiver == victim, let shown else { return [message] }
-      return [message, .proposal(twin(of: shown))]
+      guard receiver == victim, let lastProposal else { return [message] }
+      return [message, .proposal(twin(of: lastProposal))]
     case .vote, .certificate, .certificateRequest, .blockRequest, .heightRequest, .block, .segment,
       .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
       return [message]

@@ -2,12 +2,12 @@ internal import BFTCore
 internal import Records
 
 extension AdversaryState {
-  /// Beside each notarization a block of its own for the view that follows, whoever leads it.
+  /// Adds to each notarization a proposal for the next view, regardless of that view's leader.
   func usurp(_ message: FinalityMessage) -> [FinalityMessage] {
     guard case .certificate(let certificate) = message, certificate.statement.kind == .notarize,
-      let signer = said.lazy.compactMap({ $0.ownSigner }).first
+      let signer = sent.lazy.compactMap({ $0.voteSigner }).first
     else { return [message] }
-    for case .proposal(let proposal) in heard
+    for case .proposal(let proposal) in received
     where proposal.block.hash == certificate.statement.hash {
       var header = proposal.block.header
       header.height += 1
@@ -35,8 +35,8 @@ extension AdversaryState {
 }
 
 extension FinalityMessage {
-  /// The signer of a vote; the said votes of a liar are its own.
-  fileprivate var ownSigner: UInt16? {
+  /// The signer, if the message is a vote. A node sends only its own votes.
+  fileprivate var voteSigner: UInt16? {
     if case .vote(let vote) = self { return vote.signer }
     return nil
   }

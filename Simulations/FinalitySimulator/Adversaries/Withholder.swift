@@ -2,7 +2,7 @@ internal import BFTCore
 internal import Records
 
 extension AdversaryState {
-  /// No vote to finalize, and certificates for the first node alone.
+  /// Drops finalize votes, and sends certificates only to the first node.
   func withhold(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
     switch message {
     case .vote(let vote): vote.statement.kind == .finalize ? [] : [message]
@@ -14,8 +14,8 @@ extension AdversaryState {
     }
   }
 
-  /// As leader shows its block to everybody but the last node.
-  func leaveOut(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
+  /// Sends proposals to every node but the last.
+  func excludeLastNode(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
     guard case .proposal = message, receiver == nodes - 1 else { return [message] }
     return []
   }

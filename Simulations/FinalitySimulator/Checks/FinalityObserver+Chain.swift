@@ -2,10 +2,10 @@ package import Primitives
 package import Records
 
 extension FinalityObserver {
-  /// What a quorum said.
+  /// Records and checks a statement that a quorum signed.
   mutating func certify(_ statement: Statement) {
-    let place = ViewKey(epoch: statement.epoch, view: statement.view)
-    var known = certified[place] ?? Certified()
+    let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
+    var known = certified[viewKey] ?? Certified()
     switch statement.kind {
     case .notarize:
       if let other = known.notarized {
@@ -15,14 +15,14 @@ extension FinalityObserver {
         return
       }
       known.notarized = statement.hash
-      certified[place] = known
+      certified[viewKey] = known
       checkJustification(of: statement)
     case .nullify:
       if known.finalized != nil {
         report(.exclusiveCertificates, "view \(statement.view) is finalized and nullified")
       }
       known.isNullified = true
-      certified[place] = known
+      certified[viewKey] = known
     case .finalize:
       if known.isNullified {
         report(.exclusiveCertificates, "view \(statement.view) is nullified and finalized")
@@ -31,7 +31,7 @@ extension FinalityObserver {
         report(.exclusiveCertificates, "view \(statement.view) is finalized with a different block")
       }
       known.finalized = statement.hash
-      certified[place] = known
+      certified[viewKey] = known
     case .handover, .reconfigure, .rules: break
     }
   }
@@ -42,53 +42,54 @@ extension FinalityObserver {
       return report(.justification, "view \(statement.view) notarizes a block of another view")
     }
     for view in header.parentView..<header.view {
-      let place = ViewKey(epoch: header.epoch, view: view)
+      let viewKey = ViewKey(epoch: header.epoch, view: view)
       let isParent = view == header.parentView
-      let isKnown =
+      let isJustified =
         isParent
-        ? view == 0 || certified[place]?.notarized == header.parentHash
-          || certified[place]?.finalized == header.parentHash
-        : certified[place]?.isNullified == true
-      if !isKnown {
+        ? view == 0 || certified[viewKey]?.notarized == header.parentHash
+          || certified[viewKey]?.finalized == header.parentHash
+        : certified[viewKey]?.isNullified == true
+      if !isJustified {
         report(.justification, "the block of view \(header.view) skips view \(view)")
       }
     }
   }
 
-  /// Leaders take turns: in one epoch a leader's place less its view is always the same.
+  /// Checks round-robin leadership: within an epoch, leader index minus view is constant modulo the
+  /// validator count.
   mutating func checkLeadership(of header: BlockHeader) {
     guard let count = validatorCount(ofEpoch: header.epoch) else { return }
-    let turn =
+    let offset =
       (UInt64(header.proposer) + UInt64(count) - header.view % UInt64(count))
       % UInt64(count)
-    if let known = turns[header.epoch], known != turn {
+    if let known = leaderOffsets[header.epoch], known != offset {
       report(.leadership, "validator \(header.proposer) leads view \(header.view) out of turn")
     }
-    turns[header.epoch] = turn
+    leaderOffsets[header.epoch] = offset
   }
 
-  /// Looks at a block that an honest node holds for final.
+  /// Checks a block that an honest node finalized.
   package mutating func finalized(_ block: Block, at host: Int) {
     let header = block.header
     let tip = tips[host]
-    let follows = header.height == tip.height + 1 && header.parentHash == tip.hash
-    let rises = header.epoch > tip.epoch || header.view > tip.view
-    if !follows || !rises {
+    let extendsTip = header.height == tip.height + 1 && header.parentHash == tip.hash
+    let isLater = header.epoch > tip.epoch || header.view > tip.view
+    if !extendsTip || !isLater {
       report(
         .hashChain, "node \(host) finalizes height \(header.height) above \(tip.height)")
     }
-    if let other = finals[header.height] {
+    if let other = finalHashes[header.height] {
       if other != block.hash {
         report(.agreement, "node \(host) has a different final block at height \(header.height)")
       }
     } else {
-      finals[header.height] = block.hash
+      finalHashes[header.height] = block.hash
     }
     tips[host] = Tip(
       height: header.height, hash: block.hash, epoch: header.epoch, view: header.view)
   }
 
-  /// Looks at an outcome of execution that is durable at an honest node.
+  /// Checks an execution result that is durable at an honest node.
   package mutating func executed(height: UInt64, root: Digest, at host: Int) {
     if let other = roots[height] {
       if other != root {
@@ -100,10 +101,10 @@ extension FinalityObserver {
     floors[host] = max(floors[host], height)
   }
 
-  /// Takes note that a node's executed chain is gone, so that it begins at height 0 again.
+  /// Records that a node lost its ledger and restarts from height 0.
   package mutating func lostLedger(_ host: Int) { floors[host] = 0 }
 
-  /// Looks at where a node starts again.
+  /// Checks the height at which a node restarts.
   package mutating func restarted(
     _ host: Int, height: UInt64, hash: Digest, epoch: UInt64, view: UInt64
   ) {

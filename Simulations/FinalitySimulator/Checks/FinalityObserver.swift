@@ -2,11 +2,11 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// Sees every message, journal and final block of a run, and judges them by its own arithmetic.
+/// An independent checker of every message, journal and final block of a run.
 ///
-/// It counts votes itself: a quorum that nobody made a certificate of counts as one.
+/// It counts votes itself, so a quorum counts even if no node assembled a certificate from it.
 package struct FinalityObserver: Sendable {
-  /// Broken rules that are kept; a run that breaks one breaks it often.
+  /// The limit on recorded violations; one bug usually causes many.
   package static let violationsMax = 16
 
   struct ViewKey: Hashable, Sendable {
@@ -16,7 +16,7 @@ package struct FinalityObserver: Sendable {
 
   struct SignerKey: Hashable, Sendable {
     let signer: NodeID
-    let place: ViewKey
+    let viewKey: ViewKey
   }
 
   struct Signed: Sendable {
@@ -43,32 +43,31 @@ package struct FinalityObserver: Sendable {
   let chain: ChainID
   let honest: [NodeID]
   private var sets = SortedMap<UInt64, ValidatorSet>()
-  private var memo = SignatureCache()
+  private var signatureCache = SignatureCache()
   var signed: [SignerKey: Signed] = [:]
   private var lostJournals: [NodeID: Int] = [:]
   var tallies: [Statement: UInt64] = [:]
   var certified: [ViewKey: Certified] = [:]
   var headers: [Digest: BlockHeader] = [:]
-  var finals = SortedMap<UInt64, Digest>()
+  var finalHashes = SortedMap<UInt64, Digest>()
   var roots = SortedMap<UInt64, Digest>()
-  var turns = SortedMap<UInt64, UInt64>()
+  var leaderOffsets = SortedMap<UInt64, UInt64>()
   var tips: [Tip]
   var floors: [UInt64]
-  /// The rules that were broken, in order.
+  /// The violations, in order of occurrence.
   package private(set) var violations: [FinalityViolation] = []
   /// Pieces of evidence that honest nodes reported.
   package private(set) var evidenceCount = 0
-  /// Whether some dishonest key signed a contradiction.
-  package private(set) var sawContradiction = false
-  /// Whether nobody in the run forges, so that no signature needs a second look after the
-  /// verifier's.
+  /// Whether a Byzantine key signed conflicting votes.
+  package private(set) var sawEquivocation = false
+  /// Whether the run has no forgers, so that verified signatures need no second check.
   package var trustsSignatures = false
-  /// Rules that may be broken in this run.
-  var excused: [FinalityRule] = []
+  /// Rules that this run may violate.
+  var exemptRules: [FinalityRule] = []
   /// The virtual time.
   package var now = Instant.origin
 
-  /// Watches `hosts` nodes; `honest` are the keys that must keep to the rules.
+  /// Observes `hosts` nodes. `honest` lists the keys that must follow the protocol.
   package init(chain: ChainID, genesis: ValidatorSet, honest: [NodeID], hosts: Int) {
     self.chain = chain
     self.honest = honest
@@ -77,13 +76,13 @@ package struct FinalityObserver: Sendable {
     floors = Array(repeating: 0, count: hosts)
   }
 
-  /// Takes note of a broken rule.
+  /// Records a violation.
   package mutating func report(_ rule: FinalityRule, _ detail: String) {
-    guard violations.count < FinalityObserver.violationsMax, !excused.contains(rule) else { return }
+    guard violations.count < FinalityObserver.violationsMax, !exemptRules.contains(rule) else { return }
     violations.append(FinalityViolation(rule: rule, instant: now, detail: detail))
   }
 
-  /// Takes note of an epoch's validators; every node must name the same.
+  /// Records an epoch's validators, on which all nodes must agree.
   package mutating func began(epoch: UInt64, with set: ValidatorSet) {
     if let known = sets[epoch], known != set {
       report(.agreement, "epoch \(epoch) begins with different validators")
@@ -91,14 +90,14 @@ package struct FinalityObserver: Sendable {
     sets[epoch] = set
   }
 
-  /// Takes note that a node's journal is gone; what its key has signed still binds it.
+  /// Records that a node lost its journal. Its earlier votes still bind it.
   mutating func lostJournal(of node: NodeID) { lostJournals[node, default: 0] += 1 }
 
-  /// Checks a vote that a node has released.
-  package mutating func saw(_ vote: Vote, from sender: NodeID) {
+  /// Checks a vote that a node sent.
+  package mutating func observe(_ vote: Vote, from sender: NodeID) {
     let statement = vote.statement
     guard statement.chain == chain, let set = sets[statement.epoch],
-      Int(vote.signer) < set.count, isGenuine(vote, in: set)
+      Int(vote.signer) < set.count, isAuthentic(vote, in: set)
     else { return }
     let signer = set.members[Int(vote.signer)]
     record(statement, by: signer)
@@ -112,15 +111,15 @@ package struct FinalityObserver: Sendable {
     if mask.nonzeroBitCount >= FinalityObserver.quorum(of: set.count) { certify(statement) }
   }
 
-  /// Looks at a certificate that an honest node let go of or rests on.
-  package mutating func saw(_ certificate: Certificate, isHonest: Bool) {
+  /// Checks a certificate that a node sent or relies on. An honest node's must be valid.
+  package mutating func observe(_ certificate: Certificate, isHonest: Bool) {
     let statement = certificate.statement
     guard statement.chain == chain, let set = sets[statement.epoch] else { return }
     var mask: UInt64 = 0
     for (signer, signature) in zip(certificate.signers, certificate.signatures)
     where Int(signer) < set.count {
       let vote = Vote(statement: statement, signer: signer, signature: signature)
-      if isGenuine(vote, in: set) { mask |= 1 << UInt64(signer) }
+      if isAuthentic(vote, in: set) { mask |= 1 << UInt64(signer) }
     }
     if mask.nonzeroBitCount >= FinalityObserver.quorum(of: set.count) {
       certify(statement)
@@ -131,17 +130,17 @@ package struct FinalityObserver: Sendable {
     }
   }
 
-  /// Takes note of a block that somebody proposed.
-  package mutating func saw(_ block: Block) {
+  /// Records a proposed block.
+  package mutating func observe(_ block: Block) {
     headers[block.hash] = block.header
   }
 
-  /// Looks at evidence that an honest node found.
-  package mutating func found(_ evidence: VoteEvidence) {
+  /// Checks evidence that an honest node reported.
+  package mutating func checkEvidence(_ evidence: VoteEvidence) {
     evidenceCount += 1
     let vote = evidence.first
     guard let set = sets[vote.statement.epoch], Int(vote.signer) < set.count else { return }
-    guard isGenuine(vote, in: set), isGenuine(evidence.second, in: set) else {
+    guard isAuthentic(vote, in: set), isAuthentic(evidence.second, in: set) else {
       return report(.evidenceIsTrue, "evidence against validator \(vote.signer) is forged")
     }
     if honest.contains(set.members[Int(vote.signer)]) {
@@ -153,52 +152,52 @@ package struct FinalityObserver: Sendable {
 
   func validatorCount(ofEpoch epoch: UInt64) -> Int? { sets[epoch]?.count }
 
-  /// The votes that any two of which share an honest validator: n - f with f = (n - 1) / 3.
+  /// Returns n - f with f = (n - 1) / 3, so that any two quorums share an honest validator.
   static func quorum(of count: Int) -> Int { count - (count - 1) / 3 }
 
-  private mutating func isGenuine(_ vote: Vote, in set: ValidatorSet) -> Bool {
+  private mutating func isAuthentic(_ vote: Vote, in set: ValidatorSet) -> Bool {
     trustsSignatures
-      || memo.isValid(
+      || signatureCache.isValid(
         SignedPart(
           signer: set.members[Int(vote.signer)].key, message: vote.statement.preimage,
           signature: vote.signature))
   }
 
   private mutating func checkAbstention(from statement: Statement, of signer: NodeID) {
-    let place = ViewKey(epoch: statement.epoch, view: statement.view)
-    guard let first = signed[SignerKey(signer: signer, place: place)],
+    let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
+    guard let first = signed[SignerKey(signer: signer, viewKey: viewKey)],
       first.lostJournals < lostJournals[signer] ?? 0
     else { return }
-    report(.abstention, "\(signer.key.short) votes in view \(place.view) before and after a wipe")
+    report(.abstention, "\(signer.key.short) votes in view \(viewKey.view) before and after a wipe")
   }
 
   private mutating func record(_ statement: Statement, by signer: NodeID) {
-    let place = ViewKey(epoch: statement.epoch, view: statement.view)
-    let key = SignerKey(signer: signer, place: place)
-    var before = signed[key] ?? Signed(lostJournals: lostJournals[signer] ?? 0)
-    var clash: String?
+    let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
+    let key = SignerKey(signer: signer, viewKey: viewKey)
+    var votes = signed[key] ?? Signed(lostJournals: lostJournals[signer] ?? 0)
+    var conflict: String?
     switch statement.kind {
     case .notarize:
-      if let other = before.notarized, other != statement.hash { clash = "notarizes two blocks" }
-      before.notarized = statement.hash
+      if let other = votes.notarized, other != statement.hash { conflict = "notarizes two blocks" }
+      votes.notarized = statement.hash
     case .finalize:
-      if let other = before.finalized, other != statement.hash { clash = "finalizes two blocks" }
-      if before.isNullified { clash = "finalizes what it nullified" }
-      before.finalized = statement.hash
+      if let other = votes.finalized, other != statement.hash { conflict = "finalizes two blocks" }
+      if votes.isNullified { conflict = "finalizes what it nullified" }
+      votes.finalized = statement.hash
     case .nullify:
-      if before.finalized != nil { clash = "nullifies what it finalized" }
-      before.isNullified = true
+      if votes.finalized != nil { conflict = "nullifies what it finalized" }
+      votes.isNullified = true
     case .handover, .reconfigure, .rules: return
     }
-    signed[key] = before
+    signed[key] = votes
     if statement.kind == .notarize, honest.contains(signer), let header = headers[statement.hash] {
       checkLeadership(of: header)
     }
-    guard let clash else { return }
+    guard let conflict else { return }
     if honest.contains(signer) {
-      report(.voteExclusivity, "\(signer.key.short) \(clash) in view \(statement.view)")
+      report(.voteExclusivity, "\(signer.key.short) \(conflict) in view \(statement.view)")
     } else {
-      sawContradiction = true
+      sawEquivocation = true
     }
   }
 }

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// A rule that holds in every run, whatever f validators do.
+/// An invariant of every run with at most f Byzantine validators.
 package enum FinalityRule: String, CaseIterable, Sendable {
   /// No two honest nodes have different final blocks at a height.
   case agreement
@@ -14,45 +14,44 @@ package enum FinalityRule: String, CaseIterable, Sendable {
   case justification
   /// An honest key signs one block per view, and never both to nullify and to finalize.
   case voteExclusivity
-  /// Where a quorum can do without it, an honest key signs nothing more in a view in which it voted
-  /// before it lost its journal.
+  /// Unless every quorum needs it, an honest validator signs nothing more in a view in which it
+  /// voted before losing its journal.
   case abstention
   /// Final blocks follow each other without gaps.
   case hashChain
   /// Equal heights have equal roots.
   case execution
-  /// What is final and durable stays so.
+  /// A durable final block is never lost.
   case monotoneFloor
   /// Evidence names no honest validator.
   case evidenceIsTrue
-  /// Validators that sign both are reported.
+  /// Equivocating validators are reported.
   case evidenceIsFound
-  /// Blocks become final once the network is well.
+  /// Blocks become final once the network is stable.
   case growth
-  /// Without work nodes say only where they stand.
+  /// Idle nodes send only status messages.
   case quiescence
-  /// A node whose execution differs stops and says so.
+  /// A node whose execution diverges halts and reports it.
   case divergenceIsFound
-  /// A node that sees more validators lie than can be tolerated stops and says so.
+  /// A node that detects more than f Byzantine validators halts and reports it.
   case breachIsFound
   /// The engine's own invariants.
   case engine
-  /// A seed is one run.
+  /// The same seed produces the same run.
   case determinism
 
-  /// The rules that cannot hold when more validators lie than can be tolerated.
-  static let ofSafety: [FinalityRule] = [
+  /// The rules that cannot hold with more than f Byzantine validators.
+  static let safetyRules: [FinalityRule] = [
     .agreement, .exclusiveCertificates, .justification, .execution,
   ]
 }
 
-/// A broken rule.
+/// A violation of a rule.
 package struct FinalityViolation: Hashable, Sendable, CustomStringConvertible {
-  /// The rule.
   package let rule: FinalityRule
-  /// When, in virtual time.
+  /// The virtual time of the violation.
   package let instant: Instant
-  /// The observation that breaks it.
+  /// The offending observation.
   package let detail: String
 
   package var description: String {

@@ -1,66 +1,65 @@
 internal import Primitives
 
-/// The outcome of crashing one run at each of its points.
+/// The result of crashing one scenario at each of its crash points.
 package struct CrashRow: Hashable, Sendable {
-  /// The run, and who crashes.
+  /// The scenario, and which nodes crash.
   package let name: String
-  /// Steps of the journals in the run without a crash.
+  /// Journal steps in the crash-free run.
   package var steps = 0
-  /// Points at which a node was crashed, one in each run.
+  /// Crash points tested, one per run.
   package var points = 0
-  /// Runs in which a rule about safety was broken.
-  package var broken = 0
-  /// Runs in which the chain stood still.
+  /// Runs with a safety violation.
+  package var violations = 0
+  /// Runs in which the chain stalled.
   package var stuck = 0
-  /// The first point that broke a rule, and the rule.
-  package var firstBad: String?
+  /// The first failing crash point and its violation.
+  package var firstFailure: String?
 
-  /// Whether every run kept every rule.
-  package var isPassed: Bool { points > 0 && broken == 0 && stuck == 0 }
+  package var isPassed: Bool { points > 0 && violations == 0 && stuck == 0 }
 }
 
-/// Crashes at every point at which a journal is written.
+/// Exhaustive crash testing of journal writes.
 ///
-/// A step is a few records that become durable together. The node loses power before the disk has
-/// any of them, between any two, when all are durable and nothing has left, and when the votes have
-/// left. It starts again, and the run must keep every rule and go on.
+/// A step is a batch of records that become durable together. The node loses power before the first
+/// record is written, between any two, after the sync but before sending, and after sending its
+/// votes. It then restarts, and the run must satisfy every rule and make progress.
 package enum CrashCampaign<Engine: FinalityEngine> {
-  /// The runs that are crashed.
+  /// The scenarios to crash.
   package static var names: [String] {
     ["steady", "silent-leader", "epochs", "checkpoints"]
   }
 
-  /// Every point of every run, with one node crashing alone and with everybody at once.
+  /// Tests every crash point of every scenario, crashing one node and all nodes at once.
   package static func exhaustive(
-    validators: Int, mutant: FinalityMutant? = nil, spread: Spread? = nil
+    validators: Int, mutant: FinalityMutant? = nil, executor: ParallelFor? = nil
   ) -> [CrashRow] {
     let names = names
-    return SpreadWork.map(2 * names.count, spread ?? SpreadWork.inOrder) { index in
+    return Parallel.map(2 * names.count, executor ?? Parallel.serial) { index in
       row(
-        names[index / 2], validators: validators, everybody: !index.isMultiple(of: 2),
+        names[index / 2], validators: validators, allNodes: !index.isMultiple(of: 2),
         mutant: mutant)
     }
   }
 
-  /// Every point of one run, or those of one node's journal.
+  /// Tests every crash point of one scenario, or only those of `host`.
   package static func row(
-    _ name: String, validators: Int, everybody: Bool, only host: Int? = nil,
+    _ name: String, validators: Int, allNodes: Bool, only host: Int? = nil,
     mutant: FinalityMutant? = nil
   ) -> CrashRow {
     let setup = setup(name, validators: validators, mutant: mutant)
-    var row = CrashRow(name: name + (everybody ? ", all nodes" : ", one node"))
-    var plain = FinalityWorld<Engine>(setup, seed: 1)
-    let run = plain.run()
+    var row = CrashRow(name: name + (allNodes ? ", all nodes" : ", one node"))
+    var baseline = FinalityWorld<Engine>(setup, seed: 1)
+    let run = baseline.run()
     guard run.violations.isEmpty else {
-      row.firstBad = "without a crash: \(run.violations[0])"
-      row.broken = 1
+      row.firstFailure = "without a crash: \(run.violations[0])"
+      row.violations = 1
       return row
     }
-    for journal in plain.hosts where journal.isHonest && journal.index == host ?? journal.index {
+    for journal in baseline.hosts where journal.isHonest && journal.index == host ?? journal.index {
       row.steps += journal.stepRecords.count
       for (step, records) in journal.stepRecords.enumerated() {
         for var plan in points(of: journal.index, step: step + 1, records: records) {
-          plan.isEverybodys = everybody
+          plan.crashesAllNodes = allNodes
           row.points += 1
           crash(setup, plan, &row)
         }
@@ -89,10 +88,10 @@ package enum CrashCampaign<Engine: FinalityEngine> {
     setup.crashes.append(plan)
     var world = FinalityWorld<Engine>(setup, seed: 1)
     let run = world.run()
-    if !run.safetyViolations.isEmpty { row.broken += 1 }
+    if !run.safetyViolations.isEmpty { row.violations += 1 }
     if run.isStuck { row.stuck += 1 }
-    if row.firstBad == nil, let violation = run.violations.first {
-      row.firstBad =
+    if row.firstFailure == nil, let violation = run.violations.first {
+      row.firstFailure =
         "node \(plan.host), step \(plan.step), \(plan.point.rawValue), "
         + "\(plan.torn) records: \(violation)"
     }
@@ -106,11 +105,11 @@ package enum CrashCampaign<Engine: FinalityEngine> {
     setup.hasForgers = false
     setup.mutant = mutant
     switch name {
-    case "silent-leader": setup.liars = [(0, .silent)]
+    case "silent-leader": setup.adversaries = [(0, .silent)]
     case "epochs": setup.epochLength = 3
     case "checkpoints":
       setup.checkpointRecords = 8
-      setup.liars = [(validators - 1, .silent)]
+      setup.adversaries = [(validators - 1, .silent)]
     // open set: names of runs
     default: break
     }
@@ -119,14 +118,14 @@ package enum CrashCampaign<Engine: FinalityEngine> {
 }
 
 extension CrashRow {
-  /// Rows as a table for people.
+  /// Formats rows as a table.
   package static func table(_ rows: [CrashRow]) -> String {
     var lines = [line(["run", "steps", "points", "broken", "stuck", "first bad"])]
     for row in rows {
       lines.append(
         line([
-          row.name, "\(row.steps)", "\(row.points)", "\(row.broken)", "\(row.stuck)",
-          row.firstBad ?? "-",
+          row.name, "\(row.steps)", "\(row.points)", "\(row.violations)", "\(row.stuck)",
+          row.firstFailure ?? "-",
         ]))
     }
     return lines.joined(separator: "\n")

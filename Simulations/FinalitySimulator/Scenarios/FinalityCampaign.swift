@@ -2,21 +2,16 @@ internal import Primitives
 
 /// The outcome of one scenario with one number of validators over many seeds.
 package struct FinalityRow: Hashable, Sendable {
-  /// The scenario.
   package let name: String
-  /// How many validators.
   package let validators: Int
-  /// How many seeds were run.
   package var seeds = 0
-  /// Runs in which a rule about safety was broken.
+  /// Runs with a safety violation.
   package var violations = 0
-  /// Runs in which the chain stood still.
+  /// Runs in which the chain stalled.
   package var stuck = 0
-  /// The longest wait for a final block in calm, in tenths of the network's delay.
+  /// The longest wait for a final block on a stable network, in tenths of the network delay.
   package var slowestTenths: UInt64 = 0
-  /// The first seed that broke a rule.
-  package var firstBadSeed: UInt64?
-  /// The first broken rule.
+  package var firstFailingSeed: UInt64?
   package var firstViolation: FinalityViolation?
 
   /// Counts a run.
@@ -25,24 +20,23 @@ package struct FinalityRow: Hashable, Sendable {
     if !run.safetyViolations.isEmpty { violations += 1 }
     if run.isStuck { stuck += 1 }
     slowestTenths = max(slowestTenths, run.slowestNanoseconds / max(delay / 10, 1))
-    if firstBadSeed == nil, let violation = run.violations.first {
-      firstBadSeed = seed
+    if firstFailingSeed == nil, let violation = run.violations.first {
+      firstFailingSeed = seed
       firstViolation = violation
     }
   }
 
-  /// Whether every run kept every rule.
   package var isPassed: Bool { violations == 0 && stuck == 0 }
 }
 
-/// Runs of many seeds. Each run is a value of its own: callers may share seeds among threads.
+/// Runs over many seeds. Runs share no state, so callers may distribute seeds across threads.
 package enum FinalityCampaign<Engine: FinalityEngine> {
-  /// The scenarios of the matrix: what each kind of liar can do.
+  /// The scenarios of the matrix, which cover the main Byzantine behaviors.
   package static var matrixNames: [String] {
     ["happy-path", "silent-leader", "twins", "chaos", "conflicter", "withheld-votes"]
   }
 
-  /// One run.
+  /// Runs a scenario with one seed.
   package static func run(
     _ scenario: FinalityScenario, validators: Int, seed: UInt64, mutant: FinalityMutant? = nil
   ) -> FinalityRun {
@@ -53,12 +47,12 @@ package enum FinalityCampaign<Engine: FinalityEngine> {
     return world.run()
   }
 
-  /// A scenario over seeds.
+  /// Runs a scenario with each seed.
   package static func scenario(
     _ scenario: FinalityScenario, validators: Int, seeds: ClosedRange<UInt64>,
-    spread: Spread? = nil
+    executor: ParallelFor? = nil
   ) -> FinalityRow {
-    let runs = SpreadWork.map(seeds.count, spread ?? SpreadWork.inOrder) { index in
+    let runs = Parallel.map(seeds.count, executor ?? Parallel.serial) { index in
       run(scenario, validators: validators, seed: seeds.lowerBound + UInt64(index))
     }
     var row = FinalityRow(name: scenario.name, validators: validators)
@@ -69,30 +63,30 @@ package enum FinalityCampaign<Engine: FinalityEngine> {
     return row
   }
 
-  /// The matrix over seeds.
+  /// Runs the matrix with each seed.
   package static func matrix(
-    validators: [Int], seeds: ClosedRange<UInt64>, spread: Spread? = nil
+    validators: [Int], seeds: ClosedRange<UInt64>, executor: ParallelFor? = nil
   ) -> [FinalityRow] {
     let scenarios = matrixNames.compactMap { FinalityScenario.named($0) }
     return validators.flatMap { count in
-      scenarios.map { scenario($0, validators: count, seeds: seeds, spread: spread) }
+      scenarios.map { scenario($0, validators: count, seeds: seeds, executor: executor) }
     }
   }
 }
 
 extension FinalityRow {
-  /// Rows as a table for people.
+  /// Formats rows as a table.
   package static func table(_ rows: [FinalityRow]) -> String {
     var lines = [line(["scenario", "n", "seeds", "broken", "stuck", "slowest", "first bad seed"])]
     for row in rows {
-      let bad = row.firstBadSeed.map { seed in
+      let failure = row.firstFailingSeed.map { seed in
         "\(seed) \(row.firstViolation?.description ?? "")"
       }
       let slowest = "\(row.slowestTenths / 10).\(row.slowestTenths % 10) d"
       lines.append(
         line([
           row.name, "\(row.validators)", "\(row.seeds)", "\(row.violations)", "\(row.stuck)",
-          slowest, bad ?? "-",
+          slowest, failure ?? "-",
         ]))
     }
     return lines.joined(separator: "\n")

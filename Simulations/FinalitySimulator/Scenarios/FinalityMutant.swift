@@ -1,36 +1,36 @@
-/// A bug planted on purpose in what drives the engines here, to show that the observer finds it.
+/// A bug injected into the simulator's engine driver, to show that the observer detects it.
 ///
-/// The product's code is not touched: a node with the bug breaks a promise that it owes its engine,
-/// or signs with its key what the engine would not.
+/// Production code is unchanged: the mutated node violates its contract with the engine, or signs
+/// votes that the engine would not.
 package enum FinalityMutant: String, CaseIterable, Sendable {
   /// A node votes to finalize a view that it voted to nullify.
   case finalizeAfterNullify
-  /// A node votes for a block whatever views it skips.
+  /// A node votes for a block without checking the views it skips.
   case skipJustification
-  /// A node's votes are reported durable before its disk has them.
+  /// A node's votes are reported durable before they are synced.
   case forgetJournal
-  /// A node that starts knows that it has voted, and counts none of these votes.
+  /// A restarted node knows that it voted, but does not count those votes.
   case ownVoteNotCounted
-  /// A node does not move on with a notarization of a view that it voted to nullify.
+  /// A node ignores the notarization of a view that it voted to nullify.
   case ignoreNotarizationAfterNullify
-  /// A node takes a majority for a quorum.
+  /// A node treats a majority as a quorum.
   case smallQuorum
-  /// A node does not report contradicting votes.
+  /// A node does not report conflicting votes.
   case skipEvidence
   /// A node votes for blocks of any validator.
   case skipLeaderCheck
-  /// A node that starts has forgotten its votes of views that are not final.
+  /// A restarted node forgets its votes in views that are not final.
   case pruneAboveFloor
-  /// A node that lost its journal is not told so.
+  /// A node is unaware that it lost its journal.
   case naiveAmnesia
   /// A node that lost its journal helps to nullify the views in which it may have voted.
   case nullifyInDoubt
-  /// A node does not report that too many validators lie.
+  /// A node does not report that more than f validators are Byzantine.
   case ignoreBreach
 }
 
 extension FinalityMutant {
-  /// The scenarios in which the bug shows soonest.
+  /// The scenarios that expose the bug fastest.
   package var scenarios: [String] {
     switch self {
     case .finalizeAfterNullify: ["lossy-links", "crashes-and-chaos", "late-calm", "hailstorm"]
@@ -48,6 +48,6 @@ extension FinalityMutant {
     }
   }
 
-  /// How many validators it takes to tell the bug from the rule: of four a majority is a quorum.
+  /// The fewest validators that expose the bug. With four, a majority is a valid quorum.
   var validatorsMin: Int { self == .smallQuorum ? 5 : 4 }
 }

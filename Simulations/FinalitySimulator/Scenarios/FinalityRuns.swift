@@ -1,6 +1,6 @@
 internal import BFTCore
 
-/// The campaigns of the product's own engine, for the command line.
+/// The command line's entry point to campaigns on the production engine.
 package enum FinalityRuns {
   /// The names of campaigns, besides single scenarios.
   package static let campaigns = ["matrix", "mutants", "twins", "crash-points"]
@@ -10,7 +10,8 @@ package enum FinalityRuns {
     (FinalityScenario.all + FinalityScenario.long).map { argument(forScenario: $0.name) }
   }
 
-  /// The name under which `run` knows a scenario: some share theirs with a campaign.
+  /// Returns the name that `run` accepts for a scenario; some scenarios share theirs with a
+  /// campaign.
   package static func argument(forScenario name: String) -> String {
     campaigns.contains(name) ? "\(name)-scenario" : name
   }
@@ -19,7 +20,7 @@ package enum FinalityRuns {
   /// validators.
   package static func run(
     _ name: String, validators: Int, seeds: ClosedRange<UInt64>, rounds: Int = 4,
-    spread: Spread? = nil
+    executor: ParallelFor? = nil
   ) -> FinalityReport? {
     typealias Campaign = FinalityCampaign<BFT>
     typealias Twins = TwinsCampaign<BFT>
@@ -28,23 +29,23 @@ package enum FinalityRuns {
     switch name {
     case "matrix":
       return FinalityReport(
-        Campaign.matrix(validators: [validators], seeds: seeds, spread: spread))
+        Campaign.matrix(validators: [validators], seeds: seeds, executor: executor))
     case "mutants":
       return FinalityReport(
-        Campaign.mutants(validators: validators, seeds: seeds, spread: spread),
-        again: "mutants --validators \(validators) "
+        Campaign.mutants(validators: validators, seeds: seeds, executor: executor),
+        replayWith: "mutants --validators \(validators) "
           + "--seeds \(seeds.lowerBound)..\(seeds.upperBound)")
     case "twins" where validators == 4:
       return FinalityReport(
-        Twins.exhaustive(rounds: rounds, spread: spread), again: "twins --rounds \(rounds)")
+        Twins.exhaustive(rounds: rounds, executor: executor), replayWith: "twins --rounds \(rounds)")
     case "twins":
       return FinalityReport(
-        [Twins.sampled(validators: validators, rounds: rounds, seeds: seeds, spread: spread)],
-        again: "twins --validators \(validators) --rounds \(rounds)")
+        [Twins.sampled(validators: validators, rounds: rounds, seeds: seeds, executor: executor)],
+        replayWith: "twins --validators \(validators) --rounds \(rounds)")
     case "crash-points":
       return FinalityReport(
-        CrashCampaign<BFT>.exhaustive(validators: validators, spread: spread),
-        again: "crash-points --validators \(validators)")
+        CrashCampaign<BFT>.exhaustive(validators: validators, executor: executor),
+        replayWith: "crash-points --validators \(validators)")
     // open set: names of scenarios
     default:
       let all = FinalityScenario.all + FinalityScenario.long
@@ -52,7 +53,7 @@ package enum FinalityRuns {
         scenario.sizes.contains(where: { $0 <= validators })
       else { return nil }
       return FinalityReport([
-        Campaign.scenario(scenario, validators: validators, seeds: seeds, spread: spread)
+        Campaign.scenario(scenario, validators: validators, seeds: seeds, executor: executor)
       ])
     }
   }

@@ -22,26 +22,26 @@ extension FinalityScenario {
       return setup
     },
     FinalityScenario("epochs") { validators, random in
-      var setup = lying(.silent, validators, &random, storm: false)
+      var setup = byzantine(.silent, validators, &random, unstable: false)
       setup.epochLength = 5
       setup.goal = 12
       return setup
     },
     FinalityScenario("epochs-with-storm") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      setup.network = storm(until: 2_000)
+      setup.network = unstableNetwork(until: 2_000)
       setup.randomCrashes = 6
       setup.epochLength = 4
       setup.goal = 10
       return setup
     },
-    // The last block of an epoch is final long before it is executed, at some nodes more than at
-    // others, and one of them is far away.
+    // An epoch's last block is final long before it is executed. The lag varies by node, and one
+    // node has high network latency.
     FinalityScenario("epochs-executed-late") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      setup.network = storm(until: 1_500)
+      setup.network = unstableNetwork(until: 1_500)
       let distant = random.next(below: validators)
-      setup.network.slowness = (0..<validators).map { $0 == distant ? 8 : 1 }
+      setup.network.delayFactors = (0..<validators).map { $0 == distant ? 8 : 1 }
       setup.diskJitter = .milliseconds(60)
       setup.executionJitter = .milliseconds(200)
       setup.epochLength = 4
@@ -55,7 +55,7 @@ extension FinalityScenario {
       setup.epochs = [
         Array(0..<validators), (0..<validators).filter { $0 != removed },
       ]
-      setup.liars = [(removed, .outdated)]
+      setup.adversaries = [(removed, .outdated)]
       setup.goal = 14
       return setup
     },

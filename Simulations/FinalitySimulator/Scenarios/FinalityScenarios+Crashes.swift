@@ -11,15 +11,15 @@ extension FinalityScenario {
           point: CrashPoint.allCases[random.next(below: CrashPoint.allCases.count)],
           step: 1 + random.next(below: 8), downFor: .milliseconds(50))
       ]
-      setup.network.calm = after(milliseconds: 600)
+      setup.network.stableFrom = after(milliseconds: 600)
       return setup
     },
-    // A vote leaves only when the disk has it: of the steps that one node writes every other is
-    // lost with the node, and the leader whose block it had voted for comes with another one.
+    // A vote must be durable before it is sent. The victim crashes and loses half of its journal
+    // steps, and the leader that it voted for then proposes a conflicting block.
     FinalityScenario("turncoat-leader") { validators, random in
-      var setup = lying(.turncoat, validators, &random, storm: false)
+      var setup = byzantine(.turncoat, validators, &random, unstable: false)
       let honest = (0..<validators).filter { host in
-        !setup.liars.contains { $0.index == host }
+        !setup.adversaries.contains { $0.index == host }
       }
       let victim = honest[random.next(below: honest.count)]
       setup.victim = victim
@@ -27,13 +27,13 @@ extension FinalityScenario {
         FinalitySetup.PlannedCrash(
           host: victim, point: .beforeJournal, step: $0, downFor: .milliseconds(1))
       }
-      setup.network.calm = after(milliseconds: 3_000)
+      setup.network.stableFrom = after(milliseconds: 3_000)
       return setup
     },
     FinalityScenario("all-crash") { validators, random in
       var setup = FinalitySetup(validators: validators)
       let down = random.next(below: validators)
-      setup.network.calm = after(milliseconds: 2_000)
+      setup.network.stableFrom = after(milliseconds: 2_000)
       setup.actions.append((after(milliseconds: 1), .crash(down)))
       let at = 10 + random.next(below: UInt64(800))
       for host in 0..<validators where host != down {
@@ -44,10 +44,10 @@ extension FinalityScenario {
       return setup
     },
     FinalityScenario("all-crash-after-nullify") { validators, random in
-      var setup = lying(.silent, validators, &random, storm: false)
-      setup.network.calm = after(milliseconds: 2_000)
+      var setup = byzantine(.silent, validators, &random, unstable: false)
+      setup.network.stableFrom = after(milliseconds: 2_000)
       setup.bundleInterval = .milliseconds(400)
-      for host in 0..<validators where !setup.liars.contains(where: { $0.index == host }) {
+      for host in 0..<validators where !setup.adversaries.contains(where: { $0.index == host }) {
         for step in 1...3 {
           setup.crashes.append(
             FinalitySetup.PlannedCrash(
@@ -58,41 +58,41 @@ extension FinalityScenario {
     },
     FinalityScenario("hailstorm") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      setup.network = storm(until: 4_000)
+      setup.network = unstableNetwork(until: 4_000)
       setup.randomCrashes = 10 * ((validators - 1) / 3 + 1)
       return setup
     },
     FinalityScenario("crashes-and-chaos") { validators, random in
-      var setup = lying(.chaos, validators, &random)
-      setup.network = storm(until: 3_000)
+      var setup = byzantine(.chaos, validators, &random)
+      setup.network = unstableNetwork(until: 3_000)
       setup.randomCrashes = 8
       return setup
     },
-    // The journal forgets what is final: what was signed in epochs that ended must not be signed
-    // otherwise when the chain is made again.
+    // The journal is pruned of final views. A node that rebuilds its ledger must not contradict its
+    // votes in past epochs.
     FinalityScenario("lost-ledger") { validators, random in
-      var setup = losing(
+      var setup = repeatedLoss(
         validators, &random, from: 300, every: 500, within: 300, times: 4
       ) { .loseLedger($0) }
       setup.checkpointRecords = 16
       return setup
     },
     FinalityScenario("lost-journal-in-short-epochs") { validators, random in
-      losing(validators, &random, from: 200, every: 600, within: 400, times: 3) { .wipe($0) }
+      repeatedLoss(validators, &random, from: 200, every: 600, within: 400, times: 3) { .wipe($0) }
     },
-    // Whoever makes its ledger again knows less of an epoch than it has known: it must not tell one
-    // that lost its votes how far those can have gone.
+    // A node that is rebuilding its ledger knows less about an epoch than before, so it must not
+    // report the highest view to a node that lost its journal.
     FinalityScenario("lost-journal-beside-lost-ledger") { validators, random in
       var setup = FinalitySetup(validators: validators)
       setup.epochLength = 5
-      setup.network = storm(until: 2_500)
+      setup.network = unstableNetwork(until: 2_500)
       let wiped = random.next(below: validators)
-      let forgetful = (wiped + 1 + random.next(below: validators - 1)) % validators
+      let rebuilding = (wiped + 1 + random.next(below: validators - 1)) % validators
       for round in 0..<UInt64(4) {
         let at = 300 + round * 500 + random.next(below: UInt64(300))
         let other = at + random.next(below: UInt64(60))
-        setup.actions.append((after(milliseconds: at), .loseLedger(forgetful)))
-        setup.actions.append((after(milliseconds: at + 5), .restart(forgetful)))
+        setup.actions.append((after(milliseconds: at), .loseLedger(rebuilding)))
+        setup.actions.append((after(milliseconds: at + 5), .restart(rebuilding)))
         setup.actions.append((after(milliseconds: other), .wipe(wiped)))
         setup.actions.append((after(milliseconds: other + 5), .restart(wiped)))
       }
@@ -100,7 +100,7 @@ extension FinalityScenario {
     },
     FinalityScenario("lost-journal") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      setup.network.calm = after(milliseconds: 2_500)
+      setup.network.stableFrom = after(milliseconds: 2_500)
       let wiped = random.next(below: validators)
       let at = 50 + random.next(below: UInt64(500))
       setup.actions.append((after(milliseconds: at), .wipe(wiped)))
@@ -120,20 +120,20 @@ extension FinalityScenario {
     },
   ]
 
-  /// A storm over epochs that end soon, in which one validator loses something again and again, all
-  /// in milliseconds.
-  private static func losing(
-    _ validators: Int, _ random: inout Xoshiro256, from start: UInt64, every period: UInt64,
-    within spread: UInt64, times: UInt64, _ loss: (Int) -> FinalitySetup.Action
+  /// Returns a setup with short epochs and an unstable network, in which one validator repeatedly
+  /// loses data. Times are in milliseconds.
+  private static func repeatedLoss(
+    _ validators: Int, _ random: inout Xoshiro256, from start: UInt64, every interval: UInt64,
+    within jitter: UInt64, times: UInt64, _ loss: (Int) -> FinalitySetup.Action
   ) -> FinalitySetup {
     var setup = FinalitySetup(validators: validators)
     setup.epochLength = 5
-    setup.network = storm(until: 2_500)
-    let losing = random.next(below: validators)
+    setup.network = unstableNetwork(until: 2_500)
+    let victim = random.next(below: validators)
     for round in 0..<times {
-      let at = start + round * period + random.next(below: spread)
-      setup.actions.append((after(milliseconds: at), loss(losing)))
-      setup.actions.append((after(milliseconds: at + 5), .restart(losing)))
+      let at = start + round * interval + random.next(below: jitter)
+      setup.actions.append((after(milliseconds: at), loss(victim)))
+      setup.actions.append((after(milliseconds: at + 5), .restart(victim)))
     }
     return setup
   }

@@ -2,7 +2,7 @@ internal import Primitives
 
 extension FinalityScenario {
   static let replacements: [FinalityScenario] = [
-    // Nothing is written, so nothing but the recovery itself moves the views on.
+    // There are no writes, so only recovery advances the view.
     FinalityScenario("replaced-disks-idle", sizes: Array(3...7)) { validators, random in
       var setup = replacing(FinalitySetup(validators: validators), &random)
       setup.bundlesUntil = after(milliseconds: 100)
@@ -12,9 +12,9 @@ extension FinalityScenario {
       replacing(FinalitySetup(validators: validators), &random)
     },
     // The Byzantine validators help each node to vote ahead of the honest ones before its wipe,
-    // deny it afterwards, and sign whatever would complete a contradicting certificate.
+    // deny it afterwards, and sign whatever would complete a conflicting certificate.
     FinalityScenario("late-votes") { validators, random in
-      replacing(lying(.accomplice, validators, &random, storm: false), &random)
+      replacing(byzantine(.accomplice, validators, &random, unstable: false), &random)
     },
   ]
 
@@ -22,37 +22,37 @@ extension FinalityScenario {
   private static func replacing(_ base: FinalitySetup, _ random: inout Xoshiro256) -> FinalitySetup
   {
     var setup = base
-    setup.network.calm = after(milliseconds: 120_000)
+    setup.network.stableFrom = after(milliseconds: 120_000)
     setup.network.loss = random.chance(Ratio(1, in: 3)) ? Ratio(1, in: 20) : .zero
     setup.bundleInterval = .milliseconds(40)
     setup.epochLength = random.chance(Ratio(1, in: 2)) ? 1_000 : 5 + random.next(below: UInt64(8))
     setup.checkpointRecords = random.chance(Ratio(1, in: 2)) ? 1_024 : 16
     setup.goal = 3
-    var order = (0..<setup.validators).filter { host in !setup.liars.contains { $0.index == host } }
+    var order = (0..<setup.validators).filter { host in !setup.adversaries.contains { $0.index == host } }
     random.shuffle(&order)
     let repeated = random.next(below: order.count)
     order.insert(order[repeated], at: repeated)
     setup.replacements = order.map { replacement(of: $0, among: base.validators, &random) }
-    setup.replacements[0].pause = .milliseconds(300 + random.next(below: UInt64(100)))
+    setup.replacements[0].startDelay = .milliseconds(300 + random.next(below: UInt64(100)))
     return setup
   }
 
   private static func replacement(
     of host: Int, among validators: Int, _ random: inout Xoshiro256
   ) -> DiskReplacement {
-    func span(below milliseconds: UInt64) -> TimeSpan {
+    func delay(below milliseconds: UInt64) -> TimeSpan {
       .microseconds(random.next(below: milliseconds * 1_000))
     }
     var replacement = DiskReplacement(host: host)
-    replacement.pause = span(below: 100)
-    replacement.lead = span(below: 400)
-    replacement.lateness = span(below: 600)
-    let (restartAfter, partitionLasts) = (span(below: 300), span(below: 1_500))
+    replacement.startDelay = delay(below: 100)
+    replacement.leadTime = delay(below: 400)
+    replacement.releaseDelay = delay(below: 600)
+    let (restartAfter, partitionDuration) = (delay(below: 300), delay(below: 1_500))
     switch random.next(below: 5) {
     case 0: replacement.restarts = ([host], restartAfter)
     case 1: replacement.restarts = (Array(0..<validators), restartAfter)
     case 2:
-      replacement.partition = ((0..<validators).map { _ in random.next(below: 2) }, partitionLasts)
+      replacement.partition = ((0..<validators).map { _ in random.next(below: 2) }, partitionDuration)
     default: break
     }
     return replacement

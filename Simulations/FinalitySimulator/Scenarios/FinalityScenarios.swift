@@ -1,13 +1,12 @@
 internal import BFTCore
 package import Primitives
 
-/// A named situation, drawn anew from each seed.
+/// A named generator of run setups from seeds.
 package struct FinalityScenario: Sendable {
-  /// The name.
   package let name: String
-  /// The numbers of validators that it is run with.
+  /// The validator counts to run with.
   package let sizes: [Int]
-  /// Draws the setup of a run.
+  /// Generates the setup of a run.
   package let make: @Sendable (_ validators: Int, _ random: inout Xoshiro256) -> FinalitySetup
 
   init(
@@ -19,14 +18,14 @@ package struct FinalityScenario: Sendable {
     self.make = make
   }
 
-  /// The setup of a seed.
+  /// Returns the setup for a seed.
   package func setup(validators: Int, seed: UInt64) -> FinalitySetup {
     var random = Xoshiro256(seed: seed, purpose: name)
     return make(validators, &random)
   }
 
-  /// Every scenario by name, in the order of the table.
-  package static let all = network + liars + crashes + replacements + chain
+  /// The regular scenarios, in report order.
+  package static let all = network + adversaries + crashes + replacements + chain
 
   /// Scenarios that take much longer than the others.
   package static let long = [
@@ -35,16 +34,16 @@ package struct FinalityScenario: Sendable {
     }
   ]
 
-  /// The scenario of a name.
+  /// Looks up a scenario by name.
   package static func named(_ name: String) -> FinalityScenario? {
     (all + long).first { $0.name == name }
   }
 
-  /// Everybody is connected, and too many lack what the others propose: views are nullified one
-  /// after another.
+  /// Returns a setup in which all nodes are connected, but too many lack the proposed bundles, so
+  /// every view is nullified.
   static func outage(_ validators: Int, of duration: TimeSpan) -> FinalitySetup {
     var setup = FinalitySetup(validators: validators)
-    setup.network.calm = after(milliseconds: 0) + duration
+    setup.network.stableFrom = after(milliseconds: 0) + duration
     setup.lateLearners = Array(0...(validators - 1) / 3)
     setup.bundleInterval = .seconds(300)
     setup.goal = 1
@@ -56,11 +55,11 @@ package struct FinalityScenario: Sendable {
     Instant.origin + .seconds(1) + .milliseconds(milliseconds)
   }
 
-  /// A network that keeps no promise until an instant.
-  static func storm(until milliseconds: UInt64) -> FinalityNetwork {
+  /// Returns a network that delays, drops and duplicates messages until the given time.
+  static func unstableNetwork(until milliseconds: UInt64) -> FinalityNetwork {
     var network = FinalityNetwork()
-    network.calm = after(milliseconds: milliseconds)
-    network.turmoil = .milliseconds(200)
+    network.stableFrom = after(milliseconds: milliseconds)
+    network.unstableJitter = .milliseconds(200)
     network.loss = Ratio(1, in: 10)
     network.duplicates = Ratio(1, in: 10)
     return network

@@ -1,23 +1,23 @@
 internal import Primitives
 
-/// The sides of the nodes in one round: those with equal numbers reach each other.
+/// A network partition for one round. Nodes on the same side can reach each other.
 struct Partition: Hashable, Sendable, CustomStringConvertible {
-  /// For each node its side, numbered in the order in which they first appear.
+  /// Each node's side, numbered in order of first appearance.
   let sides: [Int]
-  /// Whether no side holds a quorum of different validators, so that nobody leaves the round.
+  /// Whether no side has a quorum of distinct validators, so that no node can leave the round.
   let isStalled: Bool
 
   private init(_ sides: [Int], isStalled: Bool) {
-    var names: [Int] = []
+    var labels: [Int] = []
     self.sides = sides.map { side in
-      if let name = names.firstIndex(of: side) { return name }
-      names.append(side)
-      return names.count - 1
+      if let label = labels.firstIndex(of: side) { return label }
+      labels.append(side)
+      return labels.count - 1
     }
     self.isStalled = isStalled
   }
 
-  /// Makes a partition of nodes of which some are twins of each other.
+  /// Creates a partition in which each pair of twins counts as one validator.
   init(_ sides: [Int], twins: [(Int, Int)]) {
     let validators = sides.count - twins.count
     let quorum = validators - (validators - 1) / 3
@@ -29,8 +29,8 @@ struct Partition: Hashable, Sendable, CustomStringConvertible {
     self.init(sides, isStalled: !counts.contains { $0 >= quorum })
   }
 
-  /// Every partition into at most three sides that can matter: one of three sides without a quorum
-  /// lets through less than one of two, and nobody leaves the round in either.
+  /// Returns all partitions with at most three sides, except stalled three-way ones, which deliver
+  /// a subset of what a stalled two-way partition does.
   static func relevant(nodes: Int, twins: [(Int, Int)]) -> [Partition] {
     var all: [[Int]] = [[0]]
     for _ in 1..<nodes {
@@ -44,14 +44,14 @@ struct Partition: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// A partition into two or three sides, mostly one that somebody can leave.
-  static func drawn(
+  /// Returns a random two- or three-way partition, preferring one that is not stalled.
+  static func sample(
     nodes: Int, twins: [(Int, Int)], _ random: inout Xoshiro256
   ) -> Partition {
     var partition = Partition(Array(repeating: 0, count: nodes), twins: twins)
     for _ in 0..<16 {
       let count = 2 + random.next(below: 2)
-      // One side is drawn more often, or none would hold a quorum.
+      // Favor one side, or none would have a quorum.
       let sides = (0..<nodes).map { _ in max(0, random.next(below: count + 2) - 2) }
       partition = Partition(sides, twins: twins)
       if !partition.isStalled { break }
@@ -59,7 +59,7 @@ struct Partition: Hashable, Sendable, CustomStringConvertible {
     return partition
   }
 
-  /// The same with two nodes in each other's place.
+  /// Returns the partition with two nodes swapped.
   func swapping(_ first: Int, _ second: Int) -> Partition {
     var sides = sides
     sides.swapAt(first, second)

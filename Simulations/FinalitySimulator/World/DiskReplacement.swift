@@ -8,19 +8,19 @@ struct DiskReplacement: Sendable {
     case withhold
     /// The node loses its journal and its ledger.
     case wipe
-    /// The operator looks whether every validator has recovered.
+    /// The operator checks whether every validator has recovered.
     case check
   }
 
   let host: Int
-  /// The delay from the previous recovery to its start.
-  var pause = TimeSpan.zero
-  /// For how long before the wipe the node's messages reach Byzantine validators only, and theirs
-  /// this node only: it votes in views of which no honest validator knows.
-  var lead = TimeSpan.zero
-  /// How long after the wipe the others hear the Byzantine validators again; the messages that were
-  /// held back arrive at any time within twice that.
-  var lateness = TimeSpan.zero
+  /// The delay after the previous recovery.
+  var startDelay = TimeSpan.zero
+  /// The time before the wipe during which this node's messages reach only Byzantine validators,
+  /// and theirs only this node. It thus votes in views that no honest validator knows of.
+  var leadTime = TimeSpan.zero
+  /// The time after the wipe until the Byzantine validators reach the other nodes again. Withheld
+  /// messages arrive within twice this delay.
+  var releaseDelay = TimeSpan.zero
   /// Nodes that restart this long after the wipe.
   var restarts: (hosts: [Int], after: TimeSpan) = ([], .zero)
   /// The side of each node in a partition that begins with the wipe, and how long it lasts.

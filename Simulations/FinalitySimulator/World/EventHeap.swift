@@ -1,32 +1,31 @@
 package import Primitives
 
-/// Events in order of time, and of making where times are equal: the order never depends on memory.
+/// A min-heap of events by time. Ties are broken by insertion order, for determinism.
 package struct EventHeap<Payload: Sendable>: Sendable {
   private struct Entry: Sendable {
     let instant: Instant
-    let number: UInt64
+    let sequence: UInt64
     let payload: Payload
 
     func precedes(_ other: Entry) -> Bool {
-      instant == other.instant ? number < other.number : instant < other.instant
+      instant == other.instant ? sequence < other.sequence : instant < other.instant
     }
   }
 
   private var entries: [Entry] = []
-  private var made: UInt64 = 0
+  private var pushCount: UInt64 = 0
 
   package init() {}
 
-  /// How many events are to come.
   package var count: Int { entries.count }
 
-  /// When the earliest event happens.
+  /// The time of the earliest event.
   package var earliest: Instant? { entries.first?.instant }
 
   /// Adds an event.
   package mutating func push(_ payload: Payload, at instant: Instant) {
-    made += 1
-    entries.append(Entry(instant: instant, number: made, payload: payload))
+    pushCount += 1
+    entries.append(Entry(instant: instant, sequence: pushCount, payload: payload))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2
@@ -36,7 +35,7 @@ package struct EventHeap<Payload: Sendable>: Sendable {
     }
   }
 
-  /// Takes the earliest event.
+  /// Removes and returns the earliest event.
   package mutating func pop() -> (instant: Instant, payload: Payload)? {
     guard let first = entries.first, let last = entries.popLast() else { return nil }
     guard !entries.isEmpty else { return (first.instant, first.payload) }

@@ -1,15 +1,15 @@
 package import BFTCore
 package import CoreKit
 
-/// The engine of a chain, as the simulator drives it.
+/// The consensus engine that the simulator drives.
 ///
-/// Being a protocol lets the tests put engines into the world that break a rule on purpose.
+/// It is a protocol so that tests can substitute deliberately faulty engines.
 package protocol FinalityEngine: ProtocolCore where Event == BFTEvent, Effects == BFTEffects {
-  /// Starts from what is durable.
+  /// Starts from durable state.
   init(_ configuration: BFTConfiguration, recovery: BFTRecovery, at now: Moment) throws
-  /// The view.
+  /// The current view.
   var view: UInt64 { get }
-  /// The place of the validator that leads a view.
+  /// Returns the validator index of a view's leader.
   func leader(of view: UInt64) -> UInt16
   /// Whether the node lost its journal and has not recovered yet.
   var isRecovering: Bool { get }

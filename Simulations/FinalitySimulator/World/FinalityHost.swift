@@ -4,30 +4,30 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// A simulated node: engine, disk, application and what the world knows of it.
+/// A simulated node: its engine, disk, application and simulator bookkeeping.
 struct FinalityHost<Engine: FinalityEngine>: Sendable {
   let index: Int
   let key: SigningKey
-  /// Whether its key must keep to the rules.
+  /// Whether its key must follow the protocol.
   let isHonest: Bool
-  /// The engine while the process runs, else none. A list, because lists are copied only when they
-  /// change: copies of a world share what they have in common, and reading copies nothing.
+  /// The engine while the process runs, otherwise empty. An array is copy-on-write, so copies of a
+  /// world share unchanged engines, and reads copy nothing.
   var engines: [Engine] = []
-  /// Counts starts, so that what a crashed process asked for comes to nothing.
-  var life: UInt32 = 0
+  /// Incremented on start and crash, to invalidate the pending events of a crashed process.
+  var incarnation: UInt32 = 0
   var disk = JournalDisk()
-  var application: StandInApplication
-  var liar: AdversaryState?
+  var application: StubApplication
+  var adversary: AdversaryState?
   /// Messages to honest nodes that the network holds back until after a wipe; `nil` while it
   /// holds none back.
   var withheld: [(message: Verified<FinalityMessage>, receiver: Int)]?
-  var armed: Instant?
+  var armedDeadline: Instant?
   var steps = 0
-  /// How many records each step had that a crash may tear.
+  /// The number of records in each step, for torn writes.
   var stepRecords: [Int] = []
   var knownEpoch: UInt64 = 1
-  var missing: [ValidationRequest] = []
-  var saysWork = false
+  var pendingChecks: [ValidationRequest] = []
+  var reportedWork = false
   var lastFinal: Instant
   var clockError: Int64 = 0
   var crashAfterSend: FinalitySetup.PlannedCrash?
@@ -39,12 +39,12 @@ struct FinalityHost<Engine: FinalityEngine>: Sendable {
   var view: UInt64? { engines.isEmpty ? nil : engines[0].view }
 }
 
-/// An event of the run that is to come.
-enum Happening: Sendable {
+/// A scheduled simulation event.
+enum FinalityWorldEvent: Sendable {
   case arrival(Verified<FinalityMessage>, from: Int, to: Int)
-  case journalled(Int, life: UInt32, through: UInt64)
-  case deadline(Int, life: UInt32, Instant)
-  case executed(Int, life: UInt32)
+  case journalled(Int, incarnation: UInt32, through: UInt64)
+  case deadline(Int, incarnation: UInt32, Instant)
+  case executed(Int, incarnation: UInt32)
   case bundle(UInt64)
   case learned(Int, UInt64)
   case restart(Int)

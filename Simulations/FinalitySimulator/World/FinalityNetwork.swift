@@ -1,53 +1,51 @@
 package import Primitives
 
-/// The network between nodes: it keeps delays bounded after `calm`, and may do anything before.
+/// A partially synchronous network: arbitrary before `stableFrom`, with bounded delays afterwards.
 package struct FinalityNetwork: Sendable {
-  /// Links that are cut for a while.
-  package struct Cut: Sendable {
-    /// The first instant.
+  /// A temporary failure of some links.
+  package struct LinkOutage: Sendable {
     package let from: Instant
-    /// The first instant after it.
+    /// The end, exclusive.
     package let until: Instant
-    /// For each node the nodes that it does not reach, as bits.
+    /// For each node, a bit mask of the nodes that it cannot reach.
     package let unreachable: [UInt64]
 
-    /// Cuts links in one direction each.
+    /// Creates one-way link failures.
     package init(from: Instant, until: Instant, unreachable: [UInt64]) {
       self.from = from
       self.until = until
       self.unreachable = unreachable
     }
 
-    /// Parts nodes: those with equal numbers reach each other.
+    /// Creates a partition. Nodes on the same side can reach each other.
     package init(from: Instant, until: Instant, sides: [Int]) {
       self.init(from: from, until: until, unreachable: FinalityNetwork.masks(sides))
     }
   }
 
-  /// The delay of every message; delta.
+  /// The base delay of every message (delta).
   package var delay = TimeSpan.milliseconds(10)
-  /// The most that is added to it.
+  /// The maximum random extra delay.
   package var jitter = TimeSpan.milliseconds(2)
-  /// Before calm, the most that is added besides.
-  package var turmoil = TimeSpan.zero
-  /// Before calm, how often a message is lost.
+  /// The maximum additional jitter before `stableFrom`.
+  package var unstableJitter = TimeSpan.zero
+  /// The probability of message loss before `stableFrom`.
   package var loss = Ratio.zero
-  /// How often a message comes twice.
+  /// The probability that a message is duplicated.
   package var duplicates = Ratio.zero
-  /// When the network begins to keep its promises.
-  package var calm = Instant.origin
-  /// Links that are cut.
-  package var cuts: [Cut] = []
-  /// Per node a factor on the delay of what it sends and gets.
-  package var slowness: [UInt64] = []
+  /// The global stabilization time (GST).
+  package var stableFrom = Instant.origin
+  package var outages: [LinkOutage] = []
+  /// Each node's multiplier for the delay of its incoming and outgoing messages.
+  package var delayFactors: [UInt64] = []
 
-  /// For the first views of the first epoch, one after another, the nodes that each node does not
-  /// reach with messages about that view, as bits.
+  /// Partitions for the first views of the first epoch: by view and sender, a bit mask of the nodes
+  /// that messages about that view do not reach.
   package var scripted: [[UInt64]] = []
 
   package init() {}
 
-  /// For each node those on other sides, as bits.
+  /// Returns for each node a bit mask of the nodes on other sides.
   static func masks(_ sides: [Int]) -> [UInt64] {
     sides.map { side in
       sides.enumerated().reduce(UInt64(0)) { mask, other in
@@ -56,38 +54,38 @@ package struct FinalityNetwork: Sendable {
     }
   }
 
-  /// Whether a message about a view gets from one node to another as far as the script goes.
-  func isScripted(from sender: Int, to receiver: Int, about view: UInt64) -> Bool {
+  /// Returns whether the scripted partitions let a message about `view` through.
+  func scriptAllows(from sender: Int, to receiver: Int, about view: UInt64) -> Bool {
     guard view > 0, view <= UInt64(scripted.count) else { return true }
     return scripted[Int(view) - 1][sender] & (1 << UInt64(receiver)) == 0
   }
 
-  /// When a message's copies arrive; none when it is lost.
+  /// Returns the arrival time of each copy of a message; empty if it is lost.
   package func arrivals(
     from sender: Int, to receiver: Int, at now: Instant, _ random: inout Xoshiro256
   ) -> [Instant] {
-    for cut in cuts where now >= cut.from && now < cut.until {
-      if cut.unreachable[sender] & (1 << UInt64(receiver)) != 0 { return [] }
+    for outage in outages where now >= outage.from && now < outage.until {
+      if outage.unreachable[sender] & (1 << UInt64(receiver)) != 0 { return [] }
     }
-    let isCalm = now >= calm
-    if !isCalm && random.chance(loss) { return [] }
-    var arrivals = [arrival(from: sender, to: receiver, at: now, isCalm, &random)]
+    let isStable = now >= stableFrom
+    if !isStable && random.chance(loss) { return [] }
+    var arrivals = [arrival(from: sender, to: receiver, at: now, isStable, &random)]
     if random.chance(duplicates) {
-      arrivals.append(arrival(from: sender, to: receiver, at: now, isCalm, &random))
+      arrivals.append(arrival(from: sender, to: receiver, at: now, isStable, &random))
     }
     return arrivals
   }
 
   private func arrival(
-    from sender: Int, to receiver: Int, at now: Instant, _ isCalm: Bool,
+    from sender: Int, to receiver: Int, at now: Instant, _ isStable: Bool,
     _ random: inout Xoshiro256
   ) -> Instant {
     let factor = max(
-      sender < slowness.count ? slowness[sender] : 1,
-      receiver < slowness.count ? slowness[receiver] : 1)
+      sender < delayFactors.count ? delayFactors[sender] : 1,
+      receiver < delayFactors.count ? delayFactors[receiver] : 1)
     var nanoseconds = delay.nanoseconds * factor
     if jitter > .zero { nanoseconds += random.next(below: jitter.nanoseconds) }
-    if !isCalm && turmoil > .zero { nanoseconds += random.next(below: turmoil.nanoseconds) }
+    if !isStable && unstableJitter > .zero { nanoseconds += random.next(below: unstableJitter.nanoseconds) }
     return now + TimeSpan(nanoseconds: nanoseconds)
   }
 }

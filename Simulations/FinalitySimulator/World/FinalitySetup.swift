@@ -1,20 +1,21 @@
 package import Primitives
 
-/// The setup of a run: validators, liars, network, crashes. All else follows from the seed.
+/// The configuration of a run: validators, adversaries, network and crashes. The seed determines
+/// the rest.
 package struct FinalitySetup: Sendable {
-  /// Something done to a node at an instant.
+  /// A fault or restart applied to a node.
   package enum Action: Sendable {
     /// The node loses power.
     case crash(Int)
-    /// The node starts again.
+    /// The node restarts.
     case restart(Int)
     /// The node loses power and its journal.
     case wipe(Int)
     /// The node loses power and its executed chain, not its journal.
     case loseLedger(Int)
-    /// The node's execution is wrong from now on.
+    /// The node's execution diverges from now on.
     case corrupt(Int)
-    /// A liar sends votes of views far ahead.
+    /// A Byzantine node sends votes for far-future views.
     case flood(from: Int, count: Int)
   }
 
@@ -24,10 +25,10 @@ package struct FinalitySetup: Sendable {
     let point: CrashPoint
     let step: Int
     let downFor: TimeSpan
-    /// Records of a step that was not yet durable which the disk has nevertheless.
+    /// The number of records of the unsynced step that survive.
     var torn = 0
-    /// Whether all the others lose power at that moment, too.
-    var isEverybodys = false
+    /// Whether all other nodes lose power at the same time.
+    var crashesAllNodes = false
 
     /// Plans a crash at the `step`-th step that the node writes.
     package init(host: Int, point: CrashPoint, step: Int, downFor: TimeSpan) {
@@ -38,69 +39,67 @@ package struct FinalitySetup: Sendable {
     }
   }
 
-  /// How many validators.
   package var validators: Int
-  /// Validators that lie.
-  package var liars: [(index: Int, kind: Adversary)] = []
+  /// The Byzantine validators.
+  package var adversaries: [(index: Int, kind: Adversary)] = []
   /// The node that turncoats deceive.
   package var victim: Int?
   /// Validators of which two copies run.
   package var twins: [Int] = []
-  /// The network.
   package var network = FinalityNetwork()
-  /// The actions on nodes.
   package var actions: [(at: Instant, action: Action)] = []
-  /// Disks that are still to be replaced, each once the node before has recovered. All must be done
-  /// before the network is calm, and the last one brings that moment forward.
+  /// Pending disk replacements, each started once the previous node has recovered. All must finish
+  /// before the network stabilizes, and the last one stabilizes it early.
   var replacements: [DiskReplacement] = []
   /// Crashes at steps of the journal.
   package var crashes: [PlannedCrash] = []
-  /// Random crashes of honest nodes before the network is calm.
+  /// The number of random crashes before the network stabilizes.
   package var randomCrashes = 0
-  /// Blocks that every honest node must finalize once the network is calm.
+  /// Blocks that every honest node must finalize once the network is stable.
   package var goal: UInt64 = 8
-  /// How long after calm that may take.
-  package var patience = TimeSpan.seconds(60)
-  /// How long a journal step takes.
+  /// The time allowed to reach `goal` after the network stabilizes.
+  package var timeout = TimeSpan.seconds(60)
+  /// The latency of a journal step.
   package var diskDelay = TimeSpan.microseconds(300)
-  /// The most that is added to that, drawn for each step.
+  /// The maximum random extra latency per step.
   package var diskJitter = TimeSpan.zero
-  /// How long executing a batch takes.
+  /// The time to execute a batch.
   package var executionDelay = TimeSpan.milliseconds(1)
-  /// The most that is added to that, drawn for each batch.
+  /// The maximum random extra time per batch.
   package var executionJitter = TimeSpan.zero
-  /// How long after a bundle is made the last node hears of it.
+  /// The maximum time for a new bundle to reach a node.
   package var bundleDelayMax = TimeSpan.milliseconds(20)
-  /// How often a bundle is made.
+  /// The interval between new bundles.
   package var bundleInterval = TimeSpan.milliseconds(15)
-  /// When the last bundle is made; `nil` for never.
+  /// The time at which bundle creation stops; `nil` for never.
   package var bundlesUntil: Instant?
-  /// Nodes that hear of no bundle before the network is calm.
+  /// Nodes that receive no bundles until the network is stable.
   package var lateLearners: [Int] = []
-  /// Milliseconds by which nodes' wall clocks are wrong.
+  /// Each node's wall clock skew, in milliseconds.
   package var clockErrors: [Int64] = []
-  /// Heights of an epoch.
+  /// Blocks per epoch.
   package var epochLength: UInt64 = 1_000
   /// Records after which a node's journal is rewritten.
   package var checkpointRecords = 1_024
-  /// For each epoch the validators by index; the last for all that follow, none for everybody.
+  /// Each epoch's validator indices. The last entry applies to all later epochs; empty means all
+  /// nodes.
   package var epochs: [[Int]] = []
-  /// Whether a contradiction must be reported.
+  /// Whether equivocation must be reported.
   package var expectsEvidence = false
-  /// Whether nothing but statuses may be sent in the last seconds of the run, which lasts until
-  /// then.
+  /// The time after which only status messages may be sent. If set, the run ends five seconds
+  /// later.
   package var quietFrom: Instant?
-  /// Whether more validators lie than can be tolerated: instead of going on, every honest node must
-  /// stop and say why.
+  /// Whether more than f validators are Byzantine, so that every honest node must halt and report
+  /// it.
   package var expectsHalt = false
-  /// Nodes whose execution goes wrong: judged apart from the others.
+  /// Nodes whose execution diverges, which are checked separately.
   package var divergent: [Int] = []
-  /// Whether somebody might forge signatures: the observer then checks each by itself.
+  /// Whether a node may forge signatures, in which case the observer verifies each one itself.
   package var hasForgers = true
-  /// A bug planted at every honest node.
+  /// A bug injected into every honest node.
   package var mutant: FinalityMutant?
 
-  /// An honest run on a network that is well.
+  /// Creates a fault-free setup.
   package init(validators: Int) {
     self.validators = validators
   }
@@ -108,21 +107,20 @@ package struct FinalitySetup: Sendable {
 
 /// The outcome of a run.
 package struct FinalityRun: Sendable {
-  /// The rules that were broken.
   package var violations: [FinalityViolation] = []
   /// The height that each node reached.
   package var heights: [UInt64] = []
-  /// The longest that a node waited for its next final block in calm, in nanoseconds.
+  /// The longest wait for a final block on a stable network.
   package var slowestNanoseconds: UInt64 = 0
   /// A digest of everything that happened.
   package var traceHash: UInt64 = 0
-  /// Events that happened.
+  /// The number of events processed.
   package var events = 0
-  /// Virtual nanoseconds that passed.
+  /// The elapsed virtual time.
   package var nanoseconds: UInt64 = 0
 
-  /// Rules about safety that were broken.
+  /// All violations except those of liveness.
   package var safetyViolations: [FinalityViolation] { violations.filter { $0.rule != .growth } }
-  /// Whether the chain stood still.
+  /// Whether the chain stalled.
   package var isStuck: Bool { violations.contains { $0.rule == .growth } }
 }

@@ -5,69 +5,70 @@ internal import Primitives
 internal import Records
 
 extension FinalityWorld {
-  /// Carries out what a node's engine asked for.
-  mutating func carryOut(_ host: Int) {
-    let asked = effects
+  /// Performs the effects that a node's engine emitted.
+  mutating func performEffects(_ host: Int) {
+    let pending = effects
     effects.removeAll()
-    for (peer, message) in asked.sends { send(message, from: host, to: Int(peer.value)) }
-    if let step = asked.journal { write(step, at: host) }
+    for (peer, message) in pending.sends { send(message, from: host, to: Int(peer.value)) }
+    if let step = pending.journal { write(step, at: host) }
     guard hosts[host].isRunning else { return }
-    take(asked.finalized, at: host)
-    for notice in asked.notices where reports(notice, at: host) { hear(notice, at: host) }
-    for wanted in asked.loadRequests {
-      let (blocks, certificate) = hosts[host].application.blocks(wanted)
+    applyFinalized(pending.finalized, at: host)
+    for notice in pending.notices where reports(notice, at: host) { handleNotice(notice, at: host) }
+    for request in pending.loadRequests {
+      let (blocks, certificate) = hosts[host].application.blocks(request)
       handle(
-        .blocksLoaded(first: wanted.first, blocks, certificate, handover: nil, to: wanted.peer),
+        .blocksLoaded(first: request.first, blocks, certificate, handover: nil, to: request.peer),
         at: host)
     }
-    for certificate in asked.comparisonRequests {
+    for certificate in pending.comparisonRequests {
       let found = hosts[host].application.ledger.first {
         $0.block.header.reaches(certificate.statement)
       }
       if let found { handle(.compared(certificate, with: found.block), at: host) }
     }
-    for wanted in asked.validationRequests {
-      judge(wanted, at: host)
+    for request in pending.validationRequests {
+      validate(request, at: host)
     }
-    for wanted in asked.bodyRequests {
-      let body = hosts[host].application.body(above: wanted.parentChain)
-      handle(.body(body, parent: wanted.parent.hash, view: wanted.view), at: host)
+    for request in pending.bodyRequests {
+      let body = hosts[host].application.body(above: request.parentChain)
+      handle(.body(body, parent: request.parent.hash, view: request.view), at: host)
     }
   }
 
-  /// Says of a block what the node's application thinks; what is missing is judged again later.
-  mutating func judge(_ wanted: ValidationRequest, at host: Int) {
-    let verdict = hosts[host].application.verdict(on: wanted.block, above: wanted.parentChain)
-    if verdict == .missing && hosts[host].missing.count < 64 {
-      hosts[host].missing.append(wanted)
+  /// Passes the application's verdict on a block to the engine. A block with missing bundles is
+  /// validated again later.
+  mutating func validate(_ request: ValidationRequest, at host: Int) {
+    let verdict = hosts[host].application.verdict(on: request.block, above: request.parentChain)
+    if verdict == .missing && hosts[host].pendingChecks.count < 64 {
+      hosts[host].pendingChecks.append(request)
     }
-    handle(.verdict(wanted.block.hash, verdict), at: host)
+    handle(.verdict(request.block.hash, verdict), at: host)
   }
 
-  private mutating func take(_ finalized: [FinalizedBlock], at host: Int) {
+  private mutating func applyFinalized(_ finalized: [FinalizedBlock], at host: Int) {
     guard !finalized.isEmpty else { return }
     for final in finalized {
-      note(final.block.hash.words.0)
+      addToTrace(final.block.hash.words.0)
       if hosts[host].isHonest { observer.finalized(final.block, at: host) }
     }
     if hosts[host].isHonest && finalized.last?.certificate == nil {
       observer.report(.certificateValidity, "node \(host) finalizes without a certificate")
     }
     for case let certificate? in finalized.map(\.certificate) where hosts[host].isHonest {
-      observer.saw(certificate, isHonest: true)
+      observer.observe(certificate, isHonest: true)
     }
-    if calmHeights != nil && hosts[host].isHonest && !setup.divergent.contains(host) {
-      slowest = max(slowest, now.since(hosts[host].lastFinal).nanoseconds)
+    if baselineHeights != nil && hosts[host].isHonest && !setup.divergent.contains(host) {
+      longestWait = max(longestWait, now.since(hosts[host].lastFinal).nanoseconds)
     }
     hosts[host].lastFinal = now
-    hosts[host].application.take(finalized)
-    let delay = draw(upTo: setup.executionJitter)
+    hosts[host].application.enqueue(finalized)
+    let delay = randomDelay(upTo: setup.executionJitter)
     heap.push(
-      .executed(host, life: hosts[host].life), at: now + setup.executionDelay + delay)
+      .executed(host, incarnation: hosts[host].incarnation), at: now + setup.executionDelay + delay)
   }
 
-  private mutating func draw(upTo most: TimeSpan) -> TimeSpan {
-    most > .zero ? TimeSpan(nanoseconds: random.next(below: most.nanoseconds)) : .zero
+  private mutating func randomDelay(upTo limit: TimeSpan) -> TimeSpan {
+    limit > .zero ? TimeSpan(nanoseconds: random.next(below: limit.nanoseconds)) : .zero
   }
 
   private mutating func write(_ step: VoteStep, at host: Int) {
@@ -75,14 +76,14 @@ extension FinalityWorld {
     hosts[host].stepRecords.append(step.isCheckpoint ? 0 : step.records.count)
     hosts[host].disk.write(step)
     if mutant(at: host) == .forgetJournal { handle(.journalled(through: step.sequence), at: host) }
-    if plannedCrash(host, .beforeJournal) { return }
-    let delay = draw(upTo: setup.diskJitter)
+    if crashIfPlanned(host, .beforeJournal) { return }
+    let delay = randomDelay(upTo: setup.diskJitter)
     heap.push(
-      .journalled(host, life: hosts[host].life, through: step.sequence),
+      .journalled(host, incarnation: hosts[host].incarnation, through: step.sequence),
       at: now + setup.diskDelay + delay)
   }
 
-  private mutating func hear(_ notice: BFTNotice, at host: Int) {
+  private mutating func handleNotice(_ notice: BFTNotice, at host: Int) {
     switch notice {
     case .epochBegan(let epoch, let set):
       hosts[host].knownEpoch = max(hosts[host].knownEpoch, epoch)
@@ -94,7 +95,7 @@ extension FinalityWorld {
       hosts[host].hasHalted = true
       if hosts[host].isHonest {
         observer.report(.exclusiveCertificates, "node \(host) halts: \(breach.reason)")
-        for certificate in breach.certificates { observer.saw(certificate, isHonest: true) }
+        for certificate in breach.certificates { observer.observe(certificate, isHonest: true) }
       }
     case .diverged(let height, _, _):
       hosts[host].hasDiverged = true
@@ -102,28 +103,28 @@ extension FinalityWorld {
         observer.report(.execution, "node \(host) diverges at height \(height)")
       }
     case .evidence(let evidence):
-      if hosts[host].isHonest { observer.found(evidence) }
+      if hosts[host].isHonest { observer.checkEvidence(evidence) }
     case .handover, .amnesiaOver: break
     }
   }
 
-  /// Lets a message go, as the node's nature will have it.
+  /// Sends a message, through the node's adversary if it has one.
   mutating func send(_ message: FinalityMessage, from host: Int, to receiver: Int) {
     guard receiver != host, hosts.indices.contains(receiver) else { return }
-    guard hosts[host].liar != nil else {
+    guard hosts[host].adversary != nil else {
       return transmit(message, from: host, to: receiver)
     }
-    for said in hosts[host].liar?.outgoing(message, to: receiver) ?? [] {
-      transmit(said, from: host, to: receiver)
+    for altered in hosts[host].adversary?.outgoing(message, to: receiver) ?? [] {
+      transmit(altered, from: host, to: receiver)
     }
   }
 
   mutating func transmit(_ message: FinalityMessage, from host: Int, to receiver: Int) {
     if lastChecked?.message != message {
-      watch(message, from: host)
+      observe(message, from: host)
       lastChecked = (message, check(message))
     }
-    if case .status = message {} else { loudest = now }
+    if case .status = message {} else { lastActivity = now }
     guard let verified = lastChecked?.verified else {
       if hosts[host].isHonest, !isOfUnknownEpoch(message) {
         observer.report(.certificateValidity, "a message of node \(host) fails validation")
@@ -132,20 +133,21 @@ extension FinalityWorld {
     }
     if !setup.network.scripted.isEmpty {
       let view = message.statedView ?? hosts[host].view ?? 0
-      guard setup.network.isScripted(from: host, to: receiver, about: view) else { return }
+      guard setup.network.scriptAllows(from: host, to: receiver, about: view) else { return }
     }
     if hosts[host].withheld != nil, hosts[receiver].isHonest {
       hosts[host].withheld?.append((verified, receiver))
       return
     }
     for arrival in setup.network.arrivals(from: host, to: receiver, at: now, &random) {
-      note(UInt64(receiver) << 8 | 4)
-      note(arrival.nanoseconds)
+      addToTrace(UInt64(receiver) << 8 | 4)
+      addToTrace(arrival.nanoseconds)
       heap.push(.arrival(verified, from: host, to: receiver), at: arrival)
     }
   }
 
-  /// What a receiver's verifier says: one that is epochs behind knows the validators of its own.
+  /// Verifies a message as its receiver would: a node that lags by epochs still knows its own
+  /// epoch's validators.
   private mutating func check(_ message: FinalityMessage) -> Verified<FinalityMessage>? {
     guard let epoch = message.statedEpoch, !verifier.knows(epoch: epoch),
       let set = observer.validators(ofEpoch: epoch)
@@ -159,20 +161,20 @@ extension FinalityWorld {
     message.statedEpoch.map { !verifier.knows(epoch: $0) } ?? false
   }
 
-  private mutating func watch(_ message: FinalityMessage, from host: Int) {
+  private mutating func observe(_ message: FinalityMessage, from host: Int) {
     let isHonest = hosts[host].isHonest
     switch message {
     case .proposal(let proposal):
-      observer.saw(proposal.block)
-      for certificate in proposal.nullifications { observer.saw(certificate, isHonest: isHonest) }
-      if let parent = proposal.parentCertificate { observer.saw(parent, isHonest: isHonest) }
-      observer.saw(proposal.leaderVote, from: hosts[host].node)
-    case .vote(let vote): observer.saw(vote, from: hosts[host].node)
+      observer.observe(proposal.block)
+      for certificate in proposal.nullifications { observer.observe(certificate, isHonest: isHonest) }
+      if let parent = proposal.parentCertificate { observer.observe(parent, isHonest: isHonest) }
+      observer.observe(proposal.leaderVote, from: hosts[host].node)
+    case .vote(let vote): observer.observe(vote, from: hosts[host].node)
     case .certificate(let certificate), .segment(_, let certificate):
-      observer.saw(certificate, isHonest: isHonest)
+      observer.observe(certificate, isHonest: isHonest)
     case .recoveryReply(_, _, let highest):
-      if let highest { observer.saw(highest, isHonest: isHonest) }
-    case .block(let block): observer.saw(block)
+      if let highest { observer.observe(highest, isHonest: isHonest) }
+    case .block(let block): observer.observe(block)
     case .status, .certificateRequest, .blockRequest, .heightRequest, .recoveryQuery, .consent,
       .handover, .handoverCertificate, .upgradeConsent, .wanted:
       break

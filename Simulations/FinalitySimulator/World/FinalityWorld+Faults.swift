@@ -5,47 +5,46 @@ internal import Primitives
 internal import Records
 
 extension FinalityWorld {
-  /// The crash that is planned for a node's present step.
+  /// Returns the crash planned for a node's current step.
   func plan(_ host: Int, _ point: CrashPoint) -> FinalitySetup.PlannedCrash? {
     setup.crashes.first {
       $0.host == host && $0.point == point && $0.step == hosts[host].steps
     }
   }
 
-  /// Crashes a node when that is planned for its present step.
-  mutating func plannedCrash(_ host: Int, _ point: CrashPoint) -> Bool {
+  /// Crashes a node if that is planned for its current step, and returns whether it did.
+  mutating func crashIfPlanned(_ host: Int, _ point: CrashPoint) -> Bool {
     guard let plan = plan(host, point) else { return false }
-    strike(host, plan)
+    performCrash(host, plan)
     return true
   }
 
-  /// Carries a planned crash out.
-  mutating func strike(_ host: Int, _ plan: FinalitySetup.PlannedCrash) {
+  /// Performs a planned crash and schedules the restart.
+  mutating func performCrash(_ host: Int, _ plan: FinalitySetup.PlannedCrash) {
     if plan.torn > 0 { hosts[host].disk.tear(keeping: plan.torn) }
     crash(host, losingUnsynced: plan.point == .beforeJournal)
     heap.push(.restart(host), at: now + plan.downFor)
-    guard plan.isEverybodys else { return }
+    guard plan.crashesAllNodes else { return }
     for other in hosts.indices where other != host && hosts[other].isRunning {
       crash(other, losingUnsynced: false)
       heap.push(.restart(other), at: now + plan.downFor)
     }
   }
 
-  /// Crashes before calm, of whichever honest node, each for a while.
+  /// Schedules crashes and restarts of random nodes before the network stabilizes.
   mutating func scheduleRandomCrashes() {
-    let calm = setup.network.calm
-    guard setup.randomCrashes > 0, calm > now else { return }
+    let stableFrom = setup.network.stableFrom
+    guard setup.randomCrashes > 0, stableFrom > now else { return }
     for _ in 0..<setup.randomCrashes {
       let host = random.next(below: hosts.count)
-      let start = now + TimeSpan(nanoseconds: random.next(below: calm.since(now).nanoseconds))
+      let start = now + TimeSpan(nanoseconds: random.next(below: stableFrom.since(now).nanoseconds))
       heap.push(.action(.crash(host)), at: start)
-      let down = TimeSpan(nanoseconds: random.next(below: 400_000_000))
-      heap.push(.action(.restart(host)), at: min(start + down, calm))
+      let downtime = TimeSpan(nanoseconds: random.next(below: 400_000_000))
+      heap.push(.action(.restart(host)), at: min(start + downtime, stableFrom))
     }
   }
 
-  /// Does to a node what the setup says.
-  mutating func act(_ action: FinalitySetup.Action) {
+  mutating func perform(_ action: FinalitySetup.Action) {
     switch action {
     case .crash(let host): crash(host, losingUnsynced: false)
     case .restart(let host):

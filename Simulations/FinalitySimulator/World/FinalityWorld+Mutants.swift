@@ -4,19 +4,19 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Planted bugs: a node with a bug starts a sound engine from something else, does not tell it all,
-/// does not report all, or signs what the engine would not.
+/// Mutant injection. A mutated node starts a correct engine from wrong state, drops its inputs,
+/// suppresses its notices, or signs votes that it would not.
 extension FinalityWorld {
-  /// The bug of a node; liars have none.
+  /// Returns a node's mutant; Byzantine nodes have none.
   func mutant(at host: Int) -> FinalityMutant? { hosts[host].isHonest ? setup.mutant : nil }
 
-  /// Changes what a node's engine starts from.
-  func distort(
+  /// Alters the configuration or recovered state of a node's engine.
+  func mutateStartup(
     _ configuration: inout BFTConfiguration, _ recovery: inout BFTRecovery, at host: Int
   ) {
     switch mutant(at: host) {
     case .smallQuorum:
-      // The engine knows only so many validators that a majority of all is a quorum of theirs.
+      // Shrink the engine's validator set until its quorum is a majority of the full set.
       let majority = genesis.count / 2 + 1
       let known = ValidatorSet(Array(genesis.members.prefix(majority + (majority - 1) / 2)))
       configuration.genesis = known ?? genesis
@@ -25,25 +25,25 @@ extension FinalityWorld {
       recovery.journal.removeAll { ownVote(in: $0) != nil }
     case .ownVoteNotCounted:
       recovery.journal = recovery.journal.map { record in
-        guard let said = ownVote(in: record)?.statement else { return record }
-        return JournalRecord.abstain(epoch: said.epoch, view: said.view).encoded
+        guard let statement = ownVote(in: record)?.statement else { return record }
+        return JournalRecord.abstain(epoch: statement.epoch, view: statement.view).encoded
       }
     default: break
     }
   }
 
   private func ownVote(in record: [UInt8]) -> Vote? {
-    // What another engine than the product's has written is left alone.
+    // Records written by a test engine may not decode, and stay unchanged.
     guard case .vote(let vote, _)? = try? JournalRecord(decoding: record) else { return nil }
     return vote
   }
 
-  /// Whether a node's engine is told of a message.
-  func hears(_ message: FinalityMessage, at host: Int) -> Bool {
+  /// Returns whether a message is delivered to a node's engine.
+  func delivers(_ message: FinalityMessage, at host: Int) -> Bool {
     guard mutant(at: host) == .ignoreNotarizationAfterNullify, let view = hosts[host].view else {
       return true
     }
-    let said: [Statement?] =
+    let statements: [Statement?] =
       switch message {
       case .vote(let vote): [vote.statement]
       case .certificate(let certificate): [certificate.statement]
@@ -51,12 +51,12 @@ extension FinalityWorld {
         [proposal.leaderVote.statement, proposal.parentCertificate?.statement]
       default: []
       }
-    return !said.compactMap(\.self).contains {
+    return !statements.compactMap(\.self).contains {
       $0.kind == .notarize && $0.view >= view && hasNullified($0, host)
     }
   }
 
-  /// Whether a node reports what its engine noticed.
+  /// Returns whether a node reports its engine's notice.
   func reports(_ notice: BFTNotice, at host: Int) -> Bool {
     switch (mutant(at: host), notice) {
     case (.skipEvidence, .evidence), (.ignoreBreach, .halted): false
@@ -64,16 +64,16 @@ extension FinalityWorld {
     }
   }
 
-  /// Has a node answer a message with a vote that its engine refuses to give.
+  /// Makes a node respond to a message with a vote that its engine would not cast.
   mutating func misvote(on message: FinalityMessage, from sender: Int, at host: Int) {
     guard let mutant = mutant(at: host), hosts[host].isRunning else { return }
     let statement: Statement
     switch (mutant, message) {
     case (.finalizeAfterNullify, .certificate(let certificate)):
-      let said = certificate.statement
-      guard said.kind == .notarize, hasNullified(said, host) else { return }
+      let certified = certificate.statement
+      guard certified.kind == .notarize, hasNullified(certified, host) else { return }
       statement = Statement(
-        kind: .finalize, chain: chain, epoch: said.epoch, view: said.view, hash: said.hash)
+        kind: .finalize, chain: chain, epoch: certified.epoch, view: certified.view, hash: certified.hash)
     case (.skipJustification, .proposal(let proposal)):
       let header = proposal.block.header
       let carried = UInt64(proposal.nullifications.count)
@@ -91,15 +91,15 @@ extension FinalityWorld {
     default: return
     }
     let validators = observer.validators(ofEpoch: statement.epoch)
-    guard let place = validators?.index(of: hosts[host].node) else { return }
-    let vote = Vote(signing: statement, as: UInt16(place), with: hosts[host].key)
+    guard let index = validators?.index(of: hosts[host].node) else { return }
+    let vote = Vote(signing: statement, as: UInt16(index), with: hosts[host].key)
     transmit(.vote(vote), from: host, to: sender)
   }
 
-  /// Whether a node was heard to nullify the view of a statement.
+  /// Returns whether the observer saw a node nullify the statement's view.
   private func hasNullified(_ statement: Statement, _ host: Int) -> Bool {
-    let place = FinalityObserver.ViewKey(epoch: statement.epoch, view: statement.view)
-    let signer = FinalityObserver.SignerKey(signer: hosts[host].node, place: place)
+    let viewKey = FinalityObserver.ViewKey(epoch: statement.epoch, view: statement.view)
+    let signer = FinalityObserver.SignerKey(signer: hosts[host].node, viewKey: viewKey)
     return observer.signed[signer]?.isNullified ?? false
   }
 }

@@ -1,17 +1,17 @@
 internal import Primitives
 
-/// An operator who replaces one disk after the other, and waits for each recovery.
+/// Rolling disk replacement, which waits for each node to recover.
 extension FinalityWorld {
   private static var downtime: TimeSpan { .milliseconds(5) }
   private static var checkInterval: TimeSpan { .milliseconds(10) }
 
-  /// Plans the next replacement, if there is one.
+  /// Schedules the next replacement, if any.
   mutating func scheduleReplacement() {
     guard let next = setup.replacements.first else { return }
-    heap.push(.replacement(.withhold), at: now + next.pause)
+    heap.push(.replacement(.withhold), at: now + next.startDelay)
   }
 
-  /// Takes the next step of the replacement that is under way.
+  /// Performs a stage of the current replacement.
   mutating func replaceDisk(_ stage: DiskReplacement.Stage) {
     guard let replacement = setup.replacements.first else { return }
     switch stage {
@@ -31,37 +31,37 @@ extension FinalityWorld {
     hosts[replacement.host].withheld = []
     let others = hosts.filter { $0.isHonest && $0.index != replacement.host }
       .reduce(UInt64(0)) { $0 | 1 << UInt64($1.index) }
-    setup.network.cuts.append(
-      FinalityNetwork.Cut(
-        from: now, until: now + replacement.lead + replacement.lateness,
+    setup.network.outages.append(
+      FinalityNetwork.LinkOutage(
+        from: now, until: now + replacement.leadTime + replacement.releaseDelay,
         unreachable: hosts.map { $0.isHonest ? 0 : others }))
-    heap.push(.replacement(.wipe), at: now + replacement.lead)
+    heap.push(.replacement(.wipe), at: now + replacement.leadTime)
   }
 
   private mutating func wipe(for replacement: DiskReplacement) {
     let host = replacement.host
-    act(.wipe(host))
-    act(.loseLedger(host))
-    let back = now + Self.downtime
-    heap.push(.restart(host), at: back)
+    perform(.wipe(host))
+    perform(.loseLedger(host))
+    let restartTime = now + Self.downtime
+    heap.push(.restart(host), at: restartTime)
     for (message, receiver) in hosts[host].withheld ?? [] {
       let delay = TimeSpan(
-        nanoseconds: random.next(below: 2 * replacement.lateness.nanoseconds + 1))
-      heap.push(.arrival(message, from: host, to: receiver), at: back + delay)
+        nanoseconds: random.next(below: 2 * replacement.releaseDelay.nanoseconds + 1))
+      heap.push(.arrival(message, from: host, to: receiver), at: restartTime + delay)
     }
     hosts[host].withheld = nil
     for restarted in replacement.restarts.hosts {
-      let crash = back + replacement.restarts.after
+      let crash = restartTime + replacement.restarts.after
       heap.push(.action(.crash(restarted)), at: crash)
       heap.push(.restart(restarted), at: crash + Self.downtime)
     }
     if let (sides, duration) = replacement.partition {
-      setup.network.cuts.append(FinalityNetwork.Cut(from: now, until: now + duration, sides: sides))
+      setup.network.outages.append(FinalityNetwork.LinkOutage(from: now, until: now + duration, sides: sides))
     }
-    heap.push(.replacement(.check), at: back + Self.checkInterval)
+    heap.push(.replacement(.check), at: restartTime + Self.checkInterval)
   }
 
-  /// Ends the faults, and has bundles written again where the chain was idle.
+  /// Heals the network, and resumes bundle creation if the chain was idle.
   private mutating func resumeWrites() {
     heal()
     guard let last = setup.bundlesUntil else { return }

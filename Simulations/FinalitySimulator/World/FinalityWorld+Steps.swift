@@ -10,7 +10,7 @@ extension FinalityWorld {
     return Moment(instant: now, wallMilliseconds: UInt64(wall))
   }
 
-  /// Starts a node from what is durable.
+  /// Starts a node from its durable state.
   mutating func start(_ host: Int) {
     var recovery = hosts[host].application.recovery()
     recovery.journal = hosts[host].disk.records
@@ -23,11 +23,11 @@ extension FinalityWorld {
     var configuration = BFTConfiguration(chain: chain, genesis: genesis, key: hosts[host].key)
     configuration.epochLength = setup.epochLength
     configuration.checkpointRecords = setup.checkpointRecords
-    distort(&configuration, &recovery, at: host)
-    hosts[host].life += 1
-    hosts[host].armed = nil
-    hosts[host].missing = []
-    hosts[host].saysWork = false
+    mutateStartup(&configuration, &recovery, at: host)
+    hosts[host].incarnation += 1
+    hosts[host].armedDeadline = nil
+    hosts[host].pendingChecks = []
+    hosts[host].reportedWork = false
     hosts[host].knownEpoch = max(hosts[host].knownEpoch, recovery.epoch)
     do {
       hosts[host].engines = [
@@ -40,17 +40,17 @@ extension FinalityWorld {
     for peer in hosts.indices where peer != host && hosts[peer].isRunning {
       handle(.connected(PeerIndex(UInt16(peer)), hosts[peer].node), at: host)
       handle(.connected(PeerIndex(UInt16(host)), hosts[host].node), at: peer)
-      turn(peer)
+      endTurn(peer)
     }
-    sayWork(host)
-    turn(host)
+    reportWork(host)
+    endTurn(host)
   }
 
-  /// A node loses power.
+  /// Simulates a power loss.
   mutating func crash(_ host: Int, losingUnsynced: Bool) {
     guard hosts[host].isRunning else { return }
     hosts[host].engines = []
-    hosts[host].life += 1
+    hosts[host].incarnation += 1
     hosts[host].crashAfterSend = nil
     if losingUnsynced {
       hosts[host].disk.loseUnsynced()
@@ -60,89 +60,89 @@ extension FinalityWorld {
     hosts[host].application.crash()
     for peer in hosts.indices where peer != host {
       handle(.disconnected(PeerIndex(UInt16(host))), at: peer)
-      turn(peer)
+      endTurn(peer)
     }
   }
 
-  /// One event at one node.
+  /// Passes an event to a node's engine and performs the effects.
   mutating func handle(_ event: BFTEvent, at host: Int) {
     guard hosts[host].isRunning else { return }
     let moment = moment(of: host)
     hosts[host].engines[0].handle(event, at: moment, into: &effects)
-    carryOut(host)
+    performEffects(host)
   }
 
-  /// Ends a node's turn, and sees when it wants to hear of time.
-  mutating func turn(_ host: Int) {
+  /// Ends a node's event loop iteration and arms its timer.
+  mutating func endTurn(_ host: Int) {
     guard hosts[host].isRunning else { return }
     handle(.turnEnded, at: host)
-    // What the turn wrote may have been the step that the node dies of.
+    // A journal write in this iteration may have triggered a planned crash.
     guard hosts[host].isRunning else { return }
-    if let broken = hosts[host].engines[0].brokenInvariant {
-      observer.report(.engine, "node \(host): \(broken)")
+    if let violation = hosts[host].engines[0].brokenInvariant {
+      observer.report(.engine, "node \(host): \(violation)")
     }
-    if let plan = hosts[host].crashAfterSend { return strike(host, plan) }
+    if let plan = hosts[host].crashAfterSend { return performCrash(host, plan) }
     guard let deadline = hosts[host].engines[0].nextDeadline else { return }
     let due = max(deadline, now)
-    if let armed = hosts[host].armed, armed <= due, armed > now { return }
-    hosts[host].armed = due
-    heap.push(.deadline(host, life: hosts[host].life, due), at: due)
+    if let armed = hosts[host].armedDeadline, armed <= due, armed > now { return }
+    hosts[host].armedDeadline = due
+    heap.push(.deadline(host, incarnation: hosts[host].incarnation, due), at: due)
   }
 
-  /// Tells a node's engine whether there is work, when that changed.
-  mutating func sayWork(_ host: Int) {
+  /// Notifies a node's engine when `hasWork` changes.
+  mutating func reportWork(_ host: Int) {
     let work = hosts[host].application.hasWork
-    guard work != hosts[host].saysWork else { return }
-    hosts[host].saysWork = work
+    guard work != hosts[host].reportedWork else { return }
+    hosts[host].reportedWork = work
     handle(.work(work), at: host)
   }
 
-  mutating func happen(_ happening: Happening) {
-    switch happening {
-    case .arrival(let message, let sender, let receiver): arrive(message, sender, receiver)
-    case .journalled(let host, let life, let sequence):
-      guard hosts[host].life == life else { return }
-      note(UInt64(host) << 8 | 2)
+  mutating func dispatch(_ event: FinalityWorldEvent) {
+    switch event {
+    case .arrival(let message, let sender, let receiver): deliver(message, sender, receiver)
+    case .journalled(let host, let incarnation, let sequence):
+      guard hosts[host].incarnation == incarnation else { return }
+      addToTrace(UInt64(host) << 8 | 2)
       hosts[host].disk.sync(through: sequence)
-      if plannedCrash(host, .afterJournal) { return }
+      if crashIfPlanned(host, .afterJournal) { return }
       if let plan = plan(host, .afterSend) { hosts[host].crashAfterSend = plan }
       handle(.journalled(through: sequence), at: host)
-      turn(host)
-    case .deadline(let host, let life, let instant):
-      guard hosts[host].life == life, hosts[host].armed == instant else { return }
-      hosts[host].armed = nil
-      note(UInt64(host) << 8 | 3)
+      endTurn(host)
+    case .deadline(let host, let incarnation, let instant):
+      guard hosts[host].incarnation == incarnation, hosts[host].armedDeadline == instant else { return }
+      hosts[host].armedDeadline = nil
+      addToTrace(UInt64(host) << 8 | 3)
       if hosts[host].isRunning, let deadline = hosts[host].engines[0].nextDeadline,
         deadline <= now
       {
         handle(.deadline, at: host)
       }
-      turn(host)
-    case .executed(let host, let life):
-      guard hosts[host].life == life else { return }
+      endTurn(host)
+    case .executed(let host, let incarnation):
+      guard hosts[host].incarnation == incarnation else { return }
       execute(host)
     case .bundle(let number): makeBundle(number)
-    case .learned(let host, let number): learn(host, number)
+    case .learned(let host, let number): receiveBundle(host, number)
     case .restart(let host):
       if !hosts[host].isRunning { start(host) }
-    case .action(let action): act(action)
+    case .action(let action): perform(action)
     case .replacement(let stage): replaceDisk(stage)
     }
   }
 
-  private mutating func arrive(
+  private mutating func deliver(
     _ message: Verified<FinalityMessage>, _ sender: Int, _ receiver: Int
   ) {
     guard hosts[receiver].isRunning, hosts[sender].isRunning else { return }
     if let epoch = message.value.statedEpoch, epoch > hosts[receiver].knownEpoch { return }
-    note(UInt64(receiver) << 16 | UInt64(sender) << 8 | 1)
-    note(now.nanoseconds)
-    hosts[receiver].liar?.incoming(message.value)
+    addToTrace(UInt64(receiver) << 16 | UInt64(sender) << 8 | 1)
+    addToTrace(now.nanoseconds)
+    hosts[receiver].adversary?.incoming(message.value)
     misvote(on: message.value, from: sender, at: receiver)
-    if hears(message.value, at: receiver) {
+    if delivers(message.value, at: receiver) {
       handle(.received(message, from: PeerIndex(UInt16(sender))), at: receiver)
     }
-    turn(receiver)
+    endTurn(receiver)
   }
 
   private mutating func execute(_ host: Int) {
@@ -153,8 +153,8 @@ extension FinalityWorld {
       handle(
         .executed(height: outcome.height, root: outcome.root, validators: outcome.next), at: host)
     }
-    sayWork(host)
-    turn(host)
+    reportWork(host)
+    endTurn(host)
   }
 
   private mutating func makeBundle(_ number: UInt64) {
@@ -167,21 +167,21 @@ extension FinalityWorld {
     heap.push(.bundle(number + 1), at: next)
   }
 
-  private mutating func learn(_ host: Int, _ number: UInt64) {
-    if now < setup.network.calm, setup.lateLearners.contains(host) {
-      return heap.push(.learned(host, number), at: setup.network.calm)
+  private mutating func receiveBundle(_ host: Int, _ number: UInt64) {
+    if now < setup.network.stableFrom, setup.lateLearners.contains(host) {
+      return heap.push(.learned(host, number), at: setup.network.stableFrom)
     }
     hosts[host].application.known = max(hosts[host].application.known, number)
-    sayWork(host)
-    let missing = hosts[host].missing
-    hosts[host].missing.removeAll(keepingCapacity: true)
-    for wanted in missing { judge(wanted, at: host) }
-    turn(host)
+    reportWork(host)
+    let missing = hosts[host].pendingChecks
+    hosts[host].pendingChecks.removeAll(keepingCapacity: true)
+    for request in missing { validate(request, at: host) }
+    endTurn(host)
   }
 }
 
 extension FinalityMessage {
-  /// The view that it is about.
+  /// The view that the message refers to.
   var statedView: UInt64? {
     switch self {
     case .proposal(let proposal): proposal.block.header.view

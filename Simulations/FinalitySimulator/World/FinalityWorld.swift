@@ -4,16 +4,17 @@ internal import Crypto
 internal import Primitives
 internal import Records
 
-/// A chain's nodes in virtual time.
+/// A simulation of a chain's nodes in virtual time.
 ///
-/// One seed is one run: events are ordered by time and making, every draw is of one generator, and
-/// nothing reads a clock. Signatures are real; what one node checked is remembered for all.
+/// The seed determines the run: events are ordered by time and insertion, all randomness derives
+/// from one generator, and nothing reads a clock. Signatures are real, with one verification cache
+/// for all nodes.
 package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   var setup: FinalitySetup
   let chain: ChainID
   let genesis: ValidatorSet
   var hosts: [FinalityHost<Engine>] = []
-  var heap = EventHeap<Happening>()
+  var heap = EventHeap<FinalityWorldEvent>()
   var random: Xoshiro256
   var verifier: FinalityVerifier
   var observer: FinalityObserver
@@ -21,15 +22,14 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   var effects = BFTEffects()
   var trace: UInt64 = 0xcbf2_9ce4_8422_2325
   var events = 0
-  var slowest: UInt64 = 0
+  var longestWait: UInt64 = 0
   var lastChecked: (message: FinalityMessage, verified: Verified<FinalityMessage>?)?
-  var loudest: Instant?
-  var calmHeights: [UInt64]?
+  var lastActivity: Instant?
+  var baselineHeights: [UInt64]?
 
-  /// The keys of validators in the order of their places.
+  /// The validators' keys, by index.
   static var keys: [SigningKey] { FinalityKeys.sorted }
 
-  /// Makes the world of a seed.
   package init(_ setup: FinalitySetup, seed: UInt64) {
     precondition(setup.validators <= FinalityKeys.sorted.count, "\(setup.validators) validators")
     self.setup = setup
@@ -43,23 +43,23 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     genesis = validatorSets[0]
     verifier = FinalityVerifier(chain: chain)
     verifier.learn(genesis, epoch: 1)
-    let liars = Set(setup.liars.map(\.index) + setup.twins)
+    let byzantine = Set(setup.adversaries.map(\.index) + setup.twins)
     observer = FinalityObserver(
       chain: chain, genesis: genesis,
-      honest: nodes.indices.filter { !liars.contains($0) }.map { nodes[$0] },
+      honest: nodes.indices.filter { !byzantine.contains($0) }.map { nodes[$0] },
       hosts: setup.validators + setup.twins.count)
     observer.trustsSignatures = !setup.hasForgers
-    if setup.expectsHalt { observer.excused = FinalityRule.ofSafety }
+    if setup.expectsHalt { observer.exemptRules = FinalityRule.safetyRules }
     for index in 0..<setup.validators + setup.twins.count {
       let validator =
         index < setup.validators ? index : setup.twins[index - setup.validators]
       var host = FinalityHost<Engine>(
-        index: index, key: FinalityKeys.sorted[validator], isHonest: !liars.contains(validator),
-        application: StandInApplication(
+        index: index, key: FinalityKeys.sorted[validator], isHonest: !byzantine.contains(validator),
+        application: StubApplication(
           chain: chain, epochLength: setup.epochLength, sets: validatorSets),
         lastFinal: now)
-      if let kind = setup.liars.first(where: { $0.index == index })?.kind {
-        host.liar = AdversaryState(
+      if let kind = setup.adversaries.first(where: { $0.index == index })?.kind {
+        host.adversary = AdversaryState(
           kind: kind, key: host.key, random: Xoshiro256(seed: random.next()),
           nodes: setup.validators, victim: setup.victim)
       }
@@ -68,7 +68,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     }
   }
 
-  /// Runs until a rule is broken, every honest node reached the goal, or patience is over.
+  /// Starts the nodes and runs until a violation, the goal or the timeout.
   package mutating func run() -> FinalityRun {
     begin()
     return runToGoal()
@@ -83,8 +83,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     scheduleReplacement()
   }
 
-  /// Runs until a rule is broken, some node is beyond a view, or the instant has come; tells
-  /// whether a node is beyond the view.
+  /// Runs until a violation, until `limit`, or until a node passes `view`. Returns whether one did.
   mutating func advance(beyond view: UInt64, until limit: Instant) -> Bool {
     while observer.violations.isEmpty, let instant = heap.earliest, instant <= limit {
       step()
@@ -93,11 +92,11 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     return false
   }
 
-  /// Everything that was scripted is over: the network is well from now on.
+  /// Ends the scripted partitions and stabilizes the network.
   mutating func heal() {
     setup.network.scripted = []
-    setup.network.calm = now
-    note(now.nanoseconds)
+    setup.network.stableFrom = now
+    addToTrace(now.nanoseconds)
   }
 
   private mutating func step() {
@@ -105,18 +104,18 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     now = next.instant
     observer.now = now
     events += 1
-    happen(next.payload)
+    dispatch(next.payload)
   }
 
-  /// Runs until a rule is broken, every honest node reached the goal, or patience is over.
+  /// Runs until a rule is violated, every honest node reaches the goal, or the timeout expires.
   mutating func runToGoal() -> FinalityRun {
-    let end = max(setup.network.calm, now) + setup.patience
+    let end = max(setup.network.stableFrom, now) + setup.timeout
     var isReached = false
     while let instant = heap.earliest {
       if instant > (setup.quietFrom.map { $0 + .seconds(5) } ?? end) { break }
       step()
-      noteCalm()
-      if !observer.violations.isEmpty || isTooLoud { return finish(isReached: true) }
+      recordBaseline()
+      if !observer.violations.isEmpty || violatesQuiescence { return finish(isReached: true) }
       if setup.quietFrom == nil, isGoalReached {
         isReached = true
         break
@@ -125,33 +124,32 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     return finish(isReached: isReached || setup.quietFrom != nil && isGoalReached)
   }
 
-  private mutating func noteCalm() {
-    guard calmHeights == nil, now >= setup.network.calm else { return }
+  private mutating func recordBaseline() {
+    guard baselineHeights == nil, now >= setup.network.stableFrom else { return }
     if let replaced = setup.replacements.first?.host {
       observer.report(.growth, "node \(replaced) does not recover from the loss of its disk")
     }
-    calmHeights = hosts.map { observer.tips[$0.index].height }
+    baselineHeights = hosts.map { observer.tips[$0.index].height }
     for host in hosts.indices { hosts[host].lastFinal = now }
   }
 
-  private var isTooLoud: Bool {
-    guard let quiet = setup.quietFrom, let loudest else { return false }
-    return loudest > quiet
+  private var violatesQuiescence: Bool {
+    guard let quiet = setup.quietFrom, let lastActivity else { return false }
+    return lastActivity > quiet
   }
 
-  /// Hosts that must make progress.
-  private func isJudged(_ host: Int) -> Bool {
+  private func mustProgress(_ host: Int) -> Bool {
     hosts[host].isHonest && !setup.divergent.contains(host)
   }
 
   private var isGoalReached: Bool {
-    guard let calmHeights else { return false }
+    guard let baselineHeights else { return false }
     if setup.expectsHalt {
       return hosts.indices.allSatisfy { hosts[$0].hasHalted || !hosts[$0].isHonest }
     }
-    let top = calmHeights.max() ?? 0
+    let top = baselineHeights.max() ?? 0
     return hosts.indices.allSatisfy {
-      observer.tips[$0].height >= top + setup.goal || !isJudged($0)
+      observer.tips[$0].height >= top + setup.goal || !mustProgress($0)
     }
   }
 
@@ -165,12 +163,12 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
       observer.report(.growth, "heights \(heights) by the end")
     }
     guard observer.violations.isEmpty else { return summary() }
-    if setup.expectsEvidence && observer.sawContradiction && observer.evidenceCount == 0 {
+    if setup.expectsEvidence && observer.sawEquivocation && observer.evidenceCount == 0 {
       observer.report(.evidenceIsFound, "no node reports the validator that equivocated")
     }
-    if let quiet = setup.quietFrom, let loudest, loudest > quiet {
+    if let quiet = setup.quietFrom, let lastActivity, lastActivity > quiet {
       observer.report(
-        .quiescence, "a message is sent while idle, at \(loudest.nanoseconds / 1_000_000) ms")
+        .quiescence, "a message is sent while idle, at \(lastActivity.nanoseconds / 1_000_000) ms")
     }
     for host in setup.divergent where !hosts[host].hasDiverged {
       observer.report(.divergenceIsFound, "node \(host) does not detect its diverged state")
@@ -182,7 +180,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     var run = FinalityRun()
     run.violations = observer.violations
     run.heights = hosts.map { observer.tips[$0.index].height }
-    run.slowestNanoseconds = slowest
+    run.slowestNanoseconds = longestWait
     run.traceHash = trace
     run.events = events
     run.nanoseconds = now.nanoseconds
@@ -190,13 +188,13 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   }
 
   /// Mixes a number into the trace.
-  mutating func note(_ number: UInt64) {
+  mutating func addToTrace(_ number: UInt64) {
     trace = (trace ^ number) &* 0x0000_0100_0000_01b3
     trace ^= trace >> 29
   }
 }
 
-/// The keys of simulated validators: the same in every run, ordered as a set orders them.
+/// The keys of simulated validators: the same in every run, in `ValidatorSet` order.
 enum FinalityKeys {
   static let sorted: [SigningKey] = (1...UInt64(16)).map {
     SigningKey(seed: Digest(words: $0, 0, 0, 1))

@@ -81,7 +81,7 @@ extension NightlyCampaign {
     return NightlyCampaign(name: "finality: \(name), \(validators) validators\(detail)") {
       let report = FinalityRuns.run(
         name, validators: validators, seeds: seeds ?? 1...1, rounds: 3,
-        spread: { Threads.forEach($0, threads: threads, $1) })
+        executor: { Threads.forEach($0, threads: threads, $1) })
       guard let report else { preconditionFailure("there is no campaign \(name)") }
       return report.failures.map {
         Failure(

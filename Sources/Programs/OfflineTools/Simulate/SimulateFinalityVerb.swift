@@ -39,7 +39,7 @@ package enum SimulateFinalityVerb {
     guard
       let report = FinalityRuns.run(
         name, validators: validators, seeds: seeds, rounds: rounds,
-        spread: { Threads.forEach($0, threads: threads, $1) })
+        executor: { Threads.forEach($0, threads: threads, $1) })
     else {
       throw UsageError(
         "'\(name)' is not one of "

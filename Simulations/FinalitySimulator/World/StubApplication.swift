@@ -3,26 +3,26 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// The application of a simulated node: bundles that it has heard of, and the executed chain.
+/// The application of a simulated node: its received bundles and the executed chain.
 ///
-/// One lane grows; bundle k has the digest that everybody computes. Executing a block hashes it
-/// onto the root before. Blocks are executed and kept in the batches in which they became final.
-package struct StandInApplication: Sendable {
-  /// Bundles of the lane that the node has.
+/// There is one lane, and a bundle's digest is a function of its number. Executing a block hashes
+/// it into the previous root. Blocks are executed and stored in the batches in which they became
+/// final.
+package struct StubApplication: Sendable {
+  /// The number of bundles received.
   package var known: UInt64 = 0
   /// The final and executed blocks, from height 1.
   package private(set) var ledger: [FinalizedBlock] = []
   /// The roots from height 0.
   package private(set) var roots: [Digest] = [.zero]
-  private var waiting: [[FinalizedBlock]] = []
+  private var pending: [[FinalizedBlock]] = []
   private let chain: ChainID
   private let epochLength: UInt64
   private let sets: [ValidatorSet]
-  /// From which height execution is wrong.
+  /// The height from which execution diverges.
   package var corruptFrom: UInt64?
 
-  /// An application before the first block; `sets` are the epochs' validators, the last one for
-  /// all that follow.
+  /// `sets` lists each epoch's validators; the last entry applies to all later epochs.
   package init(chain: ChainID, epochLength: UInt64, sets: [ValidatorSet]) {
     precondition(!sets.isEmpty, "a chain without validators")
     self.chain = chain
@@ -40,20 +40,20 @@ package struct StandInApplication: Sendable {
 
   /// Whether bundles wait for a final block.
   package var hasWork: Bool {
-    known > StandInApplication.cut(of: ledger.last(where: { !$0.block.body.isEmpty })?.block)
+    known > StubApplication.cut(of: ledger.last(where: { !$0.block.body.isEmpty })?.block)
   }
 
-  /// The body of a block above `parents`.
+  /// Returns the body for a block that extends `parents`.
   package func body(above parents: [Block]) -> BlockBody {
     let cut = self.cut(above: parents)
     guard known > cut else { return BlockBody() }
     let number = min(known, cut + BlockLimits.laneAdvanceMax)
     return BlockBody(advances: [
-      CutAdvance(lane: lane, number: number, digest: StandInApplication.bundle(number))
+      CutAdvance(lane: lane, number: number, digest: StubApplication.bundle(number))
     ])
   }
 
-  /// The verdict on a block.
+  /// Validates a block that extends `parents`.
   package func verdict(on block: Block, above parents: [Block]) -> BlockVerdict {
     guard let advance = block.body.advances.first else { return .valid }
     let cut = self.cut(above: parents)
@@ -61,20 +61,20 @@ package struct StandInApplication: Sendable {
       advance.number - cut <= BlockLimits.laneAdvanceMax
     else { return .invalid("the cut does not advance by a step") }
     guard advance.number <= known else { return .missing }
-    return advance.digest == StandInApplication.bundle(advance.number)
+    return advance.digest == StubApplication.bundle(advance.number)
       ? .valid : .invalid("another bundle")
   }
 
-  /// Takes blocks that became final together.
-  package mutating func take(_ batch: [FinalizedBlock]) {
-    waiting.append(batch)
+  /// Queues blocks that became final together.
+  package mutating func enqueue(_ batch: [FinalizedBlock]) {
+    pending.append(batch)
   }
 
-  /// Executes the earliest batch and keeps it; the outcomes by height.
+  /// Executes and stores the oldest batch, and returns the result for each height.
   package mutating func execute() -> [(height: UInt64, root: Digest, next: ValidatorSet?)] {
-    guard !waiting.isEmpty else { return [] }
-    var outcomes: [(height: UInt64, root: Digest, next: ValidatorSet?)] = []
-    for final in waiting.removeFirst() {
+    guard !pending.isEmpty else { return [] }
+    var results: [(height: UInt64, root: Digest, next: ValidatorSet?)] = []
+    for final in pending.removeFirst() {
       let header = final.block.header
       guard header.height == height + 1 else { continue }
       var hash = Blake2b(.execution)
@@ -84,28 +84,28 @@ package struct StandInApplication: Sendable {
       roots.append(hash.finalize())
       ledger.append(final)
       let isLast = header.height.isMultiple(of: epochLength)
-      outcomes.append(
+      results.append(
         (
           header.height, roots[roots.count - 1],
           isLast ? validators(ofEpoch: header.epoch + 1) : nil
         ))
     }
-    return outcomes
+    return results
   }
 
-  /// Loses what was not executed.
+  /// Drops unexecuted blocks.
   package mutating func crash() {
-    waiting.removeAll()
+    pending.removeAll()
   }
 
-  /// Loses what was executed, too.
+  /// Drops all blocks, including executed ones.
   package mutating func loseLedger() {
     crash()
     ledger = []
     roots = [.zero]
   }
 
-  /// Where the engine starts again.
+  /// Returns the state from which the engine restarts.
   package func recovery() -> BFTRecovery {
     var recovery = BFTRecovery()
     recovery.executed = (height, roots[roots.count - 1])
@@ -131,13 +131,13 @@ package struct StandInApplication: Sendable {
     return recovery
   }
 
-  /// Final blocks for a peer: one by its name, or several up to one that has a certificate.
-  package func blocks(_ wanted: BlockLoadRequest) -> ([Block], Certificate?) {
-    if let hash = wanted.hash {
+  /// Returns final blocks for a peer: one by hash, or a range that ends in a certified block.
+  package func blocks(_ request: BlockLoadRequest) -> ([Block], Certificate?) {
+    if let hash = request.hash {
       return (ledger.last { $0.block.hash == hash }.map { [$0.block] } ?? [], nil)
     }
-    guard wanted.first > 0, wanted.first <= height else { return ([], nil) }
-    let segment = FinalSegment(ledger[Int(wanted.first - 1)...], count: wanted.count)
+    guard request.first > 0, request.first <= height else { return ([], nil) }
+    let segment = FinalSegment(ledger[Int(request.first - 1)...], count: request.count)
     return (segment?.blocks ?? [], segment?.certificate)
   }
 
@@ -145,14 +145,14 @@ package struct StandInApplication: Sendable {
 
   private func cut(above parents: [Block]) -> UInt64 {
     if let block = parents.last(where: { !$0.body.isEmpty }) {
-      return StandInApplication.cut(of: block)
+      return StubApplication.cut(of: block)
     }
-    return StandInApplication.cut(of: finalWithContent)
+    return StubApplication.cut(of: lastNonEmptyFinal)
   }
 
   /// The last final block with content, executed or not.
-  private var finalWithContent: Block? {
-    for batch in waiting.reversed() {
+  private var lastNonEmptyFinal: Block? {
+    for batch in pending.reversed() {
       if let final = batch.last(where: { !$0.block.body.isEmpty }) { return final.block }
     }
     return ledger.last { !$0.block.body.isEmpty }?.block
