@@ -2,20 +2,20 @@ import Histories
 import Primitives
 import Testing
 
-/// Known ways in which a store goes wrong, planted into true histories.
+/// Tests that known consistency anomalies are detected when injected into valid histories.
 @Suite struct AnomalyTests {
   enum Anomaly: CaseIterable {
-    case staleRead, lostUpdate, valueFromNowhere, reorderedVersions, doubleSwap, resurrection
+    case staleRead, lostUpdate, phantomValue, reorderedVersions, doubleSwap, resurrection
   }
 
   @Test(arguments: Anomaly.allCases, 1...12 as ClosedRange<UInt64>)
-  func `a planted anomaly is found`(anomaly: Anomaly, seed: UInt64) throws {
+  func `an injected anomaly is detected`(anomaly: Anomaly, seed: UInt64) throws {
     var run = RegisterRun()
     run.unknownPercent = seed % 2 == 0 ? 10 : 0
     run.operations = 200
     let history = run.history(seed: seed)
-    let (planted, key) = try #require(plant(anomaly, in: history.records))
-    let report = Linearizability.check(History.of(planted))
+    let (injected, key) = try #require(inject(anomaly, in: history.records))
+    let report = Linearizability.check(History.of(injected))
     #expect(report.outcome == .violated)
     #expect(report.violatedKeys.contains(key))
     let explanation = try #require(report.explanation)
@@ -23,8 +23,9 @@ import Testing
     #expect(!explanation.stuck.isEmpty && explanation.stuck.allSatisfy { !$0.reason.isEmpty })
   }
 
-  /// Changes one operation so that no order can explain it; `nil` when the history has no place.
-  private func plant(
+  /// Alters the history so that it is not linearizable. Returns `nil` if it has no suitable
+  /// operations.
+  private func inject(
     _ anomaly: Anomaly, in records: [HistoryRecord]
   ) -> (records: [HistoryRecord], key: String)? {
     var records = records
@@ -37,18 +38,18 @@ import Testing
           isBefore(first, second)
         else { continue }
         let reads = records.indices.filter {
-          records[$0].operation == .get && records[$0].answered != nil
+          records[$0].operation == .get && records[$0].returned != nil
             && records[$0].key == first.key && isBefore(second, records[$0])
         }
         guard let read = reads.first else { continue }
         switch anomaly {
-        case .staleRead: records[read].become(.value(value, version: low))
-        case .valueFromNowhere: records[read].become(.value("nobody's", version: high))
+        case .staleRead: records[read].setResult(.value(value, version: low))
+        case .phantomValue: records[read].setResult(.value("nobody's", version: high))
         case .reorderedVersions:
-          records[old].become(.written(version: high))
-          records[new].become(.written(version: low))
+          records[old].setResult(.written(version: high))
+          records[new].setResult(.written(version: low))
         case .lostUpdate:
-          // A write that knows only the first version succeeds after the second is acknowledged.
+          // A compare-and-set on the first version succeeds after the second is acknowledged.
           records[read] = swap(records[read], expecting: low, version: 1_000_000)
         case .doubleSwap:
           records[read] = swap(records[read], expecting: low, version: 1_000_000)
@@ -56,8 +57,8 @@ import Testing
         case .resurrection:
           records[new] = HistoryRecord(
             client: second.client, key: second.key, operation: .delete(expected: nil),
-            result: .deleted(version: high), call: second.call, answered: second.answered)
-          records[read].become(.value(value, version: low))
+            result: .deleted(version: high), call: second.call, returned: second.returned)
+          records[read].setResult(.value(value, version: low))
         }
         return (records, first.key)
       }
@@ -66,7 +67,7 @@ import Testing
   }
 
   private func isBefore(_ first: HistoryRecord, _ second: HistoryRecord) -> Bool {
-    first.answered.map { $0 < second.call } ?? false
+    first.returned.map { $0 < second.call } ?? false
   }
 
   private func swap(
@@ -75,35 +76,34 @@ import Testing
     HistoryRecord(
       client: record.client, key: record.key,
       operation: .compareAndSet(expected: version, value: "swapped"),
-      result: .written(version: new), call: record.call, answered: record.answered)
+      result: .written(version: new), call: record.call, returned: record.returned)
   }
 }
 
 extension HistoryRecord {
-  /// Gives the record another answer.
-  mutating func become(_ result: HistoryResult) {
+  mutating func setResult(_ result: HistoryResult) {
     self = HistoryRecord(
       client: client, key: key, operation: operation, result: result, call: call,
-      answered: answered)
+      returned: returned)
   }
 }
 
-/// Small histories written by hand, as text.
+/// Linearizability tests on small explicit histories.
 @Suite struct OrderTests {
   private func record(
     _ client: UInt64, _ operation: HistoryOperation, _ result: HistoryResult, _ call: UInt64,
-    _ answered: UInt64?
+    _ returned: UInt64?
   ) -> HistoryRecord {
     HistoryRecord(
       client: client, key: "k", operation: operation, result: result, call: call,
-      answered: answered)
+      returned: returned)
   }
 
   private func outcome(_ records: [HistoryRecord]) -> Linearizability.Outcome {
     Linearizability.check(History.of(records)).outcome
   }
 
-  @Test func `a lost answer may have taken effect, late too`() {
+  @Test func `a write with a lost response may take effect, even late`() {
     let put = record(1, .put(value: "a"), .unknown, 10, nil)
     let early = record(2, .get, .absent, 20, 30)
     let late = record(2, .get, .value("a", version: 3), 40, 50)
@@ -112,7 +112,7 @@ extension HistoryRecord {
     #expect(outcome([put, late]) == .linearizable)
   }
 
-  @Test func `a lost answer takes effect at most once, and not before its call`() {
+  @Test func `a write with a lost response applies at most once, and not before its call`() {
     let put = record(1, .put(value: "a"), .unknown, 10, nil)
     let other = record(2, .put(value: "b"), .written(version: 5), 20, 30)
     let seen = record(3, .get, .value("a", version: 4), 12, 15)
@@ -123,14 +123,14 @@ extension HistoryRecord {
     #expect(outcome([record(3, .get, .value("a", version: 4), 5, 9), put]) == .violated)
   }
 
-  @Test func `a timed-out write that has an instant is unknown all the same`() {
+  @Test func `a timed-out write stays indeterminate even with a return time`() {
     let put = record(1, .put(value: "a"), .unknown, 10, 20)
     let early = record(2, .get, .absent, 30, 40)
     let late = record(2, .get, .value("a", version: 1), 50, 60)
     #expect(outcome([put, early, late]) == .linearizable)
   }
 
-  @Test func `a lost compare-and-set needs its version`() {
+  @Test func `an indeterminate compare-and-set applies only at its expected version`() {
     let put = record(1, .put(value: "a"), .written(version: 1), 10, 20)
     let other = record(1, .put(value: "b"), .written(version: 2), 30, 40)
     let swap = record(2, .compareAndSet(expected: 1, value: "c"), .unknown, 50, nil)
@@ -140,7 +140,7 @@ extension HistoryRecord {
     #expect(outcome([put, other, swap]) == .linearizable)
   }
 
-  @Test func `the same writes in another order leave another value`() {
+  @Test func `the search distinguishes different orders of the same writes`() {
     let history = [
       record(1, .put(value: "a"), .unknown, 1, nil), record(2, .put(value: "b"), .unknown, 1, nil),
       record(3, .delete(expected: nil), .deleted(version: nil), 10, 20),
@@ -153,26 +153,26 @@ extension HistoryRecord {
     #expect(PermutationOracle.isLinearizable(.of(history)))
   }
 
-  @Test func `what was refused had no effect`() {
+  @Test func `a rejected write has no effect`() {
     let put = record(1, .put(value: "a"), .refused, 10, 20)
     #expect(outcome([put, record(2, .get, .absent, 30, 40)]) == .linearizable)
     #expect(outcome([put, record(2, .get, .value("a", version: 1), 30, 40)]) == .violated)
   }
 
-  @Test func `operations that touch in time are concurrent`() {
+  @Test func `operations whose intervals touch are concurrent`() {
     let put = record(1, .put(value: "a"), .written(version: 1), 10, 20)
     #expect(outcome([put, record(2, .get, .absent, 20, 30)]) == .linearizable)
     #expect(outcome([put, record(2, .get, .absent, 21, 30)]) == .violated)
   }
 
-  @Test func `versions leave room for the writes between them`() {
+  @Test func `every intermediate write needs a version of its own`() {
     let first = record(1, .put(value: "a"), .written(version: 1), 10, 20)
     let lost = record(2, .put(value: "b"), .unknown, 12, nil)
     let seen = record(3, .get, .value("b", version: 2), 30, 40)
     #expect(
       outcome([first, lost, seen, record(1, .put(value: "c"), .written(version: 3), 50, 60)])
         == .linearizable)
-    // A removal happened between versions 1 and 2, where there is no number for it.
+    // A deletion happened between versions 1 and 2, which leaves no version for it.
     let removal = record(4, .delete(expected: nil), .deleted(version: nil), 25, 27)
     #expect(
       outcome([first, removal, record(5, .put(value: "c"), .written(version: 2), 50, 60)])
@@ -191,7 +191,7 @@ extension HistoryRecord {
       records.append(
         HistoryRecord(
           client: 1, key: "large", operation: .put(value: "x"), result: .written(version: 9),
-          call: number * 10, answered: number * 10 + 5))
+          call: number * 10, returned: number * 10 + 5))
     }
     records.append(record(1, .put(value: "a"), .written(version: 100), 1_000_000, 2_000_000))
     records.append(record(2, .get, .value("b", version: 100), 3_000_000, 4_000_000))
@@ -207,7 +207,7 @@ extension HistoryRecord {
     #expect(report.explanation?.lines.joined(separator: "\n") == expected)
   }
 
-  @Test func `what exceeds the bound is undecided, never fine`() {
+  @Test func `a search that exceeds its step limit is undecided, never linearizable`() {
     var run = RegisterRun()
     run.keys = 1
     run.operations = 400
@@ -222,7 +222,7 @@ extension HistoryRecord {
     #expect(Linearizability.check(history).outcome == .linearizable)
   }
 
-  @Test func `many equal unknown writes do not multiply`() {
+  @Test func `equivalent indeterminate writes do not blow up the search`() {
     var records: [HistoryRecord] = []
     for number: UInt64 in 1...300 {
       records.append(record(number, .put(value: "lost \(number)"), .unknown, number, nil))

@@ -7,7 +7,7 @@ import Testing
     ControlVerdict(scenario: "name", command: "swarmoracle drill name", seed: 7)
   }
 
-  @Test func `every broken promise fails the run`() {
+  @Test func `every violated guarantee fails the run`() {
     var verdict = verdict()
     #expect(verdict.outcome == .pass)
     verdict.hadFaults = true
@@ -25,28 +25,28 @@ import Testing
     #expect(conflicted.outcome == .pass && conflicted.conflictCount == 1)
   }
 
-  @Test func `a history is judged by every check`() {
+  @Test func `every checker runs on a history`() {
     func put(_ key: String, _ version: UInt64, _ call: UInt64) -> HistoryRecord {
       HistoryRecord(
         client: 1, key: key, operation: .put(value: "v"), result: .written(version: version),
-        call: call, answered: call + 1)
+        call: call, returned: call + 1)
     }
     var broken = verdict()
-    broken.judge(.of([put("a", 2, 1), put("b", 1, 5)]))
+    broken.check(.of([put("a", 2, 1), put("b", 1, 5)]))
     #expect(broken.linearizability?.outcome == .linearizable)
-    #expect(broken.faults.count == 1 && broken.outcome == .fail)
+    #expect(broken.violations.count == 1 && broken.outcome == .fail)
     var violated = verdict()
-    violated.judge(.of([put("a", 2, 1), put("a", 1, 5)]))
+    violated.check(.of([put("a", 2, 1), put("a", 1, 5)]))
     #expect(violated.linearizability?.outcome == .violated && violated.outcome == .fail)
     #expect(violated.text.contains("not linearizable (1 keys; 2 operations on 1 keys)  ✗"))
     var limits = Linearizability.Limits()
     limits.stepsMax = 0
     var undecided = verdict()
-    undecided.judge(.of([put("a", 1, 1)]), limits: limits)
+    undecided.check(.of([put("a", 1, 1)]), limits: limits)
     #expect(undecided.outcome == .undecided)
   }
 
-  @Test func `the JSON form is one object that reads back`() throws {
+  @Test func `the JSON form parses as one object with the expected fields`() throws {
     var verdict = try #require(SampleRun.crashes().verdict)
     for number in 0..<150 { verdict.addLost("write \(number)") }
     let value = try JSONValue.parse(verdict.json)
@@ -66,7 +66,7 @@ import Testing
       ])
   }
 
-  @Test func `a seed of 64 bits is told as it is`() {
+  @Test func `a 64-bit seed is written exactly`() {
     let verdict = ControlVerdict(scenario: "name", command: "again", seed: .max)
     #expect(String(decoding: verdict.json, as: UTF8.self).contains("\"seed\":\(UInt64.max),"))
   }
@@ -76,8 +76,8 @@ import Testing
     verdict.nanoseconds = 1_240_000_000
     verdict.tiers = WriteGaps.ofAllTiers(
       in: [
-        WriteAttempt(tier: .local, call: 0, answered: 82_000_000, outcome: .acknowledged),
-        WriteAttempt(tier: .local, call: 0, answered: nil, outcome: .unknown),
+        WriteAttempt(tier: .local, call: 0, returned: 82_000_000, outcome: .acknowledged),
+        WriteAttempt(tier: .local, call: 0, returned: nil, outcome: .unknown),
       ], faults: [82_000_000], from: 0, to: 1_240_000_000)
     let expected = """
       PASS  name  seed 7

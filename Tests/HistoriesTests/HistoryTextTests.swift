@@ -4,8 +4,8 @@ import Primitives
 import Testing
 
 @Suite struct HistoryTextTests {
-  /// One record of each operation with each of its results, with hard texts and numbers.
-  static let everything: [HistoryRecord] = {
+  /// One record for each operation and result, with edge-case strings and numbers.
+  static let allRecords: [HistoryRecord] = {
     let events = [
       WatchEvent(revision: 7, key: "a/\"x\"", value: "ü\n"),
       WatchEvent(revision: .max, key: "a/y", value: nil),
@@ -23,21 +23,21 @@ import Testing
     var records = pairs.enumerated().map { number, pair in
       HistoryRecord(
         client: number == 0 ? .max : UInt64(number), key: "a/\"x\"", operation: pair.0,
-        result: pair.1, call: 10, answered: number == 1 ? .max : 10)
+        result: pair.1, call: 10, returned: number == 1 ? .max : 10)
     }
     records.append(HistoryRecord(client: 1, key: "", operation: .put(value: "z"), call: 0))
     return records
   }()
 
-  @Test func `what is written is read back`() throws {
-    let history = History.of(Self.everything)
+  @Test func `every kind of record round-trips`() throws {
+    let history = History.of(Self.allRecords)
     var writer = HistoryWriter()
     let text = writer.text(of: history)
     #expect(try HistoryReader.read(text).records == history.records)
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
-  func `runs are read back`(seed: UInt64) throws {
+  func `generated histories round-trip`(seed: UInt64) throws {
     var run = RegisterRun()
     run.unknownPercent = 20
     run.refusedPercent = 10
@@ -46,13 +46,13 @@ import Testing
     #expect(try HistoryReader.read(writer.text(of: history)).records == history.records)
   }
 
-  @Test func `the format is a promise`() {
+  @Test func `the format is stable`() {
     var writer = HistoryWriter()
     var text: [UInt8] = []
     writer.append(
       HistoryRecord(
         client: 3, key: "k", operation: .compareAndSet(expected: 4, value: "v"),
-        result: .written(version: 5), call: 100, answered: 250), to: &text)
+        result: .written(version: 5), call: 100, returned: 250), to: &text)
     writer.append(HistoryRecord(client: 4, key: "k", operation: .get, call: 120), to: &text)
     let expected = """
       {"client":3,"op":"cas","key":"k","args":{"expected":4,"value":"v"},\
@@ -64,7 +64,7 @@ import Testing
     #expect(String(decoding: text, as: UTF8.self) == expected)
   }
 
-  static let good = """
+  static let validLine = """
     {"client":1,"op":"put","key":"k","args":{"value":"v"},"result":{"status":"ok","version":5},\
     "call":1,"return":2}
     """
@@ -91,18 +91,18 @@ import Testing
     ("\"call\":1", "\"at\":1", "\"at\" is not allowed here"),
     ("}}", "}", "line 2"), ("\"return\":2}", "\"return\":2", "unexpected end of input"),
   ])
-  func `a wrong line is refused with its number`(part: String, other: String, message: String) {
-    let pieces = Self.good.split(separator: part, omittingEmptySubsequences: false)
-    let wrong = part == "}}" ? "}" : pieces.joined(separator: other)
+  func `an invalid line is rejected with its line number`(part: String, replacement: String, message: String) {
+    let pieces = Self.validLine.split(separator: part, omittingEmptySubsequences: false)
+    let invalidLine = part == "}}" ? "}" : pieces.joined(separator: replacement)
     let error = #expect(throws: HistoryReadError.self) {
-      try HistoryReader.read(Array("\(Self.good)\n\(wrong)\n".utf8))
+      try HistoryReader.read(Array("\(Self.validLine)\n\(invalidLine)\n".utf8))
     }
     #expect(error?.line == 2)
     #expect(error?.description.contains(message) == true, "\(error?.description ?? "none")")
   }
 
-  @Test func `limits hold`() throws {
-    let two = Array("\(Self.good)\n\n\(Self.good)".utf8)
+  @Test func `record count and line length limits are enforced`() throws {
+    let two = Array("\(Self.validLine)\n\n\(Self.validLine)".utf8)
     #expect(try HistoryReader.read(two).records.count == 2)
     var limits = HistoryLimits()
     limits.recordsMax = 1
@@ -118,33 +118,33 @@ import Testing
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `damaged texts are read or refused, never more`(seed: UInt64) {
+  func `corrupt input is parsed or rejected without trapping`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var writer = HistoryWriter()
-    let text = writer.text(of: History.of(Self.everything))
+    let text = writer.text(of: History.of(Self.allRecords))
     for _ in 0..<25 {
-      var damaged = text
+      var corrupt = text
       for _ in 0...random.next(below: 3) {
-        damaged[random.next(below: damaged.count)] = UInt8(random.next(below: 256))
+        corrupt[random.next(below: corrupt.count)] = UInt8(random.next(below: 256))
       }
       do {
-        let history = try HistoryReader.read(damaged)
+        let history = try HistoryReader.read(corrupt)
         #expect(history.records.count <= text.count)
       } catch {
-        #expect(error.line >= 1 && error.line <= Self.everything.count + 4)
+        #expect(error.line >= 1 && error.line <= Self.allRecords.count + 4)
       }
     }
   }
 
-  @Test func `a full history takes no more`() {
+  @Test func `a full history rejects further records`() {
     var history = History(capacity: 2)
-    let ticket = history.begin(client: 1, key: "k", operation: .get, at: 5)
-    #expect(ticket != nil && !history.isFull)
+    let handle = history.begin(client: 1, key: "k", operation: .get, at: 5)
+    #expect(handle != nil && !history.isFull)
     #expect(history.begin(client: 2, key: "k", operation: .get, at: 6) != nil)
     #expect(history.begin(client: 3, key: "k", operation: .get, at: 7) == nil)
-    #expect(history.isFull && !history.append(Self.everything[0]))
-    if let ticket { history.answer(ticket, .absent, at: 9) }
+    #expect(history.isFull && !history.append(Self.allRecords[0]))
+    if let handle { history.complete(handle, .absent, at: 9) }
     #expect(history.records.map(\.result) == [.absent, .unknown])
-    #expect(history.records[0].answered == 9)
+    #expect(history.records[0].returned == 9)
   }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct LinearizabilityTests {
   @Test(arguments: 1...60 as ClosedRange<UInt64>)
-  func `what a real register did is linearizable`(seed: UInt64) {
+  func `the history of an atomic register is linearizable`(seed: UInt64) {
     var run = RegisterRun()
     run.refusedPercent = seed % 3 == 0 ? 10 : 0
     run.values = seed % 4 == 0 ? 3 : 0
@@ -14,7 +14,7 @@ import Testing
   }
 
   @Test(arguments: 1...120 as ClosedRange<UInt64>)
-  func `answers that got lost do not make a register wrong`(seed: UInt64) {
+  func `lost responses cause no false violations`(seed: UInt64) {
     var run = RegisterRun()
     run.unknownPercent = 5 + seed % 40
     run.values = seed % 3 == 0 ? 4 : 0
@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: 1...40 as ClosedRange<UInt64>)
-  func `the search agrees with all permutations of true histories`(seed: UInt64) {
+  func `the search agrees with brute force on valid histories`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     for _ in 0..<25 {
       var run = small(&random)
@@ -35,7 +35,7 @@ import Testing
   }
 
   @Test(arguments: 1...60 as ClosedRange<UInt64>)
-  func `the search agrees with all permutations of altered histories`(seed: UInt64) {
+  func `the search agrees with brute force on altered histories`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     var violated = 0
     for _ in 0..<50 {
@@ -45,7 +45,7 @@ import Testing
       let report = Linearizability.check(history)
       #expect(
         report.outcome == (expected ? .linearizable : .violated),
-        "\(history.records.map(\.sentence).joined(separator: "\n"))")
+        "\(history.records.map(\.summary).joined(separator: "\n"))")
       if !expected { violated += 1 }
     }
     #expect((3..<50).contains(violated))
@@ -68,7 +68,7 @@ import Testing
     for _ in 0...random.next(below: 2) {
       let index = random.next(below: records.count)
       let record = records[index]
-      guard let answered = record.answered else { continue }
+      guard let returned = record.returned else { continue }
       var result = record.result
       let version = 1 + random.next(below: UInt64(records.count))
       switch result {
@@ -84,17 +84,16 @@ import Testing
       default: break
       }
       guard record.operation.admits(result) else { continue }
-      let later: UInt64 = random.next(below: 3) == 0 ? random.next(in: 0...39) : 0
+      let delay: UInt64 = random.next(below: 3) == 0 ? random.next(in: 0...39) : 0
       records[index] = HistoryRecord(
         client: record.client, key: record.key, operation: record.operation, result: result,
-        call: record.call + later, answered: answered + later)
+        call: record.call + delay, returned: returned + delay)
     }
     return History.of(records)
   }
 }
 
 extension History {
-  /// A history of these records.
   static func of(_ records: [HistoryRecord]) -> History {
     var history = History(capacity: max(1, records.count))
     for record in records { _ = history.append(record) }

@@ -2,37 +2,37 @@ import Histories
 import Testing
 
 @Suite struct TimelineTests {
-  /// The names of elements still open at the end, or `nil` when one is closed out of order.
-  private func open(_ markup: String) -> [String]? {
-    var open: [String] = []
+  /// Returns the names of elements still open at the end, or `nil` when one is closed out of order.
+  private func openElements(_ markup: String) -> [String]? {
+    var openElements: [String] = []
     for piece in markup.split(separator: "<", omittingEmptySubsequences: false).dropFirst() {
       guard let end = piece.firstIndex(of: ">") else { return nil }
       let tag = piece[..<end]
       let name = String(tag.prefix { $0 != " " && $0 != "\n" && $0 != "/" })
       if tag.hasPrefix("!") || tag.hasPrefix("meta") || tag.hasSuffix("/") { continue }
       guard tag.hasPrefix("/") else {
-        open.append(name)
+        openElements.append(name)
         continue
       }
-      guard open.popLast() == String(tag.dropFirst()) else { return nil }
+      guard openElements.popLast() == String(tag.dropFirst()) else { return nil }
     }
-    return open
+    return openElements
   }
 
-  @Test func `picture and page are well formed and stand alone`() {
+  @Test func `the SVG and HTML are well formed and self-contained`() {
     for timeline in [SampleRun.partition(), SampleRun.crashes()] {
       let (svg, html) = (timeline.svg, timeline.html)
-      #expect(open(svg) == [] && open(html) == [])
+      #expect(openElements(svg) == [] && openElements(html) == [])
       #expect(svg.hasPrefix("<svg xmlns=\"http://www.w3.org/2000/svg\""))
       #expect(html.contains(svg) && html.hasPrefix("<!doctype html>"))
-      for word in ["<script", "href", "src=", "@import", "<link"] {
-        #expect(!html.contains(word), "\(word)")
+      for fragment in ["<script", "href", "src=", "@import", "<link"] {
+        #expect(!html.contains(fragment), "\(fragment)")
       }
       #expect(html.split(separator: "://").count == 2, "only the name space of SVG is an address")
     }
   }
 
-  @Test func `a picture is a function of its timeline`() {
+  @Test func `rendering is deterministic`() {
     #expect(SampleRun.partition().html == SampleRun.partition().html)
   }
 
@@ -54,7 +54,7 @@ import Testing
     ] { #expect(html.contains(part), "\(part)") }
   }
 
-  @Test func `texts from outside cannot become markup`() {
+  @Test func `untrusted strings are escaped`() {
     let hostile = "\"><script>alert('x')</script>&\u{0}\u{1B}"
     var timeline = Timeline(title: hostile, start: 0, end: 100)
     timeline.subtitle = hostile
@@ -65,19 +65,19 @@ import Testing
     verdict.addLost(hostile)
     verdict.addConflict(ControlVerdict.Conflict(key: hostile, policy: hostile, detail: hostile))
     verdict.expectations = [ControlVerdict.Expectation(hostile, found: hostile, isMet: false)]
-    verdict.judge(
+    verdict.check(
       .of([
         HistoryRecord(
           client: 1, key: hostile, operation: .get, result: .value(hostile, version: 1), call: 1,
-          answered: 2)
+          returned: 2)
       ]))
     timeline.verdict = verdict
     let html = timeline.html
-    #expect(!html.contains("<script") && open(html) == [])
+    #expect(!html.contains("<script") && openElements(html) == [])
     #expect(!html.unicodeScalars.contains("\u{0}") && !html.unicodeScalars.contains("\u{1B}"))
   }
 
-  @Test func `what lies outside of the run or the bounds does not break the picture`() {
+  @Test func `out-of-range times and excess faults do not break the SVG`() {
     var timeline = Timeline(title: "bounds", start: 1_000, end: .max)
     let node = timeline.addNode("n")
     timeline.add(.down, node: node, from: 0, to: .max)
@@ -85,16 +85,16 @@ import Testing
     timeline.addFault("early", at: 5)
     timeline.setConvergence(at: 5)
     timeline.addWrites([
-      WriteAttempt(tier: .local, call: 5, answered: nil, outcome: .unknown),
-      WriteAttempt(tier: .local, call: .max, answered: .max, outcome: .acknowledged),
+      WriteAttempt(tier: .local, call: 5, returned: nil, outcome: .unknown),
+      WriteAttempt(tier: .local, call: .max, returned: .max, outcome: .acknowledged),
     ])
     for number in 0..<(Timeline.faultsMax + 3) {
       timeline.addFault("f", at: 2_000 + UInt64(number))
     }
     #expect(timeline.convergence == nil)
     let svg = timeline.svg
-    #expect(open(svg) == [] && svg.contains("3 more not drawn") && svg.contains("down for"))
+    #expect(openElements(svg) == [] && svg.contains("3 more not drawn") && svg.contains("down for"))
     #expect(!svg.contains("paused"))
-    #expect(open(Timeline(title: "empty", start: 0, end: 1).html) == [])
+    #expect(openElements(Timeline(title: "empty", start: 0, end: 1).html) == [])
   }
 }

@@ -4,10 +4,10 @@ import Testing
 
 @Suite struct WriteGapsTests {
   private func attempt(
-    _ call: UInt64, _ answered: UInt64?, _ outcome: WriteAttempt.Outcome = .acknowledged,
+    _ call: UInt64, _ returned: UInt64?, _ outcome: WriteAttempt.Outcome = .acknowledged,
     tier: WriteTier = .ordered
   ) -> WriteAttempt {
-    WriteAttempt(tier: tier, call: call, answered: answered, outcome: outcome)
+    WriteAttempt(tier: tier, call: call, returned: returned, outcome: outcome)
   }
 
   @Test func `pauses lie between successes, outages between faults and successes`() {
@@ -33,14 +33,14 @@ import Testing
     #expect(gaps.outageMax == 50 && gaps.outages.first?.isClosed == false)
   }
 
-  @Test func `tiers that nobody tried are left out`() {
+  @Test func `tiers without attempts are omitted`() {
     let all = WriteGaps.ofAllTiers(
       in: [attempt(1, 2), attempt(1, 2, tier: .local)], from: 0, to: 10)
     #expect(all.map(\.tier) == [.local, .ordered])
   }
 
   @Test(arguments: 1...30 as ClosedRange<UInt64>)
-  func `pauses cover the run, and the longest is the longest`(seed: UInt64) {
+  func `pauses cover the run, and their maximum is the largest gap`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
     let attempts = (0..<15).map { _ in
       let call = random.next(in: 0...900)
@@ -48,15 +48,15 @@ import Testing
     }
     let gaps = WriteGaps(of: .ordered, in: attempts, from: 0, to: 1_000)
     #expect(gaps.longestPauses.reduce(0) { $0 + $1.nanoseconds } == 1_000)
-    // The other way round: no instant has success as far away as the longest pause allows.
-    let ends = [0] + attempts.compactMap(\.answered).sorted() + [1_000]
+    // Cross-check against the largest gap between consecutive successes.
+    let ends = [0] + attempts.compactMap(\.returned).sorted() + [1_000]
     #expect(gaps.pauseMax == zip(ends, ends.dropFirst()).map { $1 - $0 }.max())
   }
 
-  @Test func `writes of the control state are attempts of the ordered tier`() {
+  @Test func `control plane writes count as attempts of the ordered tier`() {
     let put = HistoryRecord(
       client: 1, key: "k", operation: .put(value: "v"), result: .written(version: 1), call: 5,
-      answered: 9)
+      returned: 9)
     #expect(WriteAttempt(put) == attempt(5, 9))
     let lost = HistoryRecord(client: 1, key: "k", operation: .delete(expected: nil), call: 5)
     #expect(WriteAttempt(lost) == attempt(5, nil, .unknown))

@@ -1,13 +1,13 @@
-/// Judges what watches delivered against what is known to have been written.
+/// A checker of watch events against the known writes.
 ///
-/// Each `watch` operation of a history covers the revisions above its `after` up to and including
-/// its `through`; a stream is recorded as one such operation per part, each resuming where the last
-/// ended. Deliveries are judged against writes whose revision was told, and against each other:
-/// what one watch delivered was written, so every watch that covers it has to deliver it. Events of
-/// one revision have different keys: one command can change several.
+/// Each `watch` operation covers the revisions in (`after`, `through`]. A stream is recorded as one
+/// operation per segment, each resuming where the last ended. Events are checked against writes of
+/// known revision and against each other: a change that one watch delivered must be delivered by
+/// every watch that covers it. One command can change several keys, so events may share a revision
+/// if their keys differ.
 package enum WatchCheck {
   /// A key at a revision.
-  private struct Place: Hashable {
+  private struct ChangeID: Hashable {
     let revision: UInt64
     let key: [UInt8]
   }
@@ -18,31 +18,31 @@ package enum WatchCheck {
     let value: [UInt8]?
   }
 
-  /// What is known of the writes.
+  /// The writes of a history.
   private struct Writes {
-    /// Writes whose revision was told.
-    var known: [Place: Change] = [:]
-    /// Writes whose revision was not told.
-    var open: Set<Change> = []
-    /// Other changes that a watch delivered, the first to do so counting.
-    var delivered: [Place: Change] = [:]
-    /// All of them, in the order of revisions.
-    var places: [Place] = []
+    /// Writes of known revision.
+    var known: [ChangeID: Change] = [:]
+    /// Writes of unknown revision.
+    var indeterminate: Set<Change> = []
+    /// Other changes that a watch delivered; the first delivery wins.
+    var delivered: [ChangeID: Change] = [:]
+    /// The keys of `known` and `delivered`, in revision order.
+    var ids: [ChangeID] = []
   }
 
   /// Checks every watch of the history.
-  package static func check(_ history: History) -> HistoryFaults {
-    var faults = HistoryFaults()
+  package static func check(_ history: History) -> HistoryViolations {
+    var violations = HistoryViolations()
     let writes = writes(of: history)
     for record in history.records {
       guard case .watch(let after) = record.operation,
         case .observed(let through, let events) = record.result
       else { continue }
-      checkOrder(events, within: (after, through), record, &faults)
-      checkOrigin(events, writes, record, &faults)
-      checkGaps(events, within: (after, through), writes.places, record, &faults)
+      checkOrder(events, within: (after, through), record, &violations)
+      checkOrigin(events, writes, record, &violations)
+      checkGaps(events, within: (after, through), writes.ids, record, &violations)
     }
-    return faults
+    return violations
   }
 
   private static func writes(of history: History) -> Writes {
@@ -50,21 +50,21 @@ package enum WatchCheck {
     for record in history.records {
       guard let change = change(by: record) else { continue }
       if let revision = record.writtenVersion {
-        writes.known[Place(revision: revision, key: change.key)] = change
+        writes.known[ChangeID(revision: revision, key: change.key)] = change
       } else if record.result == .unknown || record.result == .deleted(version: nil) {
-        writes.open.insert(change)
+        writes.indeterminate.insert(change)
       }
     }
     for record in history.records {
       guard case .observed(_, let events) = record.result else { continue }
       for event in events {
-        let (place, change) = parts(of: event)
-        if writes.known[place] == nil, writes.delivered[place] == nil {
-          writes.delivered[place] = change
+        let (id, change) = parts(of: event)
+        if writes.known[id] == nil, writes.delivered[id] == nil {
+          writes.delivered[id] = change
         }
       }
     }
-    writes.places = (Array(writes.known.keys) + writes.delivered.keys).sorted {
+    writes.ids = (Array(writes.known.keys) + writes.delivered.keys).sorted {
       $0.revision != $1.revision
         ? $0.revision < $1.revision : $0.key.lexicographicallyPrecedes($1.key)
     }
@@ -80,18 +80,18 @@ package enum WatchCheck {
     }
   }
 
-  private static func parts(of event: WatchEvent) -> (Place, Change) {
+  private static func parts(of event: WatchEvent) -> (ChangeID, Change) {
     let key = Array(event.key.utf8)
     let change = Change(key: key, value: event.value.map { Array($0.utf8) })
-    return (Place(revision: event.revision, key: key), change)
+    return (ChangeID(revision: event.revision, key: key), change)
   }
 
   private static func checkOrder(
     _ events: [WatchEvent], within range: (after: UInt64, through: UInt64),
-    _ record: HistoryRecord, _ faults: inout HistoryFaults
+    _ record: HistoryRecord, _ violations: inout HistoryViolations
   ) {
     var last = range.after
-    var seen: Set<Place> = []
+    var seen: Set<ChangeID> = []
     for event in events {
       let detail =
         if event.revision <= range.after || event.revision < last {
@@ -104,7 +104,7 @@ package enum WatchCheck {
           ""
         }
       if !detail.isEmpty {
-        faults.add(.watchOrder, record.key, "\(detail), to client \(record.client)")
+        violations.add(.watchOrder, record.key, "\(detail), to client \(record.client)")
       }
       last = max(last, event.revision)
     }
@@ -112,38 +112,38 @@ package enum WatchCheck {
 
   private static func checkOrigin(
     _ events: [WatchEvent], _ writes: Writes, _ record: HistoryRecord,
-    _ faults: inout HistoryFaults
+    _ violations: inout HistoryViolations
   ) {
     for event in events {
-      let (place, change) = parts(of: event)
+      let (id, change) = parts(of: event)
       let isWatched = change.key.starts(with: record.key.utf8)
       let isWritten =
-        writes.known[place].map { $0 == change }
-        ?? (writes.open.contains(change) && writes.delivered[place] == change)
+        writes.known[id].map { $0 == change }
+        ?? (writes.indeterminate.contains(change) && writes.delivered[id] == change)
       guard !isWatched || !isWritten else { continue }
       let value = event.value.map { "\"\($0)\"" } ?? "a removal"
-      faults.add(
+      violations.add(
         .watchInvention, record.key,
         "\(value) of \"\(event.key)\" at revision \(event.revision), to client \(record.client)")
     }
   }
 
   private static func checkGaps(
-    _ events: [WatchEvent], within range: (after: UInt64, through: UInt64), _ places: [Place],
-    _ record: HistoryRecord, _ faults: inout HistoryFaults
+    _ events: [WatchEvent], within range: (after: UInt64, through: UInt64), _ ids: [ChangeID],
+    _ record: HistoryRecord, _ violations: inout HistoryViolations
   ) {
-    var (low, high) = (0, places.count)
+    var (low, high) = (0, ids.count)
     while low < high {
       let middle = (low + high) / 2
-      if places[middle].revision <= range.after { low = middle + 1 } else { high = middle }
+      if ids[middle].revision <= range.after { low = middle + 1 } else { high = middle }
     }
     let delivered = Set(events.map { parts(of: $0).0 })
-    for place in places[low...].prefix(while: { $0.revision <= range.through })
-    where place.key.starts(with: record.key.utf8) && !delivered.contains(place) {
-      let key = String(decoding: place.key, as: UTF8.self)
-      faults.add(
+    for id in ids[low...].prefix(while: { $0.revision <= range.through })
+    where id.key.starts(with: record.key.utf8) && !delivered.contains(id) {
+      let key = String(decoding: id.key, as: UTF8.self)
+      violations.add(
         .watchGap, record.key,
-        "revision \(place.revision) of \"\(key)\" is missing, to client \(record.client)")
+        "revision \(id.revision) of \"\(key)\" is missing, to client \(record.client)")
     }
   }
 }

@@ -1,28 +1,26 @@
-/// The times without a successful write of one tier.
+/// The intervals without a successful write at one consistency level.
 ///
-/// A *pause* is the time between consecutive successes, in the order of their answers; the time
-/// from the start to the first success and from the last one to the end count too. An *outage* is
-/// the time from a fault to the next success, which is what a fault costs whoever writes then.
+/// A *pause* is the time between consecutive successful responses, or between one and the start or
+/// end of the run. An *outage* is the time from a fault to the next success: the unavailability
+/// that a writer sees.
 package struct WriteGaps: Equatable, Sendable {
-  /// A time without success.
+  /// An interval without a successful write.
   package struct Gap: Equatable, Sendable {
     /// The last success or the fault before it, in nanoseconds.
     package let start: UInt64
     /// The success that ended it, or the end of the run.
     package let end: UInt64
-    /// Writes that were called in it: 0 means that nobody tried.
+    /// The number of writes attempted during the gap.
     package let attempts: Int
     /// Whether a success ended it.
     package let isClosed: Bool
 
-    /// Its length in nanoseconds.
     package var nanoseconds: UInt64 { end - start }
   }
 
-  /// The longest pauses are kept up to this many.
+  /// The capacity of `longestPauses`.
   package static let longestMax = 20
 
-  /// The tier.
   package let tier: WriteTier
   /// Writes that were acknowledged.
   package let acknowledged: Int
@@ -30,43 +28,41 @@ package struct WriteGaps: Equatable, Sendable {
   package let unknown: Int
   /// Writes that were refused.
   package let refused: Int
-  /// The longest pauses, in the order of time.
+  /// The longest pauses, in chronological order.
   package let longestPauses: [Gap]
-  /// The middle one of all pauses, in nanoseconds; 0 without any.
+  /// The median pause in nanoseconds; 0 if there are none.
   package let pauseMedian: UInt64
-  /// The longest of all pauses.
   package let pauseMax: UInt64
   /// One outage per fault, in the order of the faults.
   package let outages: [Gap]
-  /// The middle one of all outages, in nanoseconds; 0 without any.
+  /// The median outage in nanoseconds; 0 if there are none.
   package let outageMedian: UInt64
-  /// The longest of all outages.
   package let outageMax: UInt64
 
-  /// Measures one tier from `start` to `end`; attempts of other tiers are left out.
+  /// Measures one level from `start` to `end`, ignoring attempts at other levels.
   package init(
     of tier: WriteTier, in attempts: [WriteAttempt], faults: [UInt64] = [], from start: UInt64,
     to end: UInt64
   ) {
     precondition(start <= end, "a run from \(start) to \(end)")
-    let own = attempts.filter { $0.tier == tier }
+    let matching = attempts.filter { $0.tier == tier }
     self.tier = tier
-    acknowledged = own.count { $0.outcome == .acknowledged }
-    unknown = own.count { $0.outcome == .unknown }
-    refused = own.count { $0.outcome == .refused }
-    let scale = Scale(own, from: start, to: end)
-    let pauses = scale.pauses()
+    acknowledged = matching.count { $0.outcome == .acknowledged }
+    unknown = matching.count { $0.outcome == .unknown }
+    refused = matching.count { $0.outcome == .refused }
+    let times = AttemptTimes(matching, from: start, to: end)
+    let pauses = times.pauses()
     longestPauses =
       pauses.sorted { ($1.nanoseconds, $0.start) < ($0.nanoseconds, $1.start) }
       .prefix(Self.longestMax).sorted { $0.start < $1.start }
     pauseMedian = Self.median(pauses)
     pauseMax = pauses.lazy.map(\.nanoseconds).max() ?? 0
-    outages = faults.sorted().filter { $0 >= start && $0 < end }.map(scale.outage)
+    outages = faults.sorted().filter { $0 >= start && $0 < end }.map(times.outage)
     outageMedian = Self.median(outages)
     outageMax = outages.lazy.map(\.nanoseconds).max() ?? 0
   }
 
-  /// Measures every tier that was tried.
+  /// Measures every level that has attempts.
   package static func ofAllTiers(
     in attempts: [WriteAttempt], faults: [UInt64] = [], from start: UInt64, to end: UInt64
   ) -> [WriteGaps] {
@@ -74,7 +70,7 @@ package struct WriteGaps: Equatable, Sendable {
       .map { WriteGaps(of: $0, in: attempts, faults: faults, from: start, to: end) }
   }
 
-  /// The middle length; of an even number, the mean of the middle two.
+  /// Returns the median length; for an even count, the mean of the middle two.
   private static func median(_ gaps: [Gap]) -> UInt64 {
     let lengths = gaps.map(\.nanoseconds).sorted()
     guard !lengths.isEmpty else { return 0 }
@@ -85,8 +81,8 @@ package struct WriteGaps: Equatable, Sendable {
   }
 }
 
-/// The calls and the successes of one tier in the order of time.
-private struct Scale {
+/// The sorted call and success times of one consistency level.
+private struct AttemptTimes {
   let calls: [UInt64]
   let successes: [UInt64]
   let start: UInt64
@@ -95,7 +91,7 @@ private struct Scale {
   init(_ attempts: [WriteAttempt], from start: UInt64, to end: UInt64) {
     calls = attempts.map(\.call).sorted()
     successes =
-      attempts.compactMap { $0.outcome == .acknowledged ? $0.answered : nil }
+      attempts.compactMap { $0.outcome == .acknowledged ? $0.returned : nil }
       .filter { $0 >= start && $0 <= end }.sorted()
     self.start = start
     self.end = end

@@ -1,51 +1,49 @@
-/// How far a write had to get before its client was told that it is done.
+/// The consistency level that a write must reach before it is acknowledged.
 package enum WriteTier: String, CaseIterable, Sendable {
-  /// Synced on the node that took it.
+  /// Synced on the home node.
   case local
   /// Synced on a majority of the voters.
   case quorum
-  /// Finalized by the validators, and executed on the node that took it.
+  /// Finalized by the validators, and executed on the home node.
   case final
-  /// In the one order of the control log.
+  /// Committed to the Raft log.
   case ordered
 }
 
-/// One write and what its client was told.
+/// A write and its result.
 package struct WriteAttempt: Equatable, Sendable {
-  /// What a client was told.
+  /// The result as the client saw it.
   package enum Outcome: String, CaseIterable, Sendable {
-    /// That it is done.
     case acknowledged
-    /// Nothing, or that the outcome is unknown.
+    /// No response, or an indeterminate one.
     case unknown
-    /// That it was refused and has no effect.
+    /// Rejected without effect.
     case refused
   }
 
-  /// What had to be reached.
   package let tier: WriteTier
-  /// When it was called, in nanoseconds.
+  /// The call time, in nanoseconds.
   package let call: UInt64
-  /// When the client was told; `nil` when it never was.
-  package let answered: UInt64?
-  /// What the client was told.
+  /// The response time; `nil` if there was no response.
+  package let returned: UInt64?
   package let outcome: Outcome
-  /// The node that was asked, from 0; `nil` if the attempt says nothing of its availability.
+  /// The zero-based index of the target node; `nil` if the attempt does not reflect its
+  /// availability.
   package var node: Int?
 
-  /// Makes an attempt; what was never answered is unknown.
-  package init(tier: WriteTier, call: UInt64, answered: UInt64?, outcome: Outcome, node: Int? = nil)
+  /// An attempt without a response must have the outcome `unknown`.
+  package init(tier: WriteTier, call: UInt64, returned: UInt64?, outcome: Outcome, node: Int? = nil)
   {
-    precondition(answered != nil || outcome == .unknown, "\(outcome) without an instant")
-    precondition(answered ?? call >= call, "answered at \(answered ?? 0), called at \(call)")
+    precondition(returned != nil || outcome == .unknown, "\(outcome) without an instant")
+    precondition(returned ?? call >= call, "answered at \(returned ?? 0), called at \(call)")
     self.tier = tier
     self.call = call
-    self.answered = answered
+    self.returned = returned
     self.outcome = outcome
     self.node = node
   }
 
-  /// The attempt that a record of the control state was; `nil` when it was no write.
+  /// Converts a control plane record; `nil` if it is not a write.
   package init?(_ record: HistoryRecord, node: Int? = nil) {
     switch record.operation {
     case .put, .compareAndSet, .delete: break
@@ -55,12 +53,12 @@ package struct WriteAttempt: Equatable, Sendable {
     switch record.result {
     case .unknown: outcome = .unknown
     case .refused: outcome = .refused
-    // A conflict is an answer of the ordered tier as good as a new version.
+    // A conflict shows that the `ordered` level is available, just as a new version does.
     case .written, .deleted, .absent, .conflict, .value, .acquired, .held, .released, .lost,
       .observed:
       outcome = .acknowledged
     }
     self.init(
-      tier: .ordered, call: record.call, answered: record.answered, outcome: outcome, node: node)
+      tier: .ordered, call: record.call, returned: record.returned, outcome: outcome, node: node)
   }
 }

@@ -1,26 +1,26 @@
-/// Calls and returns of operations that are not placed yet, in the order of time, as a linked list
-/// from which an operation is lifted and to which it is given back in reverse order.
+/// A chronological linked list of the calls and returns of operations that are not yet linearized.
+/// Operations are lifted out and restored in reverse order.
 ///
-/// Nodes `0..<count` are calls in the order of time, `count..<2 * count` the returns of the same
-/// operations. At equal instants calls come first: such operations count as concurrent.
+/// Nodes `0..<count` are the calls in time order, and `count..<2 * count` the matching returns. On
+/// ties calls come first, so such operations count as concurrent.
 struct EventList {
   private var next: [Int32]
   private var previous: [Int32]
-  private let isReturning: [Bool]
+  private let hasReturn: [Bool]
   private let count: Int
 
-  /// The node before the first.
+  /// The sentinel node.
   private var head: Int { 2 * count }
 
   init(_ operations: [KeyHistory.Definite]) {
     count = operations.count
-    isReturning = operations.map { $0.answered != nil }
+    hasReturn = operations.map { $0.returned != nil }
     var events: [(at: UInt64, isReturn: Bool, node: Int32)] = []
     events.reserveCapacity(2 * count)
     for (index, operation) in operations.enumerated() {
       events.append((operation.call, false, Int32(index)))
-      if let answered = operation.answered {
-        events.append((answered, true, Int32(index + operations.count)))
+      if let returned = operation.returned {
+        events.append((returned, true, Int32(index + operations.count)))
       }
     }
     events.sort {
@@ -39,8 +39,8 @@ struct EventList {
     previous[2 * count] = last
   }
 
-  /// Collects the operations called before the first return among those not placed, and returns
-  /// the operation that returns first; `nil` when none does.
+  /// Collects the operations called before the first remaining return. Returns the operation of
+  /// that return, or `nil` if there is none.
   func candidates(into candidates: inout [Int32]) -> Int? {
     candidates.removeAll(keepingCapacity: true)
     var node = Int(next[head])
@@ -54,12 +54,12 @@ struct EventList {
 
   mutating func lift(_ operation: Int) {
     unlink(operation)
-    if isReturning[operation] { unlink(operation + count) }
+    if hasReturn[operation] { unlink(operation + count) }
   }
 
-  /// Gives back what was lifted; only in the reverse order.
-  mutating func giveBack(_ operation: Int) {
-    if isReturning[operation] { relink(operation + count) }
+  /// Restores the most recently lifted operation.
+  mutating func unlift(_ operation: Int) {
+    if hasReturn[operation] { relink(operation + count) }
     relink(operation)
   }
 

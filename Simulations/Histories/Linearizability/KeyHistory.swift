@@ -1,15 +1,14 @@
-/// The operations of one key, prepared for the search.
+/// The operations on one key, prepared for the search.
 ///
-/// Operations that must have happened are *definite*: answered ones, and unknown writes whose value
-/// nobody else wrote and somebody read, which tells their version too. The other unknown writes
-/// are *possible*. Equal ones among them are exchangeable, so each class of them is used in the
-/// order of its calls.
+/// *Definite* operations must have taken effect: completed ones, and unknown writes of a unique
+/// value that a client read, which also reveals their version. Other unknown writes are *possible*.
+/// Equal possible writes are interchangeable, so each equivalence class is consumed in call order.
 struct KeyHistory {
   struct Definite {
     var step: RegisterStep
     let call: UInt64
     /// `nil` for an unknown write that was observed.
-    let answered: UInt64?
+    let returned: UInt64?
     /// The index of the record.
     let record: Int
     /// The rank of the write by its version, among those of known version; -1 for others.
@@ -26,22 +25,22 @@ struct KeyHistory {
   private(set) var definite: [Definite] = []
   private(set) var possible: [Possible] = []
   /// For each known version, in ascending order: how many definite steps require it.
-  private(set) var requirers: [Int32] = []
-  /// The places of the versions that writes have, by the rank of the write.
-  private(set) var places: [Int32] = []
+  private(set) var dependents: [Int32] = []
+  /// The version index of each write, by rank.
+  private(set) var versionIndices: [Int32] = []
   /// Classes that may happen at any version.
   private(set) var versionless: [Int] = []
   /// Classes that require a version, in the order of the versions.
   private(set) var versioned: [(version: UInt64, group: Int)] = []
-  /// Those of them that can find their version at a write of unknown version, and are of use there:
-  /// no write is known to have that version, and what they leave can be told from what they found.
+  /// The `versioned` classes worth trying after a write of unknown version: no known write has
+  /// their required version, and their effect is observable.
   private(set) var revealing: [(version: UInt64, group: Int)] = []
   /// For each known version, whether a definite write has it.
   private(set) var isWritten: [Bool] = []
-  /// The value's text by number.
+  /// The interned values, by number.
   private(set) var values: [String] = []
 
-  /// Takes the records of the key; `records` are their indices in `history`.
+  /// `records` holds the indices in `history` of the key's records.
   init(_ records: [Int], of history: [HistoryRecord]) {
     var numbers: [[UInt8]: Int32] = [:]
     var unknown: [Definite] = []
@@ -50,7 +49,7 @@ struct KeyHistory {
       guard let step = step(of: record, &numbers) else { continue }
       let isUnknown = record.result == .unknown
       let entry = Definite(
-        step: step, call: record.call, answered: isUnknown ? nil : record.answered, record: index)
+        step: step, call: record.call, returned: isUnknown ? nil : record.returned, record: index)
       if isUnknown { unknown.append(entry) } else { definite.append(entry) }
     }
     resolve(unknown)
@@ -58,7 +57,7 @@ struct KeyHistory {
     rank()
   }
 
-  /// Finds out which unknown writes must have happened, and classes the others.
+  /// Determines which unknown writes must have taken effect, and groups the rest into classes.
   private mutating func resolve(_ unknown: [Definite]) {
     guard !unknown.isEmpty else { return }
     var writers = [Int](repeating: 0, count: values.count)
@@ -81,12 +80,12 @@ struct KeyHistory {
         }
         if seen[Int(value)] == nil { entry.step.effect = .write(Register.unseen) }
       }
-      let place = (call: entry.call, record: entry.record)
+      let invocation = (call: entry.call, record: entry.record)
       if let index = classes[entry.step] {
-        possible[index].calls.append(place)
+        possible[index].calls.append(invocation)
       } else {
         classes[entry.step] = possible.count
-        possible.append(Possible(step: entry.step, calls: [place]))
+        possible.append(Possible(step: entry.step, calls: [invocation]))
       }
     }
   }
@@ -98,26 +97,26 @@ struct KeyHistory {
     var versions = definite.compactMap(\.step.requiredVersion)
     versions += writes.compactMap { definite[$0].step.version }
     versions.sort()
-    var place: [UInt64: Int32] = [:]
-    for version in versions where place[version] == nil { place[version] = Int32(place.count) }
-    requirers = [Int32](repeating: 0, count: place.count)
+    var indexOf: [UInt64: Int32] = [:]
+    for version in versions where indexOf[version] == nil { indexOf[version] = Int32(indexOf.count) }
+    dependents = [Int32](repeating: 0, count: indexOf.count)
     for index in definite.indices {
-      definite[index].step.place = definite[index].step.version.flatMap { place[$0] } ?? -1
-      guard let required = definite[index].step.requiredVersion.flatMap({ place[$0] }) else {
+      definite[index].step.versionIndex = definite[index].step.version.flatMap { indexOf[$0] } ?? -1
+      guard let required = definite[index].step.requiredVersion.flatMap({ indexOf[$0] }) else {
         continue
       }
-      definite[index].step.requiredPlace = required
-      requirers[Int(required)] += 1
+      definite[index].step.requiredIndex = required
+      dependents[Int(required)] += 1
     }
-    isWritten = [Bool](repeating: false, count: place.count)
+    isWritten = [Bool](repeating: false, count: indexOf.count)
     for (rank, index) in writes.enumerated() {
-      isWritten[Int(definite[index].step.place)] = true
+      isWritten[Int(definite[index].step.versionIndex)] = true
       definite[index].rank = Int32(rank)
-      places.append(definite[index].step.place)
+      versionIndices.append(definite[index].step.versionIndex)
     }
     for index in possible.indices {
       if let version = possible[index].step.requiredVersion {
-        possible[index].step.requiredPlace = place[version] ?? -1
+        possible[index].step.requiredIndex = indexOf[version] ?? -1
         versioned.append((version, index))
       } else {
         versionless.append(index)
@@ -126,7 +125,7 @@ struct KeyHistory {
     versioned.sort { ($0.version, $0.group) < ($1.version, $1.group) }
     revealing = versioned.filter { _, group in
       let step = possible[group].step
-      let isTaken = step.requiredPlace >= 0 && isWritten[Int(step.requiredPlace)]
+      let isTaken = step.requiredIndex >= 0 && isWritten[Int(step.requiredIndex)]
       return !isTaken && step.effect != .write(Register.unseen)
     }
   }
@@ -135,7 +134,7 @@ struct KeyHistory {
 // MARK: - Steps
 
 extension KeyHistory {
-  /// What the record says about the register; `nil` when it says nothing.
+  /// Returns the record's register step; `nil` if it does not constrain the register.
   private mutating func step(
     of record: HistoryRecord, _ numbers: inout [[UInt8]: Int32]
   ) -> RegisterStep? {
@@ -162,7 +161,7 @@ extension KeyHistory {
     }
   }
 
-  /// The demand that the register has this version, 0 for none.
+  /// Returns the requirement that the register has this version; 0 means absent.
   private static func at(_ version: UInt64) -> RegisterStep.Requirement {
     version == 0 ? .absent : .present(value: nil, version: version)
   }
@@ -177,7 +176,7 @@ extension KeyHistory {
     }
   }
 
-  /// The number of a value; values are equal when their bytes are.
+  /// Interns a value by its bytes and returns its number.
   private mutating func number(of value: String, _ numbers: inout [[UInt8]: Int32]) -> Int32 {
     let bytes = Array(value.utf8)
     if let number = numbers[bytes] { return number }

@@ -1,30 +1,30 @@
-/// A linearizability checker for histories of the control state.
+/// A linearizability checker for histories of the control plane.
 ///
-/// Each key is judged alone: a history is linearizable if its part for every key is (Herlihy and
-/// Wing 1990, locality; Horn and Kroening, "Faster linearizability checking via
+/// Each key is checked independently: a history is linearizable if its part for every key is
+/// (Herlihy and Wing 1990, locality; Horn and Kroening, "Faster linearizability checking via
 /// P-compositionality", 2015, as Porcupine does). The search within a key is that of Wing and Gong
-/// (1993) with the memory of Lowe ("Testing for linearizability", 2017). The model is a register
-/// whose writes take ever higher versions.
+/// (1993) with the memoization of Lowe ("Testing for linearizability", 2017). The model is a
+/// register whose writes have increasing versions.
 ///
-/// Unknown outcomes may have taken effect at any time after their call, or never. Keys are taken to
-/// be absent at first. Operations whose return equals another's call count as concurrent.
+/// Unknown outcomes may have taken effect at any time after their call, or never. Keys are
+/// initially absent. Operations whose return equals another's call count as concurrent.
 ///
 /// Deviation: where versions are known they decide the order of writes, which makes the search
 /// linear for histories without unknown outcomes.
 package enum Linearizability {
   /// The verdict on all keys.
   package enum Outcome: String, Sendable {
-    /// Every key has an order that explains what clients saw.
+    /// Every key has a linearization.
     case linearizable
     /// At least one key has none.
     case violated = "not linearizable"
-    /// No key was found violated, but for some the search was too long.
+    /// No violation was found, but the search exceeded its limits for some key.
     case undecided
   }
 
-  /// How much work a check may do.
+  /// The work budget of a check.
   package struct Limits: Sendable {
-    /// Steps for one key; a step looks at one candidate in one configuration.
+    /// Steps for one key; a step examines one candidate in one configuration.
     package var stepsPerKeyMax = 20_000_000
     /// Steps for all keys.
     package var stepsMax = 200_000_000
@@ -32,21 +32,20 @@ package enum Linearizability {
     package init() {}
   }
 
-  /// What a check found.
+  /// The result of a check.
   package struct Report: Sendable {
-    /// The verdict.
     package var outcome = Outcome.linearizable
-    /// Keys that had operations to judge.
+    /// The number of keys checked.
     package var keyCount = 0
-    /// Operations that were judged; those refused, and reads never answered, say nothing.
+    /// The number of operations checked, excluding rejected ones and reads without a response.
     package var operationCount = 0
     /// Steps that the search took.
     package var stepCount = 0
-    /// The keys that have no order, fewest operations first.
+    /// The non-linearizable keys, fewest operations first.
     package var violatedKeys: [String] = []
-    /// The keys whose search was too long.
+    /// The keys whose search exceeded the limits.
     package var undecidedKeys: [String] = []
-    /// Why the first of `violatedKeys` has no order.
+    /// The counterexample for the first of `violatedKeys`.
     package var explanation: OrderFailure?
   }
 
@@ -81,16 +80,16 @@ package enum Linearizability {
     return report
   }
 
-  /// The records of each key that say something about it, smallest group first.
+  /// Groups the indices of register operations by key, smallest group first.
   private static func groups(of records: [HistoryRecord]) -> [[Int]] {
-    var places: [[UInt8]: Int] = [:]
+    var groupIndices: [[UInt8]: Int] = [:]
     var groups: [[Int]] = []
-    for (index, record) in records.enumerated() where record.isOfRegister {
+    for (index, record) in records.enumerated() where record.constrainsRegister {
       let key = Array(record.key.utf8)
-      if let place = places[key] {
-        groups[place].append(index)
+      if let groupIndex = groupIndices[key] {
+        groups[groupIndex].append(index)
       } else {
-        places[key] = groups.count
+        groupIndices[key] = groups.count
         groups.append([index])
       }
     }
@@ -99,8 +98,8 @@ package enum Linearizability {
 }
 
 extension HistoryRecord {
-  /// Whether the record says something about the value of its key.
-  var isOfRegister: Bool {
+  /// Whether the record constrains the value of its key.
+  var constrainsRegister: Bool {
     switch operation {
     case .get: result != .unknown && result != .refused
     case .put, .compareAndSet, .delete: result != .refused

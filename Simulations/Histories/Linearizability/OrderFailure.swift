@@ -1,40 +1,39 @@
-/// Why a key has no order: the longest one found, and what cannot come next in it.
+/// A counterexample for one key: the longest linearizable prefix and the operations that cannot
+/// extend it.
 package struct OrderFailure: Sendable, Equatable {
   /// An operation that would have to come next.
   package struct Stuck: Sendable, Equatable {
-    /// The operation.
     package let record: HistoryRecord
-    /// Why it cannot.
+    /// The reason it cannot come next.
     package let reason: String
   }
 
-  /// Operations that cannot come next are listed up to this many.
+  /// The capacity of `stuck`.
   package static let stuckMax = 8
 
-  /// The key.
   package let key: String
-  /// The key's operations that must have happened.
+  /// The number of definite operations on the key.
   package let operationCount: Int
-  /// How many of them the longest order has.
+  /// The length of the longest prefix, in definite operations.
   package let placedCount: Int
-  /// The end of that order.
+  /// The last operations of the prefix.
   package let last: [HistoryRecord]
-  /// What the register holds after it.
+  /// The register's state after the prefix.
   package let register: String
   /// One of these would have to come next, and none can.
   package let stuck: [Stuck]
 
   init(_ deadEnd: PlacementSearch.DeadEnd, of history: KeyHistory, in records: [HistoryRecord]) {
-    let names = RegisterNames(history: history, records: records)
+    let formatter = RegisterFormatter(history: history, records: records)
     key = history.definite.first.map { records[$0.record].key } ?? ""
     operationCount = history.definite.count
     placedCount = deadEnd.placedCount
     last = deadEnd.last.map { records[$0] }
-    register = names.text(deadEnd.register)
+    register = formatter.text(deadEnd.register)
     stuck = deadEnd.candidates.prefix(Self.stuckMax).map { index in
       let operation = history.definite[Int(index)]
       return Stuck(
-        record: records[operation.record], reason: names.reason(operation, at: deadEnd))
+        record: records[operation.record], reason: formatter.reason(operation, at: deadEnd))
     }
   }
 
@@ -42,18 +41,18 @@ package struct OrderFailure: Sendable, Equatable {
   package var lines: [String] {
     var lines = ["key \"\(key)\": \(placedCount) of \(operationCount) operations can be linearized"]
     if placedCount > last.count { lines.append("  …") }
-    lines += last.map { "  \($0.sentence)" }
+    lines += last.map { "  \($0.summary)" }
     lines.append("then the register holds \(register), and none of these can come next:")
     for operation in stuck {
-      lines.append("  \(operation.record.sentence)")
+      lines.append("  \(operation.record.summary)")
       lines.append("    \(operation.reason)")
     }
     return lines
   }
 }
 
-/// Words for what a search works with.
-private struct RegisterNames {
+/// A formatter of search state for failure messages.
+private struct RegisterFormatter {
   let history: KeyHistory
   let records: [HistoryRecord]
 
@@ -73,7 +72,7 @@ private struct RegisterNames {
       let earlier = write(rank: deadEnd.placedWrites), earlier.step.version != step.version
     {
       let version = earlier.step.version ?? 0
-      return "version \(version) comes before it: \(records[earlier.record].sentence)"
+      return "version \(version) comes before it: \(records[earlier.record].summary)"
     }
     if step.applied(to: register) != nil {
       return "version \(register.version) would be overwritten before other operations observe it"
@@ -82,9 +81,9 @@ private struct RegisterNames {
     case .anything: break
     case .absent:
       if register.value != Register.absent { return "the key exists" }
-    case .present(let wanted, let version):
+    case .present(let expected, let version):
       guard register.value != Register.absent else { return "the key is absent" }
-      if let wanted, wanted != register.value { return writers(of: wanted, version: version) }
+      if let expected, expected != register.value { return writers(of: expected, version: version) }
       if let version, version != register.version { return "version \(version) is not current" }
     }
     return "its version \(step.version ?? 0) is not above \(register.version)"
@@ -104,7 +103,7 @@ private struct RegisterNames {
         : "no client wrote \"\(text)\""
     }
     guard let written = writer.step.version, let version, written != version else {
-      return "\"\(text)\" was written by \(records[writer.record].sentence)"
+      return "\"\(text)\" was written by \(records[writer.record].summary)"
     }
     return "\"\(text)\" was written at version \(written), not at \(version)"
   }

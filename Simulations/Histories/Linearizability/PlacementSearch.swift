@@ -1,8 +1,9 @@
-/// Looks for an order of one key's operations that a register could have gone through.
+/// A search for a linearization of one key's operations. To *place* an operation is to append it to
+/// the order.
 ///
 /// A depth-first search in the manner of Wing and Gong: the next operation in the order must have
-/// been called before the first return among those not placed. Configurations that were tried are
-/// remembered (Lowe). Four rules cut the search without changing its answer:
+/// been called before the first return among those not placed. Visited configurations are memoized
+/// (Lowe). Four rules prune the search without changing its result:
 ///
 /// 1. An operation that can happen now and changes nothing is placed at once: in every order that
 ///    has it later, it can be moved here.
@@ -17,20 +18,20 @@ struct PlacementSearch {
     let choice: Choice
     let register: Register
     let isAfterPossible: Bool
-    /// Where the alternatives to this choice begin; they end where those of the next frame begin.
+    /// The start index of this choice's alternatives, which end where the next frame's begin.
     let alternatives: Int
   }
 
   /// Placements that a dead end keeps for its explanation.
   static let lastMax = 8
 
-  /// Configurations that are remembered, about 150 bytes each.
+  /// The limit on memoized configurations, about 150 bytes each.
   static let configurationsMax = 1_000_000
 
   private let history: KeyHistory
   private var events: EventList
   private var register = Register()
-  private var requirers: [Int32]
+  private var dependents: [Int32]
   private var used: [Int32]
   private var placedWrites = 0
   private var placedCount = 0
@@ -39,35 +40,35 @@ struct PlacementSearch {
   private var frames: [Frame] = []
   private var alternatives: [Choice] = []
   private var candidates: [Int32] = []
-  private var tried: Set<[UInt64]> = []
+  private var visited: Set<[UInt64]> = []
   private var deadEnd = DeadEnd()
-  /// Configurations looked at, each weighing the operations that were candidates in it.
+  /// The configurations examined, each weighted by its number of candidates.
   private(set) var steps = 0
 
   init(_ history: KeyHistory) {
     self.history = history
     events = EventList(history.definite)
-    requirers = history.requirers
+    dependents = history.dependents
     used = [Int32](repeating: 0, count: history.possible.count)
   }
 
   /// Searches, with at most about `stepsMax` steps.
   mutating func run(stepsMax: Int) -> Outcome {
     while placedCount < history.definite.count {
-      guard steps < stepsMax, tried.count < Self.configurationsMax else { return .exhausted }
+      guard steps < stepsMax, visited.count < Self.configurationsMax else { return .exhausted }
       let first = events.candidates(into: &candidates)
       steps += 1 + candidates.count
-      if let free = candidates.first(where: { isFree(Int($0)) }) {
-        place(free, alternatives: alternatives.count)
+      if let read = candidates.first(where: { isEnabledRead(Int($0)) }) {
+        place(read, alternatives: alternatives.count)
         continue
       }
       let start = alternatives.count
-      if !isKnown(first) { collectAlternatives(until: first) }
+      if !wasVisited(first) { collectAlternatives(until: first) }
       if start == alternatives.count {
-        noteDeadEnd()
+        recordDeadEnd()
         guard backtrack() else { return .stuck(deadEnd) }
       } else {
-        // The first collected is the last tried: alternatives are taken from the end.
+        // Alternatives are popped from the end, so reverse them to try the first one first.
         alternatives[start...].reverse()
         place(alternatives.removeLast(), alternatives: start)
       }
@@ -80,7 +81,7 @@ struct PlacementSearch {
 
 extension PlacementSearch {
   /// Whether the operation can happen now and changes nothing (rule 1).
-  private func isFree(_ index: Int) -> Bool {
+  private func isEnabledRead(_ index: Int) -> Bool {
     let step = history.definite[index].step
     return step.effect == .none && step.applied(to: register) == register
   }
@@ -89,9 +90,9 @@ extension PlacementSearch {
     for index in candidates where canPlace(history.definite[Int(index)]) {
       alternatives.append(index)
     }
-    let end = first.flatMap { history.definite[$0].answered } ?? .max
+    let end = first.flatMap { history.definite[$0].returned } ?? .max
     if register.value != Register.absent {
-      // Of the classes that require a version, those whose version the register can have.
+      // Try only the classes whose required version the register can have.
       let groups = register.isExact ? history.versioned : history.revealing
       var (low, high) = (0, groups.count)
       while low < high {
@@ -111,7 +112,7 @@ extension PlacementSearch {
     let possible = history.possible[group]
     let count = Int(used[group])
     guard count < possible.calls.count, possible.calls[count].call <= end,
-      canPlace(possible.step, isRequirer: false)
+      canPlace(possible.step, isDefinite: false)
     else { return }
     alternatives.append(-1 - Int32(group))
   }
@@ -119,40 +120,40 @@ extension PlacementSearch {
   private func canPlace(_ operation: KeyHistory.Definite) -> Bool {
     if operation.rank >= 0 {
       guard operation.rank == placedWrites else { return false }  // Rule 2.
-      let own = operation.step.requiredPlace
-      for place in lastPlace..<Int(operation.step.place) {
-        guard requirers[place] == (own == place ? 1 : 0) else { return false }  // Rule 3.
+      let own = operation.step.requiredIndex
+      for index in lastVersionIndex..<Int(operation.step.versionIndex) {
+        guard dependents[index] == (own == index ? 1 : 0) else { return false }  // Rule 3.
       }
     }
-    // A version that a known write has is not that of an unknown write.
-    let required = Int(operation.step.requiredPlace)
+    // An unknown write cannot have the version of a known write.
+    let required = Int(operation.step.requiredIndex)
     if !register.isExact, required >= 0, history.isWritten[required] { return false }
-    return canPlace(operation.step, isRequirer: true)
+    return canPlace(operation.step, isDefinite: true)
   }
 
-  private func canPlace(_ step: RegisterStep, isRequirer: Bool) -> Bool {
+  private func canPlace(_ step: RegisterStep, isDefinite: Bool) -> Bool {
     if isAfterPossible, step.requirement == .anything { return false }  // Rule 4.
-    let place = register.place
-    if step.effect != .none, place >= 0 {
-      let own: Int32 = isRequirer && step.requiredPlace == place ? 1 : 0
-      guard requirers[Int(place)] == own else { return false }  // Rule 3.
+    let index = register.versionIndex
+    if step.effect != .none, index >= 0 {
+      let own: Int32 = isDefinite && step.requiredIndex == index ? 1 : 0
+      guard dependents[Int(index)] == own else { return false }  // Rule 3.
     }
     return step.applied(to: register) != nil
   }
 
-  /// Where the versions begin that nothing placed is above.
-  private var lastPlace: Int {
-    placedWrites > 0 ? Int(history.places[placedWrites - 1]) : 0
+  /// The version index of the last placed write of known version, or 0.
+  private var lastVersionIndex: Int {
+    placedWrites > 0 ? Int(history.versionIndices[placedWrites - 1]) : 0
   }
 
-  /// Whether this configuration was tried before; remembers it if not.
+  /// Returns whether this configuration was visited, and memoizes it if not.
   ///
-  /// What was called before the first open return and is no candidate is placed, and nothing that
-  /// was called later is: so the candidates and that return stand for the set of all placed ones.
-  private mutating func isKnown(_ first: Int?) -> Bool {
-    // Without an alternative to fall back to, this configuration cannot be met again, and if none
-    // was remembered, it was not met before.
-    guard !alternatives.isEmpty || !tried.isEmpty else { return false }
+  /// The placed operations are exactly the non-candidates called before the first remaining return,
+  /// so the candidates and that return identify the set.
+  private mutating func wasVisited(_ first: Int?) -> Bool {
+    // With nothing to backtrack to, this configuration cannot recur; with nothing memoized, it is
+    // new.
+    guard !alternatives.isEmpty || !visited.isEmpty else { return false }
     var key: [UInt64] = []
     key.reserveCapacity(candidates.count + 8)
     key.append(first.map { UInt64($0) } ?? .max)
@@ -160,12 +161,12 @@ extension PlacementSearch {
     let isExact: UInt64 = register.isExact ? 1 : 0
     let isAfter: UInt64 = isAfterPossible ? 2 : 0
     key.append(UInt64(UInt32(bitPattern: register.value)) << 2 | isExact | isAfter)
-    key.append(UInt64(UInt32(bitPattern: register.place)) << 32 | UInt64(candidates.count))
+    key.append(UInt64(UInt32(bitPattern: register.versionIndex)) << 32 | UInt64(candidates.count))
     for candidate in candidates { key.append(UInt64(candidate)) }
     for (group, count) in used.enumerated() where count > 0 {
       key.append(UInt64(group) << 32 | UInt64(count))
     }
-    return !tried.insert(key).inserted
+    return !visited.insert(key).inserted
   }
 }
 
@@ -185,7 +186,7 @@ extension PlacementSearch {
     }
     let operation = history.definite[Int(choice)]
     apply(operation.step)
-    if operation.step.requiredPlace >= 0 { requirers[Int(operation.step.requiredPlace)] -= 1 }
+    if operation.step.requiredIndex >= 0 { dependents[Int(operation.step.requiredIndex)] -= 1 }
     if operation.rank >= 0 { placedWrites += 1 }
     isAfterPossible = false
     placedCount += 1
@@ -199,7 +200,7 @@ extension PlacementSearch {
     register = next
   }
 
-  /// Undoes placements up to the last with an alternative, and takes that; `false` without one.
+  /// Undoes placements until one has an alternative, and places that. Returns `false` if none has.
   private mutating func backtrack() -> Bool {
     while let frame = frames.popLast() {
       undo(frame)
@@ -219,13 +220,13 @@ extension PlacementSearch {
       return
     }
     let operation = history.definite[Int(frame.choice)]
-    events.giveBack(Int(frame.choice))
+    events.unlift(Int(frame.choice))
     placedCount -= 1
     if operation.rank >= 0 { placedWrites -= 1 }
-    if operation.step.requiredPlace >= 0 { requirers[Int(operation.step.requiredPlace)] += 1 }
+    if operation.step.requiredIndex >= 0 { dependents[Int(operation.step.requiredIndex)] += 1 }
   }
 
-  private mutating func noteDeadEnd() {
+  private mutating func recordDeadEnd() {
     guard placedCount > deadEnd.placedCount else { return }
     deadEnd.placedCount = placedCount
     deadEnd.register = register

@@ -1,30 +1,30 @@
-/// What one key holds during a search: a register with a version, or nothing.
+/// The state of one key during a search: a versioned value, or absent.
 ///
-/// The version of a write whose answer was never seen is unknown. Then `version` is the least it
-/// can be, and `isExact` is false until an operation reveals it. Every write takes a version above
-/// the last, so leaving room for one integer per unknown write is all that must be remembered.
+/// A write without a response has an unknown version. `version` is then a lower bound, and
+/// `isExact` is false until an operation reveals it. Versions strictly increase, so it suffices to
+/// reserve one integer per unknown write.
 struct Register: Hashable {
   /// The value's number, `Register.absent` when there is none.
   var value: Int32 = Register.absent
-  /// The place of the version among the key's known versions; -1 when it is none of them.
-  var place: Int32 = -1
-  /// The version, or the least it can be.
+  /// The index of the version among the key's known versions, or -1.
+  var versionIndex: Int32 = -1
+  /// The version, or its lower bound.
   var version: UInt64 = 0
-  /// Whether `version` is the version itself.
+  /// Whether `version` is exact rather than a lower bound.
   var isExact = true
 
   static let absent: Int32 = -1
-  /// The value of unknown writes that nobody read: they are present, and equal to each other.
+  /// The shared value of all unknown writes that no client read.
   static let unseen: Int32 = -2
 }
 
-/// What an operation demands of the register and does to it, as far as its answer tells.
+/// An operation's precondition and effect on the register, as far as its response reveals them.
 struct RegisterStep: Hashable {
   enum Requirement: Hashable {
-    /// An unconditional write: no demand.
+    /// An unconditional write.
     case anything
     case absent
-    /// A value, and where they are known, which one and of what version.
+    /// The key exists, with this value and version if they are known.
     case present(value: Int32?, version: UInt64?)
   }
 
@@ -38,10 +38,10 @@ struct RegisterStep: Hashable {
   var effect: Effect = .none
   /// The version of the effect; `nil` when unknown.
   var version: UInt64?
-  /// The place of `version` among the key's known versions; -1 when it is none of them.
-  var place: Int32 = -1
-  /// The place of the version that is required; -1 when it is none of the known.
-  var requiredPlace: Int32 = -1
+  /// The index of `version` among the key's known versions, or -1.
+  var versionIndex: Int32 = -1
+  /// The index of the required version among the key's known versions, or -1.
+  var requiredIndex: Int32 = -1
 
   /// The version that the register must have, when the step names one.
   var requiredVersion: UInt64? {
@@ -51,7 +51,7 @@ struct RegisterStep: Hashable {
     }
   }
 
-  /// The register afterwards, or `nil` when the operation cannot happen to this one.
+  /// Returns the register after this step, or `nil` if the step is not applicable.
   func applied(to register: Register) -> Register? {
     guard var next = admitted(by: register) else { return nil }
     let value: Int32
@@ -68,12 +68,12 @@ struct RegisterStep: Hashable {
       next.version += 1
     }
     next.value = value
-    next.place = place
+    next.versionIndex = versionIndex
     next.isExact = version != nil || value == Register.absent
     return next
   }
 
-  /// The register with what the demand reveals of it, or `nil` when the demand is not met.
+  /// Returns the register refined by the requirement, or `nil` if the requirement is not met.
   private func admitted(by register: Register) -> Register? {
     switch requirement {
     case .anything: return register
@@ -86,7 +86,7 @@ struct RegisterStep: Hashable {
       guard version >= register.version else { return nil }
       var revealed = register
       revealed.version = version
-      revealed.place = requiredPlace
+      revealed.versionIndex = requiredIndex
       revealed.isExact = true
       return revealed
     }

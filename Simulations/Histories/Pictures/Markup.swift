@@ -1,8 +1,8 @@
-/// Text of SVG or HTML, built from escaped parts.
+/// An SVG or HTML builder that escapes its input.
 struct Markup {
   private(set) var text = ""
 
-  /// Appends an element that ends where it begins.
+  /// Appends a self-closing element.
   mutating func empty(_ name: String, _ attributes: KeyValuePairs<String, String>) {
     open(name, attributes, end: "/>\n")
   }
@@ -12,14 +12,14 @@ struct Markup {
     element(name, [:], content)
   }
 
-  /// Appends an element that holds text, and a second text that shows when it is pointed at.
+  /// Appends an element with text and an optional tooltip.
   mutating func element(
     _ name: String, _ attributes: KeyValuePairs<String, String>, _ content: String,
-    hint: String? = nil
+    tooltip: String? = nil
   ) {
     open(name, attributes, end: ">")
     text += Self.escaped(content)
-    if let hint { text += "<title>\(Self.escaped(hint))</title>" }
+    if let tooltip { text += "<title>\(Self.escaped(tooltip))</title>" }
     text += "</\(name)>\n"
   }
 
@@ -46,7 +46,7 @@ struct Markup {
     text += end
   }
 
-  /// The text with everything replaced that markup gives a meaning to, or XML does not admit.
+  /// Escapes markup characters, and replaces characters that XML forbids.
   static func escaped(_ text: String) -> String {
     var escaped = ""
     escaped.reserveCapacity(text.utf8.count)

@@ -1,17 +1,17 @@
-/// What happened in a run, to be drawn: nodes, faults, leaders, writes and the verdict.
+/// The data of a run's chart: nodes, faults, leaders, writes and the verdict.
 ///
-/// All instants are nanoseconds of the run's clock; what lies outside of the run is cut off. The
-/// numbers of intervals and faults are bounded; what is beyond the bound is counted and said so.
+/// Instants are nanoseconds on the run's clock, clipped to the run. Intervals and faults beyond
+/// their limits are counted and reported as omitted.
 package struct Timeline: Sendable {
-  /// What a node is other than up.
+  /// A node state that the chart highlights.
   package enum NodeState: Equatable, Sendable {
-    /// The process is not there.
+    /// The process is not running.
     case down
-    /// The process is there and stands still.
+    /// The process is suspended.
     case paused
     /// Its disk or its links are slowed.
     case slow
-    /// It leads the control log in this term.
+    /// It is the Raft leader in this term.
     case leader(term: UInt64)
   }
 
@@ -34,34 +34,28 @@ package struct Timeline: Sendable {
     let node: Int?
   }
 
-  /// Successes and failures of one tier, counted in equal parts of the run.
+  /// A histogram over time of successful and failed writes at one consistency level.
   struct Strip: Sendable {
     let tier: WriteTier
     var successes = [Int](repeating: 0, count: Timeline.binCount)
     var failures = [Int](repeating: 0, count: Timeline.binCount)
   }
 
-  /// Nodes of a picture.
   package static let nodesMax = 128
-  /// Intervals of node states, and of partitions.
+  /// The limit on state intervals, and separately on partitions.
   package static let intervalsMax = 20_000
-  /// Marks of faults.
   package static let faultsMax = 500
-  /// Parts of the run that writes are counted in.
+  /// The number of time bins per strip.
   static let binCount = 348
 
   /// The scenario's name or another title.
   package let title: String
-  /// A line below the title.
   package var subtitle = ""
-  /// When the run began.
   package let start: UInt64
-  /// When the run ended.
   package let end: UInt64
-  /// The judgement on the run.
   package var verdict: ControlVerdict?
   package var questions: [QuestionRecord] = []
-  /// When all nodes held the same again.
+  /// The time at which all nodes converged.
   package private(set) var convergence: UInt64?
 
   private(set) var nodes: [String] = []
@@ -69,10 +63,10 @@ package struct Timeline: Sendable {
   private(set) var partitions: [Partition] = []
   private(set) var faults: [Fault] = []
   private(set) var strips: [Strip] = []
-  /// Intervals and faults that were not kept.
+  /// The number of intervals and faults beyond the limits.
   private(set) var omittedCount = 0
 
-  /// Starts the picture of a run; `end` is after `start`.
+  /// Requires `start < end`.
   package init(title: String, start: UInt64, end: UInt64) {
     precondition(start < end, "a run from \(start) to \(end)")
     self.title = title
@@ -80,27 +74,27 @@ package struct Timeline: Sendable {
     self.end = end
   }
 
-  /// Adds a node below the others and returns its number, counted from 0.
+  /// Appends a node and returns its index.
   package mutating func addNode(_ name: String) -> Int {
     precondition(nodes.count < Self.nodesMax, "more than \(Self.nodesMax) nodes in a picture")
     nodes.append(name)
     return nodes.count - 1
   }
 
-  /// Adds a time in which a node was not just up.
+  /// Adds an interval that a node spent in `state`.
   package mutating func add(_ state: NodeState, node: Int, from start: UInt64, to end: UInt64) {
     precondition(nodes.indices.contains(node), "node \(node) of \(nodes.count)")
-    guard let (start, end) = cut(start, end) else { return }
+    guard let (start, end) = clipped(start, end) else { return }
     guard intervals.count < Self.intervalsMax else { return omittedCount += 1 }
     intervals.append(Interval(node: node, state: state, start: start, end: end))
   }
 
-  /// Adds a time in which nodes of different groups could not reach each other.
+  /// Adds a network partition between `groups`.
   package mutating func addPartition(_ groups: [[Int]], from start: UInt64, to end: UInt64) {
     for node in groups.joined() {
       precondition(nodes.indices.contains(node), "node \(node) of \(nodes.count)")
     }
-    guard let (start, end) = cut(start, end) else { return }
+    guard let (start, end) = clipped(start, end) else { return }
     guard partitions.count < Self.intervalsMax else { return omittedCount += 1 }
     partitions.append(Partition(groups: groups, start: start, end: end))
   }
@@ -113,11 +107,10 @@ package struct Timeline: Sendable {
     faults.append(Fault(label: label, at: instant, node: node))
   }
 
-  /// Counts writes into the strips of their tiers, at the instant of the answer, or of the call
-  /// when there was none.
+  /// Bins writes by consistency level and response time, or call time if there was no response.
   package mutating func addWrites(_ attempts: some Sequence<WriteAttempt>) {
     for attempt in attempts {
-      let instant = attempt.answered ?? attempt.call
+      let instant = attempt.returned ?? attempt.call
       guard instant >= start, instant <= end else { continue }
       let bin = min(Self.binCount - 1, Int(scaled(instant, to: UInt64(Self.binCount))))
       let strip = strip(of: attempt.tier)
@@ -128,12 +121,12 @@ package struct Timeline: Sendable {
     }
   }
 
-  /// Notes when all nodes held the same again.
+  /// Records when all nodes converged.
   package mutating func setConvergence(at instant: UInt64) {
     convergence = instant >= start && instant <= end ? instant : nil
   }
 
-  /// The place of an instant on a scale that is `width` long, 0 at the start of the run.
+  /// Maps an instant of the run to `0...width`.
   func scaled(_ instant: UInt64, to width: UInt64) -> UInt64 {
     let offset = min(max(instant, start), end) - start
     let product = offset.multipliedFullWidth(by: width)
@@ -141,9 +134,9 @@ package struct Timeline: Sendable {
     return offset == end - start ? width : (end - start).dividingFullWidth(product).quotient
   }
 
-  private func cut(_ start: UInt64, _ end: UInt64) -> (UInt64, UInt64)? {
-    let cut = (max(start, self.start), min(end, self.end))
-    return cut.0 < cut.1 ? cut : nil
+  private func clipped(_ start: UInt64, _ end: UInt64) -> (UInt64, UInt64)? {
+    let clipped = (max(start, self.start), min(end, self.end))
+    return clipped.0 < clipped.1 ? clipped : nil
   }
 
   private mutating func strip(of tier: WriteTier) -> Int {

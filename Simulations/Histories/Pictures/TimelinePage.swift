@@ -1,4 +1,4 @@
-/// Writes the page around a timeline's picture.
+/// The renderer of the HTML page around a timeline's chart.
 enum TimelinePage {
   static func html(of timeline: Timeline) -> String {
     var page = Markup()
@@ -11,7 +11,7 @@ enum TimelinePage {
     page.raw("</figure>\n")
     if let verdict = timeline.verdict {
       page.group("div", ["class": "columns"]) { page in
-        page.group("section") { page in figures(verdict, &page) }
+        page.group("section") { page in statistics(verdict, &page) }
         page.group("section") { page in expectations(verdict, &page) }
       }
       tiers(verdict, &page)
@@ -22,11 +22,11 @@ enum TimelinePage {
     return page.text
   }
 
-  private static func figures(_ verdict: ControlVerdict, _ page: inout Markup) {
+  private static func statistics(_ verdict: ControlVerdict, _ page: inout Markup) {
     page.element("h2", "Figures")
     page.group("table") { page in
-      for figure in verdict.figures {
-        row([figure.name, figure.value], bad: figure.isBad ? 1 : nil, &page)
+      for statistic in verdict.statistics {
+        row([statistic.name, statistic.value], bad: statistic.isFailure ? 1 : nil, &page)
       }
       if let seed = verdict.seed { row(["seed", "\(seed)"], &page) }
     }
@@ -100,7 +100,7 @@ enum TimelinePage {
     }
     list("Skipped statements", verdict.skipped, of: verdict.skipped.count, &page)
     list("Lost writes", verdict.lost, of: verdict.lostCount, &page)
-    list("Faults found", verdict.faults.kept.map(\.line), of: verdict.faults.count, &page)
+    list("Faults found", verdict.violations.kept.map(\.line), of: verdict.violations.count, &page)
     if !verdict.conflicts.isEmpty {
       page.element("h2", "Conflicts (\(verdict.conflictCount))")
       page.group("table") { page in

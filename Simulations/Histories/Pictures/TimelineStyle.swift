@@ -1,8 +1,8 @@
-/// Colours and types of the picture and its page, light and dark.
+/// Light and dark style sheets for the chart and its page.
 enum TimelineStyle {
-  /// Classes of the picture. Colours stand as values, not as variables, so that programs that draw
-  /// SVG without a browser show them too.
-  static let picture = """
+  /// The chart's CSS. Colors are literals, because SVG renderers other than browsers may not
+  /// support variables.
+  static let chart = """
     text { font-family: system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif;
       font-size: 12px; fill: #1c2733 }
     .title { font-size: 21px; font-weight: 650 } .strong { font-weight: 600 }
@@ -43,7 +43,7 @@ enum TimelineStyle {
     }
     """
 
-  /// The page around the picture.
+  /// The page's CSS.
   static let page = """
     :root { color-scheme: light dark; --page: #ffffff; --text: #1c2733; --muted: #5b6b7b;
       --line: #dfe6ec; --card: #f4f7fa; --bad: #b3273f }

@@ -1,18 +1,18 @@
-/// What a client asked of the control state.
+/// A client's request to the control plane.
 package enum HistoryOperation: Equatable, Sendable {
   /// Read a key.
   case get
-  /// Write a key, whatever it holds.
+  /// Write a key unconditionally.
   case put(value: String)
   /// Write a key if its version is `expected`; 0 means that the key must be absent.
   case compareAndSet(expected: UInt64, value: String)
   /// Remove a key, if its version is `expected` when that is given.
   case delete(expected: UInt64?)
-  /// Take the lock that the key names.
+  /// Acquire the lock named by the key.
   case lock
-  /// Give back the lock that the key names, taken with this fencing token.
+  /// Release the lock that was acquired with this fencing token.
   case unlock(token: UInt64)
-  /// Receive the changes of all keys that begin with the key, of revisions above `after`.
+  /// Watch the key as a prefix, for changes after revision `after`.
   case watch(after: UInt64)
 
   /// The name in the text form.
@@ -29,30 +29,30 @@ package enum HistoryOperation: Equatable, Sendable {
   }
 }
 
-/// What a client was told.
+/// The result that a client observed.
 package enum HistoryResult: Equatable, Sendable {
-  /// Nothing, or that the outcome is unknown: it took effect once, at any time after the call, or
-  /// never.
+  /// No response, or an indeterminate one: the operation took effect at most once, at any time
+  /// after the call.
   case unknown
-  /// That it was refused before it could take effect: it certainly had none.
+  /// Rejected, definitely without effect.
   case refused
   /// `put`, `compareAndSet`: done, at this version.
   case written(version: UInt64)
-  /// `delete`: a value was removed; the revision of the removal, when it was told.
+  /// `delete`: a value was removed, at this revision if one was reported.
   case deleted(version: UInt64?)
   /// `get`, `delete`: the key was absent.
   case absent
   /// `get`: the value and the version it was written at.
   case value(String, version: UInt64)
-  /// `compareAndSet`, `delete`: the version was another; 0 when the key was absent.
+  /// `compareAndSet`, `delete`: the key had this version instead; 0 if it was absent.
   case conflict(version: UInt64)
   /// `lock`: granted with this fencing token.
   case acquired(token: UInt64)
-  /// `lock`: somebody else has it.
+  /// `lock`: another client holds it.
   case held
-  /// `unlock`: the holder gave it back.
+  /// `unlock`: the holder released it.
   case released
-  /// `unlock`: it was not the holder's any more.
+  /// `unlock`: the client no longer held it.
   case lost
   /// `watch`: the changes of revisions up to and including `through`.
   case observed(through: UInt64, events: [WatchEvent])
@@ -73,9 +73,7 @@ package enum HistoryResult: Equatable, Sendable {
 
 /// One change that a watch delivered.
 package struct WatchEvent: Equatable, Sendable {
-  /// The revision of the change.
   package let revision: UInt64
-  /// The key that changed.
   package let key: String
   /// The new value; `nil` when the key was removed.
   package let value: String?

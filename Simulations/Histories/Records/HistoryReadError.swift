@@ -1,59 +1,58 @@
 package import JSONText
 
-/// What a text may cost its reader.
+/// Resource limits for parsing a history.
 package struct HistoryLimits: Equatable, Sendable {
-  /// Operations of the whole text.
+  /// The maximum number of operations.
   package var recordsMax = History.capacityDefault
-  /// Bytes of one line, which bounds a watch's delivery too.
+  /// The maximum line length, which also bounds a watch's events.
   package var lineBytesMax = 1 << 20
 
   package init() {}
 }
 
-/// Why and where a text is no history.
+/// A parse error in a history, with its line.
 package struct HistoryReadError: Error, Equatable, CustomStringConvertible {
-  /// The rule that the text breaks.
+  /// The cause of the error.
   package enum Reason: Equatable, Sendable {
     /// The line is not JSON.
     case notJSON(JSONError)
     /// The line is longer than the limit.
     case lineTooLong(limit: Int)
-    /// The text has more operations than the limit.
+    /// The input has more operations than the limit.
     case tooManyRecords(limit: Int)
-    /// A member is missing, or its value is of the wrong kind.
-    case invalidMember(String, expected: String)
-    /// A member that the format does not have here.
-    case unexpectedMember(String)
-    /// An operation that the format does not have.
+    /// A field is missing or has the wrong type.
+    case invalidField(String, expected: String)
+    /// A field is not allowed here.
+    case unexpectedField(String)
+    /// The operation name is not recognized.
     case unknownOperation(String)
     /// A result that this operation cannot have.
-    case unfittingResult(operation: String, status: String)
-    /// The answer is earlier than the call.
-    case answeredBeforeCall
+    case mismatchedResult(operation: String, status: String)
+    /// The return time precedes the call time.
+    case returnBeforeCall
     /// There is a result other than `unknown`, and no `return`.
-    case answerWithoutInstant
+    case missingReturn
   }
 
   /// The line, counted from 1.
   package let line: Int
-  /// The broken rule.
   package let reason: Reason
 
-  /// A sentence for people, such as `line 3: "call" must be a whole number from 0`.
+  /// A message, such as `line 3: "key" must be a string`.
   package var description: String {
-    let sentence =
+    let message =
       switch reason {
       case .notJSON(let error): error.description
       case .lineTooLong(let limit): "longer than \(limit) bytes"
       case .tooManyRecords(let limit): "more than \(limit) operations"
-      case .invalidMember(let name, let expected): "\"\(name)\" must be \(expected)"
-      case .unexpectedMember(let name): "\"\(name)\" is not allowed here"
+      case .invalidField(let name, let expected): "\"\(name)\" must be \(expected)"
+      case .unexpectedField(let name): "\"\(name)\" is not allowed here"
       case .unknownOperation(let name): "\"\(name)\" is not a known operation"
-      case .unfittingResult(let operation, let status):
+      case .mismatchedResult(let operation, let status):
         "\(operation) cannot have this result with status \"\(status)\""
-      case .answeredBeforeCall: "\"return\" is earlier than \"call\""
-      case .answerWithoutInstant: "\"return\" is null, but the result is not unknown"
+      case .returnBeforeCall: "\"return\" is earlier than \"call\""
+      case .missingReturn: "\"return\" is null, but the result is not unknown"
       }
-    return "line \(line): \(sentence)"
+    return "line \(line): \(message)"
   }
 }

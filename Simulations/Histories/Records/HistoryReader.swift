@@ -1,12 +1,12 @@
 internal import JSONText
 
-/// Reads the text form of a history, within limits; empty lines are allowed.
+/// A parser for histories in JSON Lines format. It enforces limits and skips empty lines.
 package struct HistoryReader {
   private let limits: HistoryLimits
   private let json: JSONLimits
   private var line = 0
 
-  /// Reads a whole text; the history it returns takes `recordsMax` operations.
+  /// Parses a history, whose capacity is `recordsMax`.
   package static func read(
     _ text: [UInt8], limits: HistoryLimits = HistoryLimits()
   ) throws(HistoryReadError) -> History {
@@ -56,11 +56,11 @@ package struct HistoryReader {
     let call = try number(value, "call")
     let answered = try optionalNumber(value, "return", isRequired: true)
     let result = try result(value, of: operation)
-    if let answered, answered < call { throw failure(.answeredBeforeCall) }
-    if answered == nil, result != .unknown { throw failure(.answerWithoutInstant) }
+    if let answered, answered < call { throw failure(.returnBeforeCall) }
+    if answered == nil, result != .unknown { throw failure(.missingReturn) }
     return HistoryRecord(
       client: client, key: key, operation: operation, result: result, call: call,
-      answered: answered)
+      returned: answered)
   }
 
   private func operation(_ value: JSONValue) throws(HistoryReadError) -> HistoryOperation {
@@ -98,18 +98,18 @@ package struct HistoryReader {
   ) throws(HistoryReadError) -> HistoryResult {
     let value = value["result"] ?? .null
     guard value.object != nil else {
-      throw failure(.invalidMember("result", expected: "an object"))
+      throw failure(.invalidField("result", expected: "an object"))
     }
     let status = try text(value, "status")
-    let (members, result) = try outcome(value, status, of: operation)
-    try check(value, "result", ["status"] + members)
+    let (fields, result) = try outcome(value, status, of: operation)
+    try check(value, "result", ["status"] + fields)
     guard operation.admits(result) else {
-      throw failure(.unfittingResult(operation: operation.name, status: status))
+      throw failure(.mismatchedResult(operation: operation.name, status: status))
     }
     return result
   }
 
-  /// The result, and the members of the object that it was made of.
+  /// Returns the result and the names of the fields that it was parsed from.
   private func outcome(
     _ value: JSONValue, _ status: String, of operation: HistoryOperation
   ) throws(HistoryReadError) -> ([String], HistoryResult) {
@@ -136,13 +136,13 @@ package struct HistoryReader {
       let events = try events(value)
       return (["through", "events"], .observed(through: through, events: events))
     default:
-      throw failure(.unfittingResult(operation: operation.name, status: status))
+      throw failure(.mismatchedResult(operation: operation.name, status: status))
     }
   }
 
   private func events(_ value: JSONValue) throws(HistoryReadError) -> [WatchEvent] {
     guard let elements = value["events"]?.array else {
-      throw failure(.invalidMember("events", expected: "an array"))
+      throw failure(.invalidField("events", expected: "an array"))
     }
     var events: [WatchEvent] = []
     events.reserveCapacity(elements.count)
@@ -158,7 +158,7 @@ package struct HistoryReader {
   }
 }
 
-// MARK: - Members
+// MARK: - Fields
 
 extension HistoryReader {
   private func failure(_ reason: HistoryReadError.Reason) -> HistoryReadError {
@@ -168,40 +168,40 @@ extension HistoryReader {
   private func check(
     _ value: JSONValue, _ name: String, _ allowed: [String]
   ) throws(HistoryReadError) {
-    guard let members = value.object else {
-      throw failure(.invalidMember(name, expected: "an object"))
+    guard let fields = value.object else {
+      throw failure(.invalidField(name, expected: "an object"))
     }
-    for member in members where !allowed.contains(member.key) {
-      throw failure(.unexpectedMember(member.key))
+    for field in fields where !allowed.contains(field.key) {
+      throw failure(.unexpectedField(field.key))
     }
   }
 
   private func text(_ value: JSONValue, _ name: String) throws(HistoryReadError) -> String {
     guard let text = value[name]?.string else {
-      throw failure(.invalidMember(name, expected: "a string"))
+      throw failure(.invalidField(name, expected: "a string"))
     }
     return text
   }
 
   private func number(_ value: JSONValue, _ name: String) throws(HistoryReadError) -> UInt64 {
-    let whole = "an integer from 0 to 18446744073709551615"
+    let expected = "an integer from 0 to 18446744073709551615"
     switch value[name] {
     case .integer(let number) where number >= 0: return UInt64(number)
     case .decimal(let decimal):
-      // Text of digits alone: what exceeds a signed number but not an unsigned one.
+      // Integers above `Int64.max` are parsed as decimals.
       if let number = UInt64(String(decoding: decimal.text, as: UTF8.self)) { return number }
     default: break
     }
-    throw failure(.invalidMember(name, expected: whole))
+    throw failure(.invalidField(name, expected: expected))
   }
 
   private func optionalNumber(
     _ value: JSONValue, _ name: String, isRequired: Bool
   ) throws(HistoryReadError) -> UInt64? {
-    guard let member = value[name] else {
+    guard let field = value[name] else {
       guard isRequired else { return nil }
-      throw failure(.invalidMember(name, expected: "an integer or null"))
+      throw failure(.invalidField(name, expected: "an integer or null"))
     }
-    return member.isNull ? nil : try number(value, name)
+    return field.isNull ? nil : try number(value, name)
   }
 }

@@ -1,12 +1,12 @@
 extension HistoryRecord {
-  /// The operation as a sentence, such as `client 3 put "a" → version 7, 1.200 to 1.350 ms`.
-  package var sentence: String {
-    let end = answered.map { Milliseconds.text($0, decimals: 3) } ?? "no response"
+  /// A one-line description, such as `client 3 put "a" → version 7, 1.200 to 1.350 ms`.
+  package var summary: String {
+    let end = returned.map { Milliseconds.text($0, decimals: 3) } ?? "no response"
     let start = Milliseconds.text(call, decimals: 3)
-    return "client \(client) \(question) → \(answer), \(start) to \(end)"
+    return "client \(client) \(requestText) → \(responseText), \(start) to \(end)"
   }
 
-  private var question: String {
+  private var requestText: String {
     switch operation {
     case .get: "get"
     case .put(let value): "put \"\(value)\""
@@ -18,7 +18,7 @@ extension HistoryRecord {
     }
   }
 
-  private var answer: String {
+  private var responseText: String {
     switch result {
     case .written(let version): "version \(version)"
     case .deleted(let version): "deleted" + (version.map { " at version \($0)" } ?? "")

@@ -4,10 +4,10 @@ internal import JSONText
 package struct HistoryWriter: Sendable {
   private var writer = JSONWriter()
 
-  /// Makes a writer, whose memory is kept between lines.
+  /// Creates a writer that reuses its buffer between lines.
   package init() {}
 
-  /// The whole history.
+  /// Serializes a history.
   package mutating func text(of history: History) -> [UInt8] {
     var text: [UInt8] = []
     text.reserveCapacity(history.records.count * 128)
@@ -15,7 +15,7 @@ package struct HistoryWriter: Sendable {
     return text
   }
 
-  /// Appends one operation and the end of its line.
+  /// Appends one operation and a newline.
   package mutating func append(_ record: HistoryRecord, to text: inout [UInt8]) {
     writer.reset()
     writer.beginObject()
@@ -32,7 +32,7 @@ package struct HistoryWriter: Sendable {
     writer.key("call")
     writer.unsigned(record.call)
     writer.key("return")
-    if let answered = record.answered { writer.unsigned(answered) } else { writer.null() }
+    if let returned = record.returned { writer.unsigned(returned) } else { writer.null() }
     writer.endObject()
     text.append(contentsOf: writer.bytes)
     text.append(UInt8(ascii: "\n"))
@@ -42,31 +42,31 @@ package struct HistoryWriter: Sendable {
     writer.beginObject()
     switch operation {
     case .get, .lock: break
-    case .put(let value): member("value", value)
+    case .put(let value): field("value", value)
     case .compareAndSet(let expected, let value):
-      member("expected", expected)
-      member("value", value)
+      field("expected", expected)
+      field("value", value)
     case .delete(let expected):
-      if let expected { member("expected", expected) }
-    case .unlock(let token): member("token", token)
-    case .watch(let after): member("after", after)
+      if let expected { field("expected", expected) }
+    case .unlock(let token): field("token", token)
+    case .watch(let after): field("after", after)
     }
     writer.endObject()
   }
 
   private mutating func result(_ result: HistoryResult) {
     writer.beginObject()
-    member("status", result.status)
+    field("status", result.status)
     switch result {
     case .unknown, .refused, .absent, .held, .released, .lost, .deleted(nil): break
     case .written(let version), .conflict(let version), .deleted(let version?):
-      member("version", version)
+      field("version", version)
     case .value(let value, let version):
-      member("value", value)
-      member("version", version)
-    case .acquired(let token): member("token", token)
+      field("value", value)
+      field("version", version)
+    case .acquired(let token): field("token", token)
     case .observed(let through, let events):
-      member("through", through)
+      field("through", through)
       writer.key("events")
       writer.beginArray()
       for event in events { self.event(event) }
@@ -77,19 +77,19 @@ package struct HistoryWriter: Sendable {
 
   private mutating func event(_ event: WatchEvent) {
     writer.beginObject()
-    member("revision", event.revision)
-    member("key", event.key)
+    field("revision", event.revision)
+    field("key", event.key)
     writer.key("value")
     if let value = event.value { writer.string(value) } else { writer.null() }
     writer.endObject()
   }
 
-  private mutating func member(_ key: String, _ text: String) {
+  private mutating func field(_ key: String, _ text: String) {
     writer.key(key)
     writer.string(text)
   }
 
-  private mutating func member(_ key: String, _ number: UInt64) {
+  private mutating func field(_ key: String, _ number: UInt64) {
     writer.key(key)
     writer.unsigned(number)
   }

@@ -1,10 +1,10 @@
 extension ControlVerdict {
-  /// The verdict as a table of text, one line each, without the end of the last line.
+  /// The verdict as plain text, without a trailing newline.
   package var text: String {
     var lines = ["\(outcome.rawValue)  \(scenario)" + (seed.map { "  seed \($0)" } ?? ""), ""]
-    let rows = figures
+    let rows = statistics
     let width = rows.map(\.name.count).max() ?? 0
-    lines += rows.map { "  \(Self.pad($0.name, width))  \($0.value)\($0.isBad ? "  ✗" : "")" }
+    lines += rows.map { "  \(Self.pad($0.name, width))  \($0.value)\($0.isFailure ? "  ✗" : "")" }
     lines += tierLines
     for expectation in expectations {
       let mark = expectation.isMet ? "✓" : "✗"
@@ -12,7 +12,7 @@ extension ControlVerdict {
     }
     lines += Self.section("skipped", skipped)
     lines += Self.section("lost writes", lost, of: lostCount)
-    lines += Self.section("faults", faults.kept.map(\.line), of: faults.count)
+    lines += Self.section("faults", violations.kept.map(\.line), of: violations.count)
     lines += Self.section("why", linearizability?.explanation?.lines ?? [])
     lines += Self.section(
       "conflicts", conflicts.map { "\($0.key) (\($0.policy)): \($0.detail)" }, of: conflictCount)

@@ -1,22 +1,21 @@
-/// The judgement on one run of the control plane, simulated or of real processes.
+/// The result of checking one control plane run, simulated or on real processes.
 package struct ControlVerdict: Sendable {
-  /// Whether the run kept all promises.
+  /// The overall result.
   package enum Outcome: String, Sendable {
-    /// It did.
+    /// All guarantees held.
     case pass = "PASS"
-    /// It broke one.
+    /// A guarantee was violated.
     case fail = "FAIL"
-    /// None is known broken, but one could not be judged within the bounds.
+    /// No violation was found, but a check exceeded its limits.
     case undecided = "UNDECIDED"
   }
 
-  /// A promise of the scenario itself, such as a bound on a gap.
+  /// A scenario-specific assertion, such as a bound on a gap.
   package struct Expectation: Equatable, Sendable {
-    /// What was expected, such as `longest ordered gap at most 1 s`.
+    /// The expected condition, such as `longest ordered gap at most 1 s`.
     package let text: String
-    /// What was found, such as `312 ms`.
+    /// The observed value, such as `312 ms`.
     package let found: String
-    /// Whether that is what was expected.
     package let isMet: Bool
 
     package init(_ text: String, found: String, isMet: Bool) {
@@ -26,13 +25,12 @@ package struct ControlVerdict: Sendable {
     }
   }
 
-  /// Two writes that did not know of each other, found when a partition healed.
+  /// Two concurrent writes to one key, found when a partition healed.
   package struct Conflict: Equatable, Sendable {
-    /// What was written twice.
     package let key: String
-    /// The policy that decided.
+    /// The merge policy that resolved the conflict.
     package let policy: String
-    /// What became of it.
+    /// The result of the merge.
     package let detail: String
 
     package init(key: String, policy: String, detail: String) {
@@ -42,81 +40,77 @@ package struct ControlVerdict: Sendable {
     }
   }
 
-  /// Losses and conflicts are kept up to this many each; the counts go on.
+  /// The limit on listed losses, and on listed conflicts. The counts are unbounded.
   package static let listedMax = 100
 
   /// The scenario's name.
   package let scenario: String
-  /// The command that repeats the run.
+  /// The command that reproduces the run.
   package let command: String
   /// The seed, when the run has one.
   package let seed: UInt64?
-  /// How long the run took, in nanoseconds of its clock.
+  /// The duration of the run on its own clock.
   package var nanoseconds: UInt64 = 0
-  /// Figures and gaps of each tier that was tried.
+  /// Statistics for each consistency level that had writes.
   package var tiers: [WriteGaps] = []
-  /// How often leadership changed.
+  /// The number of leader changes.
   package var leaderChanges = 0
-  /// From the end of the last fault until all nodes held the same; `nil` when that never happened.
+  /// The time from the end of the last fault to convergence; `nil` if the nodes never converged.
   package var healNanoseconds: UInt64?
   /// Whether the run had a fault to heal from.
   package var hadFaults = false
-  /// What the check of the control state's history found; `nil` when there was none to check.
+  /// The linearizability report; `nil` if there was no history to check.
   package var linearizability: Linearizability.Report?
-  /// Promises of revisions, locks and watches that were broken.
-  package var faults = HistoryFaults()
-  /// Promises of the scenario.
+  /// Violations of the revision, lock and watch guarantees.
+  package var violations = HistoryViolations()
   package var expectations: [Expectation] = []
   package var workload: WorkloadReport?
   /// The statements of the scenario that had no effect.
   package var skipped: [String] = []
-  /// Acknowledged writes that are not there in the end.
+  /// The number of acknowledged writes missing at the end.
   package private(set) var lostCount = 0
-  /// The first of them, in words.
+  /// Descriptions of the first lost writes.
   package private(set) var lost: [String] = []
-  /// Conflicts that were found.
   package private(set) var conflictCount = 0
-  /// The first of them.
+  /// The first conflicts.
   package private(set) var conflicts: [Conflict] = []
 
-  /// Starts a verdict on a run of which nothing is known yet.
   package init(scenario: String, command: String, seed: UInt64? = nil) {
     self.scenario = scenario
     self.command = command
     self.seed = seed
   }
 
-  /// Notes an acknowledged write that is not there.
+  /// Records the loss of an acknowledged write.
   package mutating func addLost(_ write: String) {
     lostCount += 1
     if lost.count < Self.listedMax { lost.append(write) }
   }
 
-  /// Notes a conflict.
+  /// Records a conflict.
   package mutating func addConflict(_ conflict: Conflict) {
     conflictCount += 1
     if conflicts.count < Self.listedMax { conflicts.append(conflict) }
   }
 
-  /// Judges the history of the control state: linearizability, revisions, locks and watches.
-  package mutating func judge(
+  /// Checks a control plane history: linearizability, revisions, locks and watches.
+  package mutating func check(
     _ history: History, limits: Linearizability.Limits = Linearizability.Limits()
   ) {
     linearizability = Linearizability.check(history, limits: limits)
-    faults.add(RevisionCheck.check(history))
-    faults.add(LockCheck.check(history))
-    faults.add(WatchCheck.check(history))
+    violations.add(RevisionCheck.check(history))
+    violations.add(LockCheck.check(history))
+    violations.add(WatchCheck.check(history))
   }
 
-  /// Writes that were acknowledged, over all tiers.
+  /// The number of acknowledged writes at all levels.
   package var acknowledged: Int { tiers.reduce(0) { $0 + $1.acknowledged } }
 
-  /// Whether the run kept all promises.
   package var outcome: Outcome {
-    let isBroken =
-      lostCount > 0 || !faults.isEmpty || expectations.contains { !$0.isMet }
+    let hasFailed =
+      lostCount > 0 || !violations.isEmpty || expectations.contains { !$0.isMet }
       || linearizability?.outcome == .violated || (hadFaults && healNanoseconds == nil)
-    if isBroken { return .fail }
+    if hasFailed { return .fail }
     return linearizability?.outcome == .undecided ? .undecided : .pass
   }
 }

@@ -1,8 +1,8 @@
-/// A time in which nodes of different groups cannot reach each other.
-package struct PartitionSpan: Sendable {
+/// An interval in which nodes of different groups cannot reach each other.
+package struct PartitionInterval: Sendable {
   package let groups: [[Int]]
   package let start: UInt64
-  /// `.max` while it lasts.
+  /// `.max` until the partition heals.
   package var end = UInt64.max
 
   package init(_ groups: [[Int]], from start: UInt64) {
@@ -15,8 +15,8 @@ package struct PartitionSpan: Sendable {
   }
 }
 
-extension [PartitionSpan] {
-  /// Ends the partitions that last.
+extension [PartitionInterval] {
+  /// Ends all active partitions.
   package mutating func heal(at instant: UInt64) {
     for index in indices { self[index].end = Swift.min(self[index].end, instant) }
   }
@@ -26,29 +26,29 @@ extension [PartitionSpan] {
 package struct Availability: Equatable, Sendable {
   /// The writes of one level on one side.
   package struct Cell: Equatable, Sendable {
-    /// The nodes that the asked node had direct links to, and itself; empty without a partition.
+    /// The target node and the nodes that it could reach directly; empty without a partition.
     package let side: [Int]
     package let tier: WriteTier
     package var attempted: Int
     package var acknowledged: Int
   }
 
-  /// A write that has waited this long when its partition heals was held up by it.
-  private static let heldNanoseconds: UInt64 = 250_000_000
+  /// A write that has waited this long when the partition heals counts as blocked by it.
+  private static let blockedNanoseconds: UInt64 = 250_000_000
 
   /// In the order of their first writes.
   package private(set) var cells: [Cell] = []
-  /// The time from the last healing until every level had been acknowledged again, if it was.
+  /// The time from the last heal until every level acknowledged a write; `nil` if one never did.
   package internal(set) var recoveryNanoseconds: UInt64?
 
   package init() {}
 
   /// Counts each attempt on the side that its node was on when it began.
-  package init(_ attempts: [WriteAttempt], _ partitions: [PartitionSpan], nodeCount: Int) {
+  package init(_ attempts: [WriteAttempt], _ partitions: [PartitionInterval], nodeCount: Int) {
     if let healed = partitions.map(\.end).max() {
-      let later = attempts.filter { $0.outcome == .acknowledged && $0.answered ?? 0 >= healed }
+      let later = attempts.filter { $0.outcome == .acknowledged && $0.returned ?? 0 >= healed }
       let firsts = Set(attempts.map(\.tier)).map { tier in
-        later.filter { $0.tier == tier }.compactMap(\.answered).min()
+        later.filter { $0.tier == tier }.compactMap(\.returned).min()
       }
       if !firsts.contains(nil) {
         recoveryNanoseconds = firsts.compactMap(\.self).max().map { $0 - healed }
@@ -58,8 +58,8 @@ package struct Availability: Equatable, Sendable {
       guard let node = attempt.node else { continue }
       let active = partitions.filter { $0.start <= attempt.call && attempt.call < $0.end }
       var isAcknowledged = attempt.outcome == .acknowledged
-      if let end = active.map(\.end).min(), isAcknowledged, attempt.answered ?? 0 > end {
-        guard end - attempt.call > Self.heldNanoseconds else { continue }
+      if let end = active.map(\.end).min(), isAcknowledged, attempt.returned ?? 0 > end {
+        guard end - attempt.call > Self.blockedNanoseconds else { continue }
         isAcknowledged = false
       }
       let side = (0..<(active.isEmpty ? 0 : nodeCount)).filter { other in

@@ -1,6 +1,6 @@
-/// The course of one question of a scenario, as its clients saw it. Instants are in nanoseconds.
+/// The history of one question of a scenario, as its clients saw it. Instants are in nanoseconds.
 package struct QuestionRecord: Sendable {
-  /// The fate of one answer.
+  /// The status of one answer.
   package struct Answer: Sendable {
     /// Whether a node has stored it.
     package var isWritten = false
@@ -15,7 +15,7 @@ package struct QuestionRecord: Sendable {
 
   package let deadline: UInt64
   package var answers: [Answer]
-  /// The outcomes that nodes showed just after the deadline.
+  /// The outcomes that nodes reported just after the deadline.
   package var tentative: [String] = []
   /// The final outcome, and when the first node had it.
   package var settlement: (outcome: String, at: UInt64)?
@@ -29,7 +29,7 @@ package struct QuestionRecord: Sendable {
     answers.filter { settlement != nil && $0.isWritten && !$0.isCounted }
   }
 
-  /// Whether some node showed another outcome than the final one.
+  /// Whether any tentative outcome differs from the final one.
   package var hasChanged: Bool {
     settlement.map { final in tentative.contains { $0 != final.outcome } } ?? false
   }

@@ -1,14 +1,14 @@
 package import JSONText
 
-/// The figures that the simulator and drills report alike: availability and questions.
+/// The availability and question statistics that both the simulator and drills report.
 package struct WorkloadReport: Equatable, Sendable {
-  /// The most sides in a table; random partitions over many seeds make hundreds.
+  /// The limit on sides in a table; random partitions over many seeds produce hundreds.
   private static let sidesShownMax = 12
 
   package private(set) var availability = Availability()
   package private(set) var asked = 0
   package private(set) var settled = 0
-  /// The questions whose final outcome differs from one that a node had shown.
+  /// The questions whose final outcome differs from a tentative one.
   package private(set) var changed = 0
   package private(set) var answers = 0
   package private(set) var refused = 0
@@ -22,15 +22,15 @@ package struct WorkloadReport: Equatable, Sendable {
 
   package init(_ availability: Availability, _ questions: [QuestionRecord]) {
     self.availability = availability
-    let (given, left) = (questions.flatMap(\.answers), questions.flatMap(\.refused))
+    let (submitted, excluded) = (questions.flatMap(\.answers), questions.flatMap(\.refused))
     (asked, settled) = (questions.count, questions.count { $0.settlement != nil })
     changed = questions.count(where: \.hasChanged)
-    (answers, timely) = (given.count(where: \.isWritten), given.count(where: \.isTimely))
-    (refused, timelyRefused) = (left.count, left.count(where: \.isTimely))
+    (answers, timely) = (submitted.count(where: \.isWritten), submitted.count(where: \.isTimely))
+    (refused, timelyRefused) = (excluded.count, excluded.count(where: \.isTimely))
     settleMaxNanoseconds = questions.compactMap(\.delay).max() ?? 0
   }
 
-  /// Adds the figures of another run.
+  /// Merges the statistics of another run.
   package mutating func add(_ other: WorkloadReport) {
     for cell in other.availability.cells { availability.add(cell) }
     availability.recoveryNanoseconds = [availability, other.availability].compactMap(
@@ -44,7 +44,7 @@ package struct WorkloadReport: Equatable, Sendable {
     settleMaxNanoseconds = max(settleMaxNanoseconds, other.settleMaxNanoseconds)
   }
 
-  /// Its members of a JSON report; nodes count from 1.
+  /// The fields for a JSON report. Node numbers start at 1.
   package var json: [JSONMember] {
     let cells: [JSONValue] = availability.cells.map {
       [
@@ -69,7 +69,7 @@ package struct WorkloadReport: Equatable, Sendable {
   }
 
   /// The report as text.
-  package var lines: [String] { TextTable.lines(availabilityRows) + sentences }
+  package var lines: [String] { TextTable.lines(availabilityRows) + summaryLines }
 
   /// A header and a row per side; nothing without writes.
   var availabilityRows: [[String]] {
@@ -92,7 +92,7 @@ package struct WorkloadReport: Equatable, Sendable {
     return rows + (hidden > 0 ? [["\(hidden) more sides"]] : [])
   }
 
-  var sentences: [String] {
+  var summaryLines: [String] {
     let recovery =
       availability.recoveryNanoseconds.map {
         ["recovery: every level was available \(Milliseconds.brief($0)) after the partition healed"]

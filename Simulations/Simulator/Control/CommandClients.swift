@@ -37,7 +37,7 @@ struct CommandClients {
     let life: UInt64
     let key: Int
     /// Its place in the history; `nil` for what a history does not tell of.
-    let ticket: History.Ticket?
+    let ticket: History.Handle?
     let deadline: Instant
     let calledAt: Instant
   }

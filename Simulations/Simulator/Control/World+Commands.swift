@@ -45,7 +45,7 @@ extension World {
     let request = commands.makeRequest()
     let name = commands.name(client, step.key)
     let deadline = now + step.patience
-    var ticket: History.Ticket?
+    var ticket: History.Handle?
     if let operation = step.action.operation {
       ticket = commands.history.begin(
         client: UInt64(client), key: name, operation: operation, at: now.nanoseconds)
@@ -115,7 +115,7 @@ extension World {
     commands.clients[client].home = isAnswered ? open.node : nil
     remember(result, client, open.key)
     if let ticket = open.ticket {
-      commands.history.answer(ticket, result, at: now.nanoseconds)
+      commands.history.complete(ticket, result, at: now.nanoseconds)
     }
     noteCommandEnd(result)
     commands.clients[client].open = nil

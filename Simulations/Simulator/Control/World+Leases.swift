@@ -68,7 +68,7 @@ extension World {
       let record = HistoryRecord(
         client: UInt64(client), key: commands.prefix, operation: .watch(after: after),
         result: .observed(through: through, events: events.compactMap(World.watchEvent)),
-        call: now.nanoseconds, answered: now.nanoseconds)
+        call: now.nanoseconds, returned: now.nanoseconds)
       guard commands.history.append(record) else { return }
       ledger.commandNodes.append(nil)
       commands.clients[client].watched = through

@@ -88,7 +88,7 @@ extension World {
   }
 
   private func partition(_ groups: [[Int]]) {
-    ledger.partitions.append(PartitionSpan(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
+    ledger.partitions.append(PartitionInterval(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
     for (left, group) in groups.enumerated() {
       for (right, other) in groups.enumerated() where left != right {
         for from in group {

@@ -50,7 +50,7 @@ struct RunLedger {
   var attempts: [WriteAttempt] = []
   /// The node of each record in the history of commands; `nil` if its client was hasty.
   var commandNodes: [Int?] = []
-  var partitions: [PartitionSpan] = []
+  var partitions: [PartitionInterval] = []
   /// The number of crashes whose detection was checked.
   var detections = 0
   /// How long each write took that became final.
@@ -77,7 +77,7 @@ struct RunLedger {
     attempts.append(
       WriteAttempt(
         tier: write.level.tier, call: write.submittedAt.nanoseconds,
-        answered: outcome == .unknown ? nil : now.nanoseconds, outcome: outcome,
+        returned: outcome == .unknown ? nil : now.nanoseconds, outcome: outcome,
         node: isHasty ? nil : write.node))
   }
 }

@@ -21,7 +21,7 @@ extension World {
       let (node, time) = (Int(request.choice % UInt64(nodes.count)), now.nanoseconds)
       return ledger.attempts.append(
         WriteAttempt(
-          tier: request.level.tier, call: time, answered: time, outcome: .refused, node: node))
+          tier: request.level.tier, call: time, returned: time, outcome: .refused, node: node))
     }
     let index = alive[Int(request.choice % UInt64(alive.count))]
     let operations =

@@ -78,7 +78,7 @@ extension DrillCommands {
     _ verdict: ControlVerdict, _ report: DrillReport?, _ console: Console
   ) throws {
     guard let report else { return }
-    let violations = verdict.figures.filter(\.isBad).map { "\($0.name): \($0.value)" }
+    let violations = verdict.statistics.filter(\.isFailure).map { "\($0.name): \($0.value)" }
     let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.found)" }
     report.publish(
       verdict.scenario, isPassed: verdict.outcome == .pass, failures: violations + unmet,

@@ -1,9 +1,10 @@
 import Histories
 
-/// Tries every order of a small history of one key, with every choice of the unknown operations.
+/// A brute-force checker that tries every order of a small single-key history, with every subset of
+/// its indeterminate operations.
 ///
-/// Versions of unknown writes are left open during the order and solved for afterwards: the writes
-/// of an order take strictly growing whole numbers, some of which are given.
+/// The versions of indeterminate writes stay unbound during ordering and are solved afterwards: the
+/// writes must have strictly increasing integer versions, some of which are known.
 struct PermutationOracle {
   private let records: [HistoryRecord]
   private var order: [Int] = []
@@ -22,7 +23,7 @@ struct PermutationOracle {
   }
 
   private mutating func extend() -> Bool {
-    guard explains(order) else { return false }
+    guard isLegal(order) else { return false }
     if records.indices.allSatisfy({ isUsed[$0] || records[$0].result == .unknown }) { return true }
     for index in records.indices where !isUsed[index] && mayBeNext(index) {
       isUsed[index] = true
@@ -34,20 +35,20 @@ struct PermutationOracle {
     return false
   }
 
-  /// Whether nothing that is still to come was answered before this was called.
+  /// Returns whether no remaining operation returned before this one was called.
   private func mayBeNext(_ index: Int) -> Bool {
     records.indices.allSatisfy { other in
       guard !isUsed[other], records[other].result != .unknown,
-        let answered = records[other].answered
+        let returned = records[other].returned
       else { return true }
-      return answered >= records[index].call
+      return returned >= records[index].call
     }
   }
 
-  private func explains(_ order: [Int]) -> Bool {
+  private func isLegal(_ order: [Int]) -> Bool {
     var versions: [UInt64?] = []
     var value: String?
-    /// Notes that the present version is `version`.
+    /// Binds the current version to `version`; returns false on a contradiction.
     func bind(_ version: UInt64) -> Bool {
       guard value != nil, let last = versions.last else { return false }
       if let last { return last == version }

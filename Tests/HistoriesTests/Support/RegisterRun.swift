@@ -1,19 +1,20 @@
 import Histories
 import Primitives
 
-/// Runs clients against a real register per key: each operation takes effect at one instant between
-/// its call and its answer, so that the history is linearizable by construction.
+/// A history generator that runs clients against one atomic register per key. Each operation takes
+/// effect at one instant between its call and its response, so the history is linearizable by
+/// construction.
 struct RegisterRun {
   var operations = 200
   var clients = 8
   var keys = 3
-  /// Operations of a hundred whose answer is lost; half of them take effect, some of those late.
+  /// The percentage of operations whose response is lost. Half of them take effect, some late.
   var unknownPercent: UInt64 = 0
-  /// Operations of a hundred that are refused.
+  /// The percentage of operations that are rejected.
   var refusedPercent: UInt64 = 0
-  /// Values of a key are drawn from this many; 0 makes every value unique.
+  /// The number of distinct values; 0 makes every value unique.
   var values = 0
-  /// The longest wait between the parts of an operation.
+  /// The maximum delay between the phases of an operation.
   var waitMax: UInt64 = 40
 
   private struct Pending {
@@ -22,7 +23,7 @@ struct RegisterRun {
     let operation: HistoryOperation
     let call: UInt64
     let effect: UInt64
-    let answered: UInt64?
+    let returned: UInt64?
     let isRefused: Bool
     let isWithoutEffect: Bool
   }
@@ -34,7 +35,7 @@ struct RegisterRun {
 
   func history(seed: UInt64) -> History {
     var random = Xoshiro256(seed: seed, purpose: "register run")
-    // Clients guess the version for their compare-and-sets, often well.
+    // Clients guess the version for their compare-and-sets, usually correctly.
     let pending = plan(&random)
     var cells = [Cell](repeating: Cell(), count: keys)
     var revision: UInt64 = 0
@@ -60,10 +61,10 @@ struct RegisterRun {
         result = Self.apply(operation, to: &cells[plan.key], &revision)
       }
       let record =
-        plan.answered.map {
+        plan.returned.map {
           HistoryRecord(
             client: plan.client, key: "key-\(plan.key)", operation: operation, result: result,
-            call: plan.call, answered: $0)
+            call: plan.call, returned: $0)
         }
         ?? HistoryRecord(
           client: plan.client, key: "key-\(plan.key)", operation: operation, call: plan.call)
@@ -75,14 +76,14 @@ struct RegisterRun {
   }
 
   private func plan(_ random: inout Xoshiro256) -> [Pending] {
-    var free = [UInt64](repeating: 1, count: clients)
-    var names = (0..<clients).map { UInt64($0) }
+    var idleAt = [UInt64](repeating: 1, count: clients)
+    var clientIDs = (0..<clients).map { UInt64($0) }
     var pending: [Pending] = []
     for number in 0..<operations {
       let slot = random.next(below: clients)
-      let call = free[slot] + random.next(below: waitMax)
+      let call = idleAt[slot] + random.next(below: waitMax)
       var effect = call + random.next(below: waitMax)
-      let answered = effect + random.next(below: waitMax)
+      let returned = effect + random.next(below: waitMax)
       let isUnknown = random.next(below: 100) < unknownPercent
       let isWithoutEffect = isUnknown && random.next(below: 2) == 0
       if isUnknown, random.next(below: 2) == 0 { effect += random.next(below: waitMax * 20) }
@@ -90,12 +91,12 @@ struct RegisterRun {
       let operation = operation(number, &random)
       pending.append(
         Pending(
-          client: names[slot], key: random.next(below: keys), operation: operation, call: call,
-          effect: effect, answered: isUnknown ? nil : answered, isRefused: isRefused,
+          client: clientIDs[slot], key: random.next(below: keys), operation: operation, call: call,
+          effect: effect, returned: isUnknown ? nil : returned, isRefused: isRefused,
           isWithoutEffect: isWithoutEffect))
-      free[slot] = answered + 1
-      // A client that does not know what happened goes on under another name.
-      if isUnknown { names[slot] += UInt64(clients) }
+      idleAt[slot] = returned + 1
+      // After an indeterminate result, the client continues under a new id.
+      if isUnknown { clientIDs[slot] += UInt64(clients) }
     }
     return pending
   }

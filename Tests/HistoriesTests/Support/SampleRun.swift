@@ -1,7 +1,7 @@
 import Histories
 import Primitives
 
-/// Made-up runs of five nodes with everything a picture can show.
+/// Synthetic five-node runs that cover every timeline element.
 enum SampleRun {
   private static let second: UInt64 = 1_000_000_000
   private static let millisecond: UInt64 = 1_000_000
@@ -28,16 +28,16 @@ enum SampleRun {
       var call = second
       while call < 60_980 * millisecond {
         call += (4 + random.next(in: 0...12)) * millisecond
-        let isCut = (10 * second..<40 * second).contains(call) && random.next(below: 5) < 2
+        let isPartitioned = (10 * second..<40 * second).contains(call) && random.next(below: 5) < 2
         let blocked = [
           (10 * second, 10 * second + 400 * millisecond),
           (48 * second, 48 * second + 96 * millisecond),
         ]
         .contains { call >= $0.0 && call < $0.1 }
-        let isFailed = tier != .local && (isCut || blocked)
+        let isFailed = tier != .local && (isPartitioned || blocked)
         attempts.append(
           WriteAttempt(
-            tier: tier, call: call, answered: call + 3 * millisecond,
+            tier: tier, call: call, returned: call + 3 * millisecond,
             outcome: isFailed ? .unknown : .acknowledged))
       }
     }
@@ -61,7 +61,7 @@ enum SampleRun {
     var run = RegisterRun()
     run.operations = 4_000
     run.keys = 40
-    verdict.judge(run.history(seed: 2))
+    verdict.check(run.history(seed: 2))
     verdict.addConflict(
       ControlVerdict.Conflict(
         key: "note/<b>&\"7\"", policy: "last writer wins",
@@ -100,7 +100,7 @@ enum SampleRun {
         let isFailed = tier == .ordered && outages.contains { $0.contains(call) }
         attempts.append(
           WriteAttempt(
-            tier: tier, call: call, answered: isFailed ? nil : call + 2 * millisecond,
+            tier: tier, call: call, returned: isFailed ? nil : call + 2 * millisecond,
             outcome: isFailed ? .unknown : .acknowledged))
       }
     }

@@ -67,7 +67,7 @@ final class CommandClient {
     trackVersion(result, keyIndex)
     let now = SystemClock.nanoseconds
     log.update {
-      $0.history.answer(handle, result, at: now)
+      $0.history.complete(handle, result, at: now)
       if let attempt = WriteAttempt($0.history[handle], node: usesShortTimeout ? nil : selector.reached) {
         $0.attempts.append(attempt)
       }

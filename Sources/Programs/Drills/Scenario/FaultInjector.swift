@@ -37,7 +37,7 @@ final class FaultInjector {
   private var processes: LocalCluster?
   /// The fault leases of a deployed cluster.
   private(set) var remote: RemoteFaults?
-  private(set) var partitions: [PartitionSpan] = []
+  private(set) var partitions: [PartitionInterval] = []
   private(set) var links: LinkFaults
   private(set) var marks: [Mark] = []
   private(set) var faultIntervals: [FaultInterval] = []
@@ -155,7 +155,7 @@ final class FaultInjector {
     if links.groups.isEmpty {
       partitions.heal(at: SystemClock.nanoseconds)
     } else if before.groups != links.groups {
-      partitions.append(PartitionSpan(links.groups, from: SystemClock.nanoseconds))
+      partitions.append(PartitionInterval(links.groups, from: SystemClock.nanoseconds))
     }
     for node in ids.indices where before.links(of: node) != links.links(of: node) {
       pendingNodes.insert(node)

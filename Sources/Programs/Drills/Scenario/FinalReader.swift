@@ -35,7 +35,7 @@ struct FinalReader {
           result =
             KeyResponse.result(status: response.status, body: response.body, to: .get) ?? .unknown
         }
-        history.answer(handle, result, at: SystemClock.nanoseconds)
+        history.complete(handle, result, at: SystemClock.nanoseconds)
       }
     }
     return history

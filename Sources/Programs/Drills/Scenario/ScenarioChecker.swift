@@ -35,7 +35,7 @@ struct ScenarioChecker {
     let faultTimes = injector.marks.filter(\.isDisruptive).map(\.at)
     verdict.tiers = WriteGaps.ofAllTiers(in: log.attempts, faults: faultTimes, from: start, to: end)
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
-    verdict.judge(log.history)
+    verdict.check(log.history)
     for write in try missing(log.acknowledged) { verdict.addLost(write) }
     try listConflicts(&verdict)
     checkWorkload(&verdict, log, during: start...end)

@@ -34,7 +34,7 @@ struct ScenarioLog: Sendable {
       }
     let respondedAt = outcome == .unknown ? nil : SystemClock.nanoseconds
     attempts.append(
-      WriteAttempt(tier: tier, call: call, answered: respondedAt, outcome: outcome, node: node))
+      WriteAttempt(tier: tier, call: call, returned: respondedAt, outcome: outcome, node: node))
     return reply
   }
 

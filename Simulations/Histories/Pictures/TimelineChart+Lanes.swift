@@ -1,13 +1,13 @@
-extension TimelinePicture {
+extension TimelineChart {
   // MARK: Time
 
-  /// Draws the time scale: lines over the whole plot and their labels at its bottom.
+  /// Draws the time axis: vertical grid lines with labels below.
   mutating func drawGrid() {
     let span = timeline.end - timeline.start
     let step = Self.tickStep(span)
     var offset: UInt64 = 0
     while offset <= span {
-      let x = place(timeline.start + offset)
+      let x = xPosition(timeline.start + offset)
       line("grid", x: x, from: lanesTop - 6, to: plotBottom)
       text(Self.tickText(offset, step: step), x: x, y: plotBottom + 18, "muted small middle")
       let (next, overflow) = offset.addingReportingOverflow(step)
@@ -16,7 +16,7 @@ extension TimelinePicture {
     }
   }
 
-  /// The least of 1, 2 and 5 times a power of ten that parts the span into at most 12.
+  /// Returns the smallest 1-2-5 step that divides the span into at most 12 intervals.
   static func tickStep(_ span: UInt64) -> UInt64 {
     var power: UInt64 = 1
     while true {
@@ -44,17 +44,17 @@ extension TimelinePicture {
 
   func laneTop(_ node: Int) -> Int { lanesTop + node * Self.laneHeight }
 
-  /// Colours the lanes of each group while the groups are apart.
+  /// Shades each node's row by its partition group.
   mutating func drawPartitions() {
     for partition in timeline.partitions {
-      let (start, end) = (place(partition.start), place(partition.end))
+      let (start, end) = (xPosition(partition.start), xPosition(partition.end))
       for (number, group) in partition.groups.enumerated() {
         let letter = Self.letter(number)
         let names = group.map { timeline.nodes[$0] }.joined(separator: ", ")
         for node in group {
           box(
             "g\(number % 6)", from: start, to: end, y: laneTop(node),
-            height: Self.laneHeight, hint: "group \(letter): \(names)")
+            height: Self.laneHeight, tooltip: "group \(letter): \(names)")
           if end - start > 300 {
             text(letter, x: end - 110, y: laneTop(node) + 10, "muted tiny strong")
           }
@@ -68,12 +68,12 @@ extension TimelinePicture {
   }
 
   mutating func drawLanes() {
-    let (start, end) = (place(timeline.start), place(timeline.end))
+    let (start, end) = (xPosition(timeline.start), xPosition(timeline.end))
     for (node, name) in timeline.nodes.enumerated() {
       let top = laneTop(node)
       markup.element(
         "text", ["class": "strong end", "x": "\(Self.left - 12)", "y": "\(top + 25)"],
-        Self.shortened(name, to: 15), hint: name)
+        Self.shortened(name, to: 15), tooltip: name)
       box("up", from: start, to: end, y: top + 15, height: 12, radius: 3)
     }
     for interval in timeline.intervals where interval.state == .slow { drawState(interval) }
@@ -86,12 +86,12 @@ extension TimelinePicture {
 
   private mutating func drawLeader(_ interval: Timeline.Interval) {
     guard case .leader(let term) = interval.state else { return }
-    let (start, end) = (place(interval.start), place(interval.end))
+    let (start, end) = (xPosition(interval.start), xPosition(interval.end))
     let top = laneTop(interval.node)
     let length = Milliseconds.brief(interval.end - interval.start)
     box(
       "lead", from: start, to: end, y: top + 12, height: 18, radius: 3,
-      hint: "leads in term \(term) for \(length)")
+      tooltip: "leads in term \(term) for \(length)")
     for label in ["leader, term \(term)", "term \(term)", "\(term)"]
     where (end - start) / 10 > Self.textWidth(label, size: 10) + 4 {
       return text(label, x: start + 50, y: top + 25, "onlead tiny strong")
@@ -99,24 +99,24 @@ extension TimelinePicture {
   }
 
   private mutating func drawState(_ interval: Timeline.Interval) {
-    let (start, end) = (place(interval.start), place(interval.end))
+    let (start, end) = (xPosition(interval.start), xPosition(interval.end))
     let top = laneTop(interval.node)
     let length = Milliseconds.brief(interval.end - interval.start)
     switch interval.state {
     case .down:
-      covered("down", by: "hatch", from: start, to: end, y: top + 12, "down for \(length)")
+      patternedBox("down", by: "hatch", from: start, to: end, y: top + 12, "down for \(length)")
     case .paused:
-      covered("pause", by: "stripes", from: start, to: end, y: top + 12, "paused for \(length)")
+      patternedBox("pause", by: "stripes", from: start, to: end, y: top + 12, "paused for \(length)")
     case .slow:
       box(
-        "slow", from: start, to: end, y: top + 9, height: 24, radius: 4, hint: "slow for \(length)")
+        "slow", from: start, to: end, y: top + 9, height: 24, radius: 4, tooltip: "slow for \(length)")
     case .leader: break
     }
   }
 
-  /// A box filled with a pattern over the ground of its style.
-  mutating func covered(
-    _ style: String, by pattern: String, from start: Int, to end: Int, y: Int, _ hint: String
+  /// Draws a box with a pattern over its background style.
+  mutating func patternedBox(
+    _ style: String, by pattern: String, from start: Int, to end: Int, y: Int, _ tooltip: String
   ) {
     box(style, from: start, to: end, y: y, height: 18, radius: 2)
     markup.element(
@@ -124,7 +124,7 @@ extension TimelinePicture {
       [
         "fill": "url(#\(pattern))", "x": Self.number(start), "y": "\(y)",
         "width": Self.number(max(10, end - start)), "height": "18",
-      ], "", hint: hint)
+      ], "", tooltip: tooltip)
   }
 }
 

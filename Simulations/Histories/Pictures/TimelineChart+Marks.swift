@@ -1,27 +1,27 @@
-extension TimelinePicture {
-  /// Draws the line of each fault from its mark to where it struck, behind the lanes.
+extension TimelineChart {
+  /// Draws a line from each fault's marker to the affected node, behind the node rows.
   mutating func drawFaultLines() {
     for fault in timeline.faults {
       let bottom = fault.node.map { laneTop($0) + Self.laneHeight } ?? (stripsTop - 20)
-      line("faultline", x: place(fault.at), from: lanesTop - 12, to: bottom)
+      line("faultline", x: xPosition(fault.at), from: lanesTop - 12, to: bottom)
     }
   }
 
-  /// Draws the faults: numbered marks above the lanes, and a dot where each struck. Marks that
-  /// would cover each other share one, which shows the first and the last number.
+  /// Draws numbered fault markers above the rows, and a dot on each affected node. Overlapping
+  /// markers merge into one that shows a range.
   mutating func drawFaults() {
     let faults = timeline.orderedFaults
     for fault in faults {
       guard let node = fault.node else { continue }
-      let (x, y) = (Self.number(place(fault.at)), laneTop(node) + 21)
+      let (x, y) = (Self.number(xPosition(fault.at)), laneTop(node) + 21)
       markup.empty("circle", ["class": "fault", "cx": x, "cy": "\(y)", "r": "2.5"])
     }
     var next = 0
     while next < faults.count {
       let first = next
-      let x = place(faults[first].at)
-      // A mark that ranges over numbers is wider, so what comes close after it joins too.
-      while next < faults.count, place(faults[next].at) - x < (next - first > 1 ? 340 : 210) {
+      let x = xPosition(faults[first].at)
+      // A range marker is wider, so it absorbs faults from further away.
+      while next < faults.count, xPosition(faults[next].at) - x < (next - first > 1 ? 340 : 210) {
         next += 1
       }
       drawMark(first + 1, next, x: x, faults[first..<next])
@@ -38,21 +38,21 @@ extension TimelinePicture {
     let label = first == last ? "\(first)" : "\(first)–\(last)"
     let half = max(90, Self.textWidth(label, size: 11) * 5 + 40)
     let centre = min(max(x, Self.left * 10), (Self.left + Self.plotWidth) * 10)
-    let hint = faults.map {
+    let tooltip = faults.map {
       "\(Milliseconds.brief($0.at - timeline.start)): \($0.label)"
     }
     box(
       "fault", from: centre - half, to: centre + half, y: lanesTop - 30, height: 18, radius: 9,
-      hint: hint.joined(separator: "\n"))
+      tooltip: tooltip.joined(separator: "\n"))
     markup.element(
       "text", ["class": "onfault small middle", "x": Self.number(centre), "y": "\(lanesTop - 17)"],
       label)
   }
 
-  /// Draws the instant from which all nodes hold the same.
+  /// Draws a line at the time of convergence.
   mutating func drawConvergence() {
     guard let convergence = timeline.convergence else { return }
-    let x = place(convergence)
+    let x = xPosition(convergence)
     line("heal", x: x, from: lanesTop - 6, to: plotBottom)
     let length = timeline.verdict?.healNanoseconds.map { " after \(Milliseconds.brief($0))" } ?? ""
     let label = "converged" + length
@@ -64,16 +64,16 @@ extension TimelinePicture {
 
   // MARK: Legend
 
-  private enum Sample {
+  private enum Swatch {
     case box(String)
     case pattern(String, String)
     case line(String)
     case mark
   }
 
-  /// Draws what the picture uses, and nothing that it does not.
+  /// Draws a legend of only the styles in use.
   mutating func drawLegend() {
-    var entries: [(Sample, String)] = [(.box("up"), "up")]
+    var entries: [(Swatch, String)] = [(.box("up"), "up")]
     let states = timeline.intervals.map(\.state)
     if states.contains(where: \.isLeading) { entries.append((.box("lead"), "leader")) }
     if states.contains(.down) { entries.append((.pattern("down", "hatch"), "down")) }
@@ -104,21 +104,21 @@ extension TimelinePicture {
     }
     var x = Self.left
     var y = plotBottom + 46
-    for (sample, label) in entries {
+    for (swatch, label) in entries {
       let width = 24 + Self.textWidth(label, size: 11)
       if x + width > Self.width - 24 {
         x = Self.left
         y += 20
       }
-      drawSample(sample, x: x, y: y)
+      drawSwatch(swatch, x: x, y: y)
       text(label, x: (x + 24) * 10, y: y, "muted small")
       x += width + 8
     }
   }
 
-  private mutating func drawSample(_ sample: Sample, x: Int, y: Int) {
+  private mutating func drawSwatch(_ swatch: Swatch, x: Int, y: Int) {
     let (start, end) = (x * 10, (x + 18) * 10)
-    switch sample {
+    switch swatch {
     case .box(let style): box(style, from: start, to: end, y: y - 10, height: 11, radius: 3)
     case .pattern(let style, let pattern):
       box(style, from: start, to: end, y: y - 10, height: 11, radius: 2)
@@ -136,7 +136,7 @@ extension TimelinePicture {
 }
 
 extension Timeline {
-  /// The faults in the order of time; their numbers in picture and page are their places here.
+  /// The faults in chronological order, which determines their numbers in the chart and the page.
   var orderedFaults: [Fault] {
     faults.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }
       .map(\.element)

@@ -1,73 +1,73 @@
 internal import JSONText
 
 extension ControlVerdict {
-  /// One thing that the verdict says: to programs under its key, to people under its name.
-  package struct Figure {
+  /// One entry of the verdict, with a JSON key and value and a display name and value.
+  package struct Statistic {
     let key: String
     let json: JSONValue
-    /// What it is; empty when only programs are told.
+    /// The display name; empty for JSON-only entries.
     package let name: String
-    /// How much, in words.
+    /// The formatted value.
     package let value: String
-    /// Whether it breaks a promise.
-    package let isBad: Bool
+    /// Whether the value violates a guarantee.
+    package let isFailure: Bool
 
     fileprivate init(
       _ key: String, _ json: JSONValue, _ name: String = "", _ value: String = "",
-      isBad: Bool = false
+      isFailure: Bool = false
     ) {
       self.key = key
       self.json = json
       self.name = name
       self.value = value
-      self.isBad = isBad
+      self.isFailure = isFailure
     }
   }
 
-  /// What people are told, in the order in which it is read.
-  package var figures: [Figure] { all.filter { !$0.name.isEmpty } }
+  /// The displayed entries, in order.
+  package var statistics: [Statistic] { all.filter { !$0.name.isEmpty } }
 
   /// The verdict as one JSON object; times are in nanoseconds.
   package var json: [UInt8] {
-    let more =
+    let extra =
       workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skipped))] } ?? []
-    return Self.object(all + more.map { Figure($0.key, $0.value) }).compact
+    return Self.object(all + extra.map { Statistic($0.key, $0.value) }).compact
   }
 
-  /// The tiers as cells: the head and one row each.
+  /// A header row and one row per consistency level.
   package var tierRows: [[String]] {
-    let rows = tiers.map { Self.figures(of: $0).filter { !$0.name.isEmpty } }
+    let rows = tiers.map { Self.statistics(of: $0).filter { !$0.name.isEmpty } }
     return rows.prefix(1).map { $0.map(\.name) } + rows.map { $0.map(\.value) }
   }
 
-  private var all: [Figure] {
+  private var all: [Statistic] {
     [
-      Figure("scenario", .string(scenario)), Figure("outcome", .string(outcome.rawValue)),
-      Figure("command", .string(command)), Figure("seed", .number(seed)),
-      Figure(
+      Statistic("scenario", .string(scenario)), Statistic("outcome", .string(outcome.rawValue)),
+      Statistic("command", .string(command)), Statistic("seed", .number(seed)),
+      Statistic(
         "durationNanoseconds", .number(nanoseconds), "duration", Milliseconds.brief(nanoseconds)),
-      Figure(
+      Statistic(
         "acknowledged", .number(acknowledged), "acknowledged writes", Grouped.text(acknowledged)),
-      Figure("lost", .number(lostCount), "lost", Grouped.text(lostCount), isBad: lostCount > 0),
-      Figure("lostWrites", .strings(lost)),
-      Figure("leaderChanges", .number(leaderChanges), "leader changes", "\(leaderChanges)"),
-      Figure(
+      Statistic("lost", .number(lostCount), "lost", Grouped.text(lostCount), isFailure: lostCount > 0),
+      Statistic("lostWrites", .strings(lost)),
+      Statistic("leaderChanges", .number(leaderChanges), "leader changes", "\(leaderChanges)"),
+      Statistic(
         "healNanoseconds", .number(healNanoseconds), hadFaults ? "time to heal" : "",
-        healNanoseconds.map(Milliseconds.brief) ?? "never", isBad: healNanoseconds == nil),
-      Figure("tiers", .array(tiers.map { Self.object(Self.figures(of: $0)) })),
-      Self.figure(linearizability),
-      Figure(
-        "faults", .number(faults.count), "revisions, locks, watches",
-        faults.isEmpty ? "no faults" : "\(faults.count) faults", isBad: !faults.isEmpty),
-      Figure("faultLines", .strings(faults.kept.map(\.line))),
-      Figure(
+        healNanoseconds.map(Milliseconds.brief) ?? "never", isFailure: healNanoseconds == nil),
+      Statistic("tiers", .array(tiers.map { Self.object(Self.statistics(of: $0)) })),
+      Self.statistic(linearizability),
+      Statistic(
+        "faults", .number(violations.count), "revisions, locks, watches",
+        violations.isEmpty ? "no faults" : "\(violations.count) faults", isFailure: !violations.isEmpty),
+      Statistic("faultLines", .strings(violations.kept.map(\.line))),
+      Statistic(
         "expectations",
         .array(
           expectations.map {
             ["text": .string($0.text), "found": .string($0.found), "met": .bool($0.isMet)]
           })),
-      Figure("conflicts", .number(conflictCount), "conflicts", Grouped.text(conflictCount)),
-      Figure(
+      Statistic("conflicts", .number(conflictCount), "conflicts", Grouped.text(conflictCount)),
+      Statistic(
         "conflictList",
         .array(
           conflicts.map {
@@ -76,12 +76,12 @@ extension ControlVerdict {
     ]
   }
 
-  private static func figures(of tier: WriteGaps) -> [Figure] {
+  private static func statistics(of tier: WriteGaps) -> [Statistic] {
     func outage(_ nanoseconds: UInt64) -> String {
       tier.outages.isEmpty ? "–" : Milliseconds.brief(nanoseconds)
     }
-    func count(_ name: String, _ number: Int) -> Figure {
-      Figure(name, .number(number), name, Grouped.text(number))
+    func count(_ name: String, _ number: Int) -> Statistic {
+      Statistic(name, .number(number), name, Grouped.text(number))
     }
     func gaps(_ gaps: [WriteGaps.Gap]) -> JSONValue {
       .array(
@@ -93,25 +93,25 @@ extension ControlVerdict {
         })
     }
     return [
-      Figure("tier", .string(tier.tier.rawValue), "tier", tier.tier.rawValue),
+      Statistic("tier", .string(tier.tier.rawValue), "tier", tier.tier.rawValue),
       count("acknowledged", tier.acknowledged), count("unknown", tier.unknown),
       count("refused", tier.refused),
-      Figure("pauseMedianNanoseconds", .number(tier.pauseMedian)),
-      Figure(
+      Statistic("pauseMedianNanoseconds", .number(tier.pauseMedian)),
+      Statistic(
         "pauseMaxNanoseconds", .number(tier.pauseMax), "longest pause",
         Milliseconds.brief(tier.pauseMax)),
-      Figure("outages", .number(tier.outages.count)),
-      Figure(
+      Statistic("outages", .number(tier.outages.count)),
+      Statistic(
         "outageMedianNanoseconds", .number(tier.outageMedian), "outage median",
         outage(tier.outageMedian)),
-      Figure(
+      Statistic(
         "outageMaxNanoseconds", .number(tier.outageMax), "outage max", outage(tier.outageMax)),
-      Figure("longestPauses", gaps(tier.longestPauses)), Figure("outageList", gaps(tier.outages)),
+      Statistic("longestPauses", gaps(tier.longestPauses)), Statistic("outageList", gaps(tier.outages)),
     ]
   }
 
-  private static func figure(_ report: Linearizability.Report?) -> Figure {
-    guard let report else { return Figure("linearizability", .null) }
+  private static func statistic(_ report: Linearizability.Report?) -> Statistic {
+    guard let report else { return Statistic("linearizability", .null) }
     let size = "\(Grouped.text(report.operationCount)) operations on \(report.keyCount) keys"
     let text =
       switch report.outcome {
@@ -119,7 +119,7 @@ extension ControlVerdict {
       case .violated: "not linearizable (\(report.violatedKeys.count) keys; \(size))"
       case .undecided: "undecided (\(report.undecidedKeys.count) keys; \(size))"
       }
-    return Figure(
+    return Statistic(
       "linearizability",
       [
         "outcome": .string(report.outcome.rawValue), "keys": .number(report.keyCount),
@@ -127,10 +127,10 @@ extension ControlVerdict {
         "violatedKeys": .strings(report.violatedKeys),
         "undecidedKeys": .strings(report.undecidedKeys),
         "explanation": .strings(report.explanation?.lines ?? []),
-      ], "control state", text, isBad: report.outcome != .linearizable)
+      ], "control state", text, isFailure: report.outcome != .linearizable)
   }
 
-  private static func object(_ figures: [Figure]) -> JSONValue {
-    .object(figures.map { JSONMember(key: $0.key, value: $0.json) })
+  private static func object(_ statistics: [Statistic]) -> JSONValue {
+    .object(statistics.map { JSONMember(key: $0.key, value: $0.json) })
   }
 }

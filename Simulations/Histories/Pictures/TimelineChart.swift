@@ -1,7 +1,7 @@
-/// Draws a timeline as SVG: header and figures, time scale with faults, a lane per node, a strip
-/// per write tier, and the legend. Lengths are in tenths of a pixel where they lie on the time
-/// scale, in pixels elsewhere.
-struct TimelinePicture {
+/// The SVG renderer of a timeline: header, statistics, time axis with faults, a swimlane per node,
+/// a strip per consistency level, and the legend. Lengths are in tenths of a pixel along the time
+/// axis, and in pixels elsewhere.
+struct TimelineChart {
   static let width = 1200
   static let left = 124
   static let plotWidth = 1044
@@ -19,8 +19,8 @@ struct TimelinePicture {
 
   init(_ timeline: Timeline) {
     self.timeline = timeline
-    let hasFigures = timeline.verdict != nil
-    lanesTop = (hasFigures ? 138 : 76) + 50
+    let hasStatistics = timeline.verdict != nil
+    lanesTop = (hasStatistics ? 138 : 76) + 50
     stripsTop = lanesTop + timeline.nodes.count * Self.laneHeight + 20
     let stripCount = timeline.strips.count + (timeline.questions.isEmpty ? 0 : 1)
     plotBottom = stripsTop + stripCount * (Self.stripHeight + Self.stripGap)
@@ -28,11 +28,11 @@ struct TimelinePicture {
     height = plotBottom + 74 + (reportLines > 0 ? (reportLines + 1) * Self.reportLineHeight : 0)
   }
 
-  /// The whole picture.
+  /// Renders a complete SVG document.
   static func svg(of timeline: Timeline) -> String {
-    var picture = TimelinePicture(timeline)
-    picture.draw()
-    return picture.markup.text
+    var chart = TimelineChart(timeline)
+    chart.draw()
+    return chart.markup.text
   }
 
   private mutating func draw() {
@@ -45,11 +45,11 @@ struct TimelinePicture {
       """)
     markup.element("title", ["id": "title"], timeline.title)
     markup.element("desc", ["id": "description"], timeline.verdict?.text ?? timeline.subtitle)
-    markup.raw("<style>\n\(TimelineStyle.picture)\n</style>\n")
+    markup.raw("<style>\n\(TimelineStyle.chart)\n</style>\n")
     markup.raw(Self.patterns)
     markup.empty("rect", ["class": "page", "width": "\(width)", "height": "\(height)", "rx": "10"])
     drawHeader()
-    drawFigures()
+    drawStatistics()
     drawGrid()
     drawPartitions()
     drawFaultLines()
@@ -73,24 +73,24 @@ struct TimelinePicture {
 
     """
 
-  // MARK: Places
+  // MARK: Coordinates
 
-  /// The place of an instant, in tenths of a pixel.
-  func place(_ instant: UInt64) -> Int {
+  /// Returns the x coordinate of an instant, in tenths of a pixel.
+  func xPosition(_ instant: UInt64) -> Int {
     Self.left * 10 + Int(timeline.scaled(instant, to: UInt64(Self.plotWidth * 10)))
   }
 
-  /// Tenths of a pixel as a number of SVG.
+  /// Formats tenths of a pixel as an SVG number.
   static func number(_ tenths: Int) -> String {
     tenths % 10 == 0 ? "\(tenths / 10)" : "\(tenths / 10).\(tenths % 10)"
   }
 
-  /// About how wide a text is in pixels, on the generous side.
+  /// Returns an upper estimate of a string's width in pixels.
   static func textWidth(_ text: String, size: Int) -> Int {
     text.isEmpty ? 0 : text.count * size * 6 / 10 + 4
   }
 
-  /// The text, shortened to a number of characters.
+  /// Truncates a string to `count` characters.
   static func shortened(_ text: String, to count: Int) -> String {
     text.count <= count ? text : text.prefix(count - 1) + "…"
   }
@@ -101,14 +101,14 @@ struct TimelinePicture {
 
   mutating func box(
     _ style: String, from start: Int, to end: Int, y: Int, height: Int, radius: Int = 0,
-    hint: String? = nil
+    tooltip: String? = nil
   ) {
     markup.element(
       "rect",
       [
         "class": style, "x": Self.number(start), "y": "\(y)",
         "width": Self.number(max(10, end - start)), "height": "\(height)", "rx": "\(radius)",
-      ], "", hint: hint)
+      ], "", tooltip: tooltip)
   }
 
   mutating func line(_ style: String, x: Int, from top: Int, to bottom: Int) {
@@ -136,32 +136,32 @@ struct TimelinePicture {
     text(outcome.rawValue, x: left + width * 5, y: 39, "onbadge middle")
   }
 
-  private mutating func drawFigures() {
+  private mutating func drawStatistics() {
     guard let verdict = timeline.verdict else { return }
-    let figures = verdict.figures
+    let statistics = verdict.statistics
     let gap = 8
-    // Each gets the room that its text needs, and an equal part of what is left.
-    let needs = figures.map { figure in
-      let (value, detail) = Self.split(figure.value)
+    // Each box gets the width of its text, plus an equal share of the remainder.
+    let minWidths = statistics.map { statistic in
+      let (value, detail) = Self.split(statistic.value)
       let content = Self.textWidth(value, size: 15) + Self.textWidth(detail, size: 11)
-      return max(Self.textWidth(figure.name, size: 11), content) + 20
+      return max(Self.textWidth(statistic.name, size: 11), content) + 20
     }
-    let room = Self.width - 48 - gap * (figures.count - 1)
-    let spare = max(0, room - needs.reduce(0, +)) / max(1, figures.count)
+    let available = Self.width - 48 - gap * (statistics.count - 1)
+    let spare = max(0, available - minWidths.reduce(0, +)) / max(1, statistics.count)
     var x = 24
-    for (figure, need) in zip(figures, needs) {
-      let width = need + spare
+    for (statistic, minWidth) in zip(statistics, minWidths) {
+      let width = minWidth + spare
       box("card", from: x * 10, to: (x + width) * 10, y: 74, height: 48, radius: 7)
-      text(figure.name, x: (x + 10) * 10, y: 92, "muted small")
-      let (value, detail) = Self.split(figure.value)
-      text(value, x: (x + 10) * 10, y: 112, figure.isBad ? "figure bad" : "figure")
+      text(statistic.name, x: (x + 10) * 10, y: 92, "muted small")
+      let (value, detail) = Self.split(statistic.value)
+      text(value, x: (x + 10) * 10, y: 112, statistic.isFailure ? "figure bad" : "figure")
       let start = x + 10 + Self.textWidth(value, size: 15)
       if !detail.isEmpty { text(detail, x: start * 10, y: 112, "muted small") }
       x += width + gap
     }
   }
 
-  /// Parts a value from what stands in brackets behind it.
+  /// Splits a value from its parenthesized suffix.
   private static func split(_ value: String) -> (String, detail: String) {
     guard let bracket = value.firstIndex(of: "("), value.last == ")" else { return (value, "") }
     let head = value[..<bracket].dropLast()

@@ -1,4 +1,4 @@
-extension TimelinePicture {
+extension TimelineChart {
   private static let questionRows = 8
 
   /// Draws a bar for each question, from its deadline to its settlement.
@@ -11,16 +11,16 @@ extension TimelinePicture {
       let isClean = !question.hasChanged && question.refused.isEmpty
       let delay = question.delay.map { "settled after \(Milliseconds.brief($0))" } ?? "not settled"
       box(
-        isBad ? "fail" : isClean ? "pass" : "undecided", from: place(question.deadline),
-        to: place(question.settlement?.at ?? timeline.end), y: top + number % Self.questionRows * 7,
-        height: 5, radius: 2, hint: "\(delay); \(question.refused.count) answers refused")
+        isBad ? "fail" : isClean ? "pass" : "undecided", from: xPosition(question.deadline),
+        to: xPosition(question.settlement?.at ?? timeline.end), y: top + number % Self.questionRows * 7,
+        height: 5, radius: 2, tooltip: "\(delay); \(question.refused.count) answers refused")
     }
   }
 
-  /// Writes the availability table and the figures of questions below the legend.
+  /// Draws the availability table and question statistics below the legend.
   mutating func drawReport() {
     guard let report = timeline.verdict?.workload else { return }
-    for (number, row) in (report.availabilityRows + report.sentences.map { [$0] }).enumerated() {
+    for (number, row) in (report.availabilityRows + report.summaryLines.map { [$0] }).enumerated() {
       let y = plotBottom + 74 + (number + 1) * Self.reportLineHeight
       for (column, cell) in row.enumerated() {
         let x = Self.left + (column == 0 ? 0 : 150 + 130 * column)
